@@ -94,7 +94,7 @@ async function* readPast(
   try {
     for await (const line of engine.logs(container.id, options)) {
       position?.isNew(line);
-      if (tail !== 0) yield { ...line, member: id };
+      if (tail !== 0) yield { time: line.time, stream: line.stream, line: line.line, member: id };
     }
   } catch (error) {
     // The container was removed while other logs were being read.

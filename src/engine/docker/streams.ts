@@ -10,6 +10,7 @@ export type Frame = OutputChunk;
 
 const HEADER = 8;
 const NEWLINE = 0x0a;
+const RETURN = 0x0d;
 /** Longer lines are split, so that a log without line ends does not fill the memory. */
 const LONGEST_LINE = 1024 * 1024;
 
@@ -21,11 +22,22 @@ export async function* frames(
   source: AsyncIterable<Buffer>,
   wholeBytes = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<Frame, void, undefined> {
+  for await (const some of framesByChunk(source, wholeBytes)) yield* some;
+}
+
+/**
+ * The frames that each chunk completes, to be read before the next are asked for. A log has a frame for each line, and
+ * a step of an async generator costs more than parsing one.
+ */
+async function* framesByChunk(
+  source: AsyncIterable<Buffer>,
+  wholeBytes = Number.POSITIVE_INFINITY,
+): AsyncGenerator<Iterable<Frame>, void, undefined> {
   let pending: Buffer = Buffer.alloc(0);
   let stream: Frame['stream'] = 'stdout';
   /** How much of the last frame is still to come. */
   let missing = 0;
-  for await (const chunk of source) {
+  function* split(chunk: Buffer): Generator<Frame, void, undefined> {
     if (missing > 0) yield { stream, data: chunk.subarray(0, missing) };
     const next = chunk.subarray(missing);
     missing = Math.max(missing - chunk.length, 0);
@@ -42,6 +54,7 @@ export async function* frames(
       yield { stream, data };
     }
   }
+  for await (const chunk of source) yield split(chunk);
   if (pending.length > 0 || missing > 0) throw new Error('the stream ended in the middle of a frame');
 }
 
@@ -51,7 +64,7 @@ export async function* frames(
  */
 export async function* logLines(source: AsyncIterable<Buffer>): AsyncGenerator<LogLine, void, undefined> {
   const open = new Map<Frame['stream'], { time: string; parts: Buffer[]; size: number }>();
-  for await (const { stream, data } of logFrames(source)) {
+  function* completedBy({ stream, data }: Frame): Generator<LogLine, void, undefined> {
     for (const part of splitAfterNewlines(data)) {
       const { time, text } = splitTimestamp(part);
       const line = open.get(stream) ?? { time, parts: [], size: 0 };
@@ -65,6 +78,8 @@ export async function* logLines(source: AsyncIterable<Buffer>): AsyncGenerator<L
       }
     }
   }
+  for await (const some of logFrames(source))
+    for (const frame of some) for (const line of completedBy(frame)) yield line;
   for (const [stream, line] of open) yield logLine(stream, line);
 }
 
@@ -97,14 +112,14 @@ export async function* lines(source: AsyncIterable<Buffer>): AsyncGenerator<stri
  * 0 to 3, and a plain line with the first digit of its timestamp. This saves an inspection, and before API version 1.42
  * there is no header for it.
  */
-async function* logFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Frame, void, undefined> {
+async function* logFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Iterable<Frame>, void, undefined> {
   const iterator = source[Symbol.asyncIterator]();
   try {
     const first = await iterator.next();
     if (first.done === true) return;
     const whole = prepend(first.value, iterator);
-    if ((first.value[0] ?? 0) <= 3) yield* frames(whole);
-    else for await (const line of lines(whole)) yield { stream: 'stdout', data: Buffer.from(`${line}\n`) };
+    if ((first.value[0] ?? 0) <= 3) yield* framesByChunk(whole);
+    else for await (const line of lines(whole)) yield [{ stream: 'stdout', data: Buffer.from(`${line}\n`) }];
   } finally {
     await iterator.return?.();
   }
@@ -136,7 +151,8 @@ function logLine(stream: Frame['stream'], { time, parts }: { time: string; parts
 
 /** Decode only complete lines, because a chunk may end in the middle of a character. */
 function textOf(parts: readonly Buffer[]): string {
-  return Buffer.concat(parts)
-    .toString('utf8')
-    .replace(/\r?\n$/, '');
+  const [first] = parts;
+  const bytes = first && parts.length === 1 ? first : Buffer.concat(parts);
+  const lineEnd = bytes.at(-1) === NEWLINE ? (bytes.at(-2) === RETURN ? 2 : 1) : 0;
+  return bytes.toString('utf8', 0, bytes.length - lineEnd);
 }
