@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import { chromium, type Browser, type Page, type Request } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { makeNode } from '../../src/znodes/index.js';
 import {
@@ -62,6 +62,26 @@ async function serve(example: string): Promise<URL> {
   return new URL(String(await once(child.stdout, 'data')));
 }
 
+/** Chromium drops a request that connects just when a container of another test starts or ends. A user would reload. */
+async function load(page: Page, address: string): Promise<void> {
+  const failures: string[] = [];
+  const note = (failed: Request): void => {
+    if (failed.method() === 'GET') failures.push(failed.failure()?.errorText ?? '');
+  };
+  await page.goto('about:blank');
+  page.on('requestfailed', note);
+  await page.goto(address).catch(async (error: unknown) => {
+    failures.push(String(error));
+    // Its error page comes a moment later, and would interrupt the next navigation.
+    await expect.poll(() => page.url(), { message: String(error) }).toMatch(/^chrome-error:/);
+  });
+  page.off('requestfailed', note);
+  if (failures.some((text) => text.includes('ERR_NETWORK_CHANGED'))) return load(page, address);
+  expect(failures).toEqual([]);
+}
+
+const dropNext = (page: Page, call: string) => page.route(`**/api/${call}`, (route) => route.abort(), { times: 1 });
+
 async function open(example: string, view: string): Promise<Page> {
   const [address, page] = await Promise.all([
     serve(example),
@@ -73,7 +93,7 @@ async function open(example: string, view: string): Promise<Page> {
     await page.close();
     expect(errors).toEqual([]);
   });
-  await page.goto(address.href);
+  await load(page, address.href);
   await page.goto(`${address.origin}/#/${view}`);
   return page;
 }
@@ -131,7 +151,7 @@ it('shows markup as text, hides secrets, follows changes, and leaves no watch', 
   await see(page, `/a/${markup}`);
   expect(await page.locator('td').count()).toBe(1);
   await page.getByRole('link', { name: markup }).click();
-  await page.reload();
+  await load(page, page.url());
   await see(page, `<b>${markup}</b>`);
   expect(await page.locator('main img, main b, :text-is("Edit")').count()).toBe(0);
   await put('/a/later', 'by keyboard');
@@ -150,6 +170,7 @@ it('creates, edits and removes with --write, and shows both texts in a conflict'
   await press(page, 'New child');
   await page.getByLabel('Name').fill('edited');
   await page.getByLabel('Your text').fill('first');
+  await dropNext(page, 'create');
   await press(page, 'Create');
   await see(page, /get \/edited[^]*first/);
   await press(page, 'Edit');
@@ -187,6 +208,7 @@ it('marks a deadlock as it comes, and leads to its sessions', async () => {
   await see(page, 'Deadlock: ');
   await page.locator('.box.stuck', { hasText: other.id }).click();
   await see(page, /holds\s+\/locks\/b/);
+  await dropNext(page, 'subscribe');
   await page.getByRole('link', { name: 'Services' }).click();
   await see(page, `zkd containers agent --cluster ${cluster.name}`);
 });

@@ -11,6 +11,7 @@ const GONE: Problem = {
   suggestions: ['zkd ui'],
 };
 const LINK = 'link';
+const MOST_ATTEMPTS = 5;
 
 const updates = new Map<string, Update>();
 const listeners = new Map<() => void, readonly string[]>();
@@ -18,21 +19,30 @@ const link: { greeting?: Greeting; problem?: Problem | undefined } = {};
 let subscribed = '';
 let subscribing = Promise.resolve();
 
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
 function announce(key: string): void {
   for (const [listener, keys] of listeners) if (keys.includes(key)) listener();
 }
 
+/**
+ * Chrome drops a request that connects just when a container starts or ends, so a failed one is sent again. No write
+ * happens twice by that: each needs the version that was read, or a name that is free.
+ */
 export async function post(call: string, body: object, signal: AbortSignal | null = null): Promise<Response | Problem> {
-  try {
-    const response = await fetch(`/api/${call}`, {
-      method: 'POST',
-      body: JSON.stringify(body),
-      headers: { authorization: `Bearer ${readToken()}` },
-      signal,
-    });
-    return response.ok ? response : ((await response.json()) as Problem);
-  } catch {
-    return GONE;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const response = await fetch(`/api/${call}`, {
+        method: 'POST',
+        body: JSON.stringify(body),
+        headers: { authorization: `Bearer ${readToken()}` },
+        signal,
+      });
+      return response.ok ? response : ((await response.json()) as Problem);
+    } catch {
+      if (attempt === MOST_ATTEMPTS || signal?.aborted) return GONE;
+      await sleep(100);
+    }
   }
 }
 
@@ -82,7 +92,7 @@ export async function stayConnected(): Promise<never> {
     over.abort();
     link.problem = problem;
     announce(LINK);
-    await new Promise((resolve) => setTimeout(resolve, 1000));
+    await sleep(1000);
   }
 }
 
