@@ -4,7 +4,7 @@ import { nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/ind
 import { hasReason } from '../../errors.js';
 import { walk } from '../../znodes/index.js';
 import type { ElectionState, LockState, QueuedNode } from './contender.js';
-import { inspectElection, inspectLock } from './inspect.js';
+import { declarationOf, inspectElection, inspectLock } from './inspect.js';
 import { looksLikeLeader, queueOf } from './known-systems.js';
 import { readName } from './layouts.js';
 import { MINIMUM_HOLD_NODE } from './minimum-hold-node.js';
@@ -43,16 +43,16 @@ export async function findElections(
 ): Promise<FoundStates<ElectionState<QueuedNode>>> {
   const { states, denied } = await findStates(session, request, async (path) => {
     const { state, others } = await inspectElection(session, path);
-    return [state, ...others].filter(
-      ({ recipe }) =>
-        recipe === 'curator-selector' ||
-        recipe === 'kazoo-election' ||
-        recipe === 'go-zookeeper-lock' ||
-        !LOCK_RECIPES.test(recipe),
-    );
+    return [state, ...others].filter(mayBeElection);
   });
   const queues = new Set(states.map(queueOf));
   return { states: states.filter(({ path }) => !queues.has(path)), denied };
+}
+
+function mayBeElection({ recipe, leader, candidates }: ElectionState<QueuedNode>): boolean {
+  // zkd uses these names for locks only.
+  if (recipe === 'curator-selector') return [leader, ...candidates].some((one) => one && !declarationOf(one));
+  return recipe === 'kazoo-election' || recipe === 'go-zookeeper-lock' || !LOCK_RECIPES.test(recipe);
 }
 
 async function findStates<State extends { readonly recipe: string; readonly path: string }>(

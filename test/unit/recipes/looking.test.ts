@@ -76,6 +76,12 @@ describe('what is found below a path', () => {
       '/a/two kazoo-election',
     ]);
   });
+
+  it('is no election where all contenders are commands of "lock run"', async () => {
+    for (const path of ['/own', '/mixed']) server.put(`${path}/${curator.mutex(1)}`, { data: '{"zkd":{"pid":7}}' });
+    server.put(`/mixed/${curator.mutex(2)}`);
+    expect(summaryOf(await findElections(session, { root: '/', signal }))).toEqual(['/mixed curator-selector']);
+  });
 });
 
 describe('looking at one path', () => {
