@@ -42,7 +42,8 @@ export const electionList = (style: Style): ListView<ElectionState> => ({
   ],
 });
 
-export const sessionList = (style: Style, hasWatches: boolean): ListView<SessionEntry> => ({
+/** `ownId` is the session of the command that lists them. */
+export const sessionList = (style: Style, hasWatches: boolean, ownId: string): ListView<SessionEntry> => ({
   name: ({ id }) => id,
   columns: [
     { title: 'SESSION', cell: ({ id }) => id },
@@ -56,6 +57,10 @@ export const sessionList = (style: Style, hasWatches: boolean): ListView<Session
     ...(hasWatches ? [{ title: 'WATCHES', cell: ({ watches }: SessionEntry) => String(watches ?? '-') }] : []),
     { title: 'LAST', wide: true, cell: ({ lastOperation }) => lastOperation ?? '-' },
     { title: 'OWNER', cell: ({ owner }) => describeOwner(owner) },
-    { title: 'NOTE', cell: ({ containerGone }) => (containerGone ? style.bad('container gone') : '') },
+    {
+      title: 'NOTE',
+      cell: ({ id, containerGone }) =>
+        containerGone ? style.bad('container gone') : id === ownId ? 'this command' : '',
+    },
   ],
 });

@@ -26,12 +26,15 @@ The members are asked with the four-letter words cons and dump, which ensembles 
 
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(SessionLs);
-    const { sessions } = await this.inquire(flags, (inquiry) => reportSessions(inquiry, flags.watches));
+    const { sessions, ownId } = await this.inquire(flags, async (inquiry) => ({
+      ...(await reportSessions(inquiry, flags.watches)),
+      ownId: inquiry.session.id,
+    }));
     const result = { sessions };
     if (this.jsonEnabled()) return result;
     const { sessionList } = await import('../../cli/render/lock-list.js');
     const style = this.style.stdout;
-    await this.printList(sessions, result, sessionList(style, flags.watches), flags.output);
+    await this.printList(sessions, result, sessionList(style, flags.watches, ownId), flags.output);
     return result;
   }
 }

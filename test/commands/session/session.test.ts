@@ -94,6 +94,12 @@ describe('session ls', () => {
     expect((await lines('-o', 'yaml'))[0]).toEqual(['sessions:']);
   });
 
+  it('marks its own session, and no other', async () => {
+    const [, other, own] = (await world.run('session:ls', [])).stdout.split('\n');
+    expect(other).toContain(client.id);
+    expect([other, own].map((line) => line?.endsWith(' this command'))).toEqual([false, true]);
+  });
+
   it('marks a session whose container is gone', async () => {
     await world.engine.stopContainer('worker-1', { timeoutMs: 0 });
     world.znodes.disconnect(client);
