@@ -67,7 +67,7 @@ const TEXTS: readonly (readonly [RegExp, EngineErrorReason])[] = [
   [/HTTP request to an HTTPS server|swarm does not have a leader|node lost leader status/i, 'unreachable'],
   [/network .* is ambiguous/i, 'network-ambiguous'],
   [/pool overlaps|non-overlapping|fully subnetted|overlapping IPv[46]|conflicts with network/i, 'subnet-taken'],
-  [/has active endpoints/i, 'network-in-use'],
+  [/has active endpoints|network \S+ is in use by task/i, 'network-in-use'],
   [/volume is in use/i, 'volume-in-use'],
   [
     /name .* is (?:already in use by|in use: container)|name conflicts with an existing object|(?:secret|config) \S+ already exists|network (?:with name .* already exists|name .* already used)/i,

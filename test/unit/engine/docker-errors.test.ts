@@ -32,6 +32,10 @@ describe('the words of an engine', () => {
     ['adding interface veth1 to bridge docker0 failed: route ip+net: no such network interface', 'other'],
     ['network zkd-dev is ambiguous (2 matches found on name)', 'network-ambiguous'],
     [`error while removing network: network n id ${ID} has active endpoints`, 'network-in-use'],
+    [
+      'rpc error: code = FailedPrecondition desc = network 4h2jxj9mjz4afdz0ugzq454dy is in use by task v82h2ots7wrkhoqpbmkv2too1',
+      'network-in-use',
+    ],
     ['Pool overlaps with other one on this address space', 'subnet-taken'],
     [
       'could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network',
