@@ -41,7 +41,7 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript })
       await page.goto(String(await once(child.stdout, 'data')));
     }
     async function memoryAfterReloads() {
-      for (let count = 0; count < 100; count += 1) await timeUntil('Versions', () => page.reload());
+      for (let count = 0; count < 200; count += 1) await timeUntil('Versions', () => page.reload());
       return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))[1]) / 1024;
     }
     try {
@@ -50,7 +50,7 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript })
       await timeUntil('first', () => show('znodes?path=/many'));
       const change = (text) => timeUntil(text, () => session.set('/many', Buffer.from(text)));
       figures.push(await against('ui, a change of a znode', 300, rounds(20), () => change(crypto.randomUUID())));
-      const memory = { name: 'ui, memory after 200 reloads', baseline: 'after 100', limit: 1.1, unit: 'MB' };
+      const memory = { name: 'ui, memory after 400 reloads', baseline: 'after 200', limit: 1.1, unit: 'MB' };
       figures.push(
         await compareSeveral({
           comparisons: [memory],
