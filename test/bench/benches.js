@@ -12,6 +12,7 @@ import { lockBenches } from './locks.js';
 import { timeProcess } from './measure.js';
 import { registryBenches } from './registry.js';
 import { secureBenches } from './secure.js';
+import { swarmBenches } from './swarm.js';
 import { uiBenches } from './ui.js';
 import { znodeBenches } from './znodes.js';
 
@@ -31,6 +32,7 @@ export function allBenches({ image, ...options }) {
   const topics = [
     ensembleBenches,
     secureBenches,
+    swarmBenches,
     backupBenches,
     historyBenches,
     doctorBenches,

@@ -104,7 +104,7 @@ describe('a host', () => {
     await seeBack('host3');
   });
 
-  // How long it takes: swarm-speed.test.ts.
+  // How long it takes: test/bench/swarm.js.
   it('that loses its power with the leader does not stop the others, and comes back with its data', async () => {
     const lost = await leaderOf('host1');
     const [first = '', second = ''] = ['host1', 'host2', 'host3'].filter((host) => host !== lost);

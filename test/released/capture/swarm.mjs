@@ -1,18 +1,9 @@
 // The sample of an ensemble on a swarm, which is made on a host of its own (test/support/machines/swarm-hosts.ts).
-import { join } from 'node:path';
-import { build } from 'rolldown';
+import { loadSwarmHosts } from '../../support/machines/load-swarm-hosts.js';
 import { filesIn } from './describe.mjs';
-import { checkout, docker, IMAGE, replaceCredentialIn, replaced, root, toJson, write } from './release.mjs';
+import { checkout, docker, IMAGE, replaceCredentialIn, replaced, toJson, write } from './release.mjs';
 
 const NAME = 'oldswarm';
-
-async function loadHosts() {
-  // As deep in the project as its source, so that it finds the same files.
-  const file = join(root, '.cache/capture/swarm-hosts.js');
-  const input = join(root, 'test/support/machines/swarm-hosts.ts');
-  await build({ input, platform: 'node', external: /^[^./]/, output: { file, codeSplitting: false } });
-  return (await import(file)).swarmHosts(['host1']);
-}
 
 async function inspectAll(kind, ...filter) {
   const ids = (await docker(kind, 'ls', '--quiet', ...filter)).split('\n');
@@ -41,7 +32,7 @@ async function describeSwarm() {
 }
 
 export async function captureSwarm() {
-  const hosts = await loadHosts();
+  const hosts = await loadSwarmHosts(['host1']);
   const { DOCKER_HOST = '' } = process.env;
   try {
     await hosts.boot();

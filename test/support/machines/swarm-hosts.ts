@@ -37,7 +37,7 @@ export function useSwarmHosts(names: readonly string[]): SwarmHosts {
   return hosts;
 }
 
-/** @public test/released/capture loads it, outside of vitest. */
+/** @public For load-swarm-hosts.js. */
 export function swarmHosts(names: readonly string[]): SwarmHosts & Record<'boot' | 'destroy', () => Promise<void>> {
   const hosts = new Map<string, NamespacedEngine>();
   let wires: { readonly pid: number | undefined; end(): Promise<unknown> } | undefined;

@@ -1,0 +1,111 @@
+// An ensemble on a swarm of three hosts, which are engines in namespaces of their own. That takes root.
+import { fileURLToPath } from 'node:url';
+import { loadSwarmHosts } from '../support/machines/load-swarm-hosts.js';
+import { SETUP_CACHE } from './cache.js';
+import { findKazoo } from './kazoo.js';
+import { against, compareSeveral } from './measure.js';
+
+const NAMES = ['host1', 'host2', 'host3'];
+const CONNECT = NAMES.map((name) => `${name}:2181`).join(',');
+const UP = 'zkd cluster up zk --swarm --yes --client-port 2181';
+/** `syncLimit` ticks, and three seconds for the election. */
+const PAUSE_GOAL_MS = 5 * 2000 + 3000;
+
+const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
+const shellLine = (...words) => words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ');
+const node = (script, ...args) => shellLine(process.execPath, pathOf(script), ...args);
+
+/** With the heap and the Java options of zkd. */
+const member = (name, index) => `
+  zk${index + 1}:
+    image: zkd/zookeeper:3.9
+    environment:
+      ZOO_MY_ID: ${index + 1}
+      ZOO_SERVERS: ${NAMES.map((host, at) => `server.${at + 1}=${host}:2888:3888;2181`).join(' ')}
+      ZOO_4LW_COMMANDS_WHITELIST: srvr
+      ZK_SERVER_HEAP: 256
+      SERVER_JVMFLAGS: -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Xms64m -XX:MetaspaceSize=64m
+      JMXDISABLE: "true"
+    networks: { all: { aliases: [${name}] } }
+    ports: [{ target: 2181, published: 2181, mode: host }]
+    deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.hostname==${name}] } }`;
+const STACK = `version: "3.8"\nservices:${NAMES.map(member).join('')}\nnetworks: { all: { attachable: true } }\n`;
+
+/** `work` gets the hosts, and a function that runs a command on one of them and fails if that takes two minutes. */
+async function onSwarm(work) {
+  const hosts = await loadSwarmHosts(NAMES);
+  async function run(command, host = 'host1') {
+    const { exitCode, all } = await hosts.run(host, shellLine('timeout', '120', 'bash', '-c', command));
+    if (exitCode !== 0) throw new Error(`${command} ended with ${exitCode}\n${all}`);
+    return all;
+  }
+  try {
+    await hosts.boot();
+    await run('docker swarm init --advertise-addr 10.0.0.1');
+    const token = await run('docker swarm join-token --quiet manager');
+    for (const host of NAMES.slice(1)) await run(`docker swarm join --token ${token} 10.0.0.1:2377`, host);
+    return await work(run, hosts);
+  } finally {
+    await hosts.destroy();
+  }
+}
+
+async function createAndChange(run) {
+  async function timeOf(command) {
+    const startedAt = performance.now();
+    await run(command);
+    return performance.now() - startedAt;
+  }
+  await run(`printf %s ${shellLine(STACK)} >zk.yaml`);
+  const deployed = await timeOf(
+    `docker stack deploy --resolve-image never -c zk.yaml s && ${node('swarm/await-quorum.js', ...NAMES)}`,
+  );
+  // "stack rm" leaves the network if a task still uses it.
+  await run('docker stack rm s; while docker network ls | grep -q s_all; do docker network rm s_all; sleep 0.5; done');
+  const [created, changed] = [await timeOf(UP), await timeOf('zkd cluster up zk --heap 200m')];
+  await run('zkd cluster down zk --volumes');
+  return [deployed, created, 20_000, changed];
+}
+
+/** The longest pauses of zkd's client, kazoo and Curator, while the host of the leader loses its power. */
+async function loseLeader(run, hosts) {
+  await run(UP);
+  const lost = NAMES[JSON.parse(await run('zkd cluster status zk --json')).cluster.leader - 1];
+  const other = NAMES.find((name) => name !== lost);
+  const curator = ['-cp', `${SETUP_CACHE}/curator/*`, pathOf('../support/clients/curator/Writer.java')];
+  const writers = [
+    node('swarm/writer.js', CONNECT),
+    shellLine(...findKazoo().command('writer.py'), CONNECT),
+    shellLine('java', '-Xmx128m', ...curator, CONNECT, 'no-tracker', '/curator'),
+  ];
+  const writing = Promise.all(
+    writers.map((writer) => run(`sleep 60 | timeout 60 ${writer} 2>&1 | ${node('swarm/longest-pause.js')}`, other)),
+  );
+  const [pauses] = await Promise.all([writing, run('sleep 15').then(() => hosts.cutPower(lost))]);
+  return pauses.map(Number);
+}
+
+export const swarmBenches = ({ rounds }) => ({
+  swarm: () =>
+    onSwarm((run) =>
+      compareSeveral({
+        comparisons: [
+          { name: 'cluster up --swarm', baseline: 'docker stack deploy, tuned as zkd does', limit: 1.2 },
+          { name: 'a changed heap, three hosts', baseline: 'its goal', limit: 1 },
+        ],
+        rounds: rounds(3),
+        measure: () => createAndChange(run),
+      }),
+    ),
+  async 'lost-host'() {
+    const [own, kazoo, curator] = await onSwarm(loseLeader);
+    const name = "pause of a writer, the leader's host lost";
+    const others = await compareSeveral({
+      comparisons: ['kazoo', 'Curator'].map((baseline) => ({ name, baseline })),
+      rounds: 1,
+      isWarm: true,
+      measure: () => [kazoo, own, curator, own],
+    });
+    return [...(await against(name, PAUSE_GOAL_MS, 1, () => own)), ...others];
+  },
+});
