@@ -91,8 +91,14 @@ export async function startContainedEngine(kind: EngineKind, images: readonly st
     ];
     const command = [name, 'sh', '-c', script(`${serve} unix://${socket}`)];
     await execa('docker', ['run', '--detach', '--name', name, ...PRIVILEGES, ...places, ...command]);
-    const { stdout: pid } = await execa('docker', ['inspect', '--format', '{{.State.Pid}}', name]);
-    const network = ['nsenter', `--net=/proc/${pid}/ns/net`];
+    // Not by the engine's process: podman's main thread sometimes stays in the network of a container that it has made.
+    const { stdout: namespace } = await execa('docker', [
+      'inspect',
+      '--format',
+      '{{.NetworkSettings.SandboxKey}}',
+      name,
+    ]);
+    const network = ['nsenter', `--net=${namespace}`];
     await execa('docker', ['save', '--output', join(folder, 'images.tar'), ...images]);
     process.env['DOCKER_HOST'] = `unix://${socket}`;
     startZkdThrough(network);
