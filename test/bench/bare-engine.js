@@ -38,9 +38,9 @@ export function call(method, path, body) {
   });
 }
 
-function mode(port) {
+function mode(server) {
   return new Promise((resolve) => {
-    const socket = createConnection({ host: '127.0.0.1', port });
+    const socket = createConnection(server);
     let text = '';
     socket.setTimeout(2000, () => socket.destroy());
     socket.on('connect', () => socket.write('srvr'));
@@ -81,7 +81,7 @@ export async function measureBareEngine(image, ports) {
         await call('POST', `/containers/${Id}/start`);
       }),
     );
-    await allAnswer(ports, 'three bare containers');
+    await allAnswer(published(ports), 'three bare containers');
     return performance.now() - startedAt;
   } finally {
     await Promise.all(containers.map((id) => call('DELETE', `/containers/${id}?force=1&v=1`)));
@@ -97,7 +97,7 @@ export async function measureBareRestarts(containers, ports) {
   const startedAt = performance.now();
   for (const container of containers) {
     await call('POST', `/containers/${container}/restart?t=10`);
-    await allAnswer(ports, 'three restarted containers');
+    await allAnswer(published(ports), 'three restarted containers');
   }
   return performance.now() - startedAt;
 }
@@ -107,14 +107,17 @@ export async function measureBareStarts(containers, ports) {
   await Promise.all(containers.map((container) => call('POST', `/containers/${container}/stop?t=10`)));
   const startedAt = performance.now();
   await Promise.all(containers.map((container) => call('POST', `/containers/${container}/start`)));
-  await allAnswer(ports, 'three started containers');
+  await allAnswer(published(ports), 'three started containers');
   return performance.now() - startedAt;
 }
 
-async function allAnswer(ports, what) {
+const published = (ports) => ports.map((port) => ({ host: '127.0.0.1', port }));
+
+/** Waits until all servers, each `{ host, port }`, answer with a mode. */
+export async function allAnswer(servers, what) {
   const startedAt = performance.now();
   for (;;) {
-    const modes = await Promise.all(ports.map(mode));
+    const modes = await Promise.all(servers.map(mode));
     if (modes.every(Boolean)) return;
     if (performance.now() - startedAt > 60_000) throw new Error(`${what} reach no quorum within 60 s`);
     await sleep(20);

@@ -1,6 +1,7 @@
 // An ensemble on a swarm of three hosts, which are engines in namespaces of their own. That takes root.
 import { fileURLToPath } from 'node:url';
 import { loadSwarmHosts } from '../support/machines/load-swarm-hosts.js';
+import { SERVER_JVMFLAGS } from './bare-engine.js';
 import { SETUP_CACHE } from './cache.js';
 import { findKazoo } from './kazoo.js';
 import { against, compareSeveral } from './measure.js';
@@ -8,6 +9,7 @@ import { against, compareSeveral } from './measure.js';
 const NAMES = ['host1', 'host2', 'host3'];
 const CONNECT = NAMES.map((name) => `${name}:2181`).join(',');
 const UP = 'zkd cluster up zk --swarm --yes --client-port 2181';
+const CHANGE_GOAL_MS = 20_000;
 /** `syncLimit` ticks, and three seconds for the election. */
 const PAUSE_GOAL_MS = 5 * 2000 + 3000;
 
@@ -24,7 +26,7 @@ const member = (name, index) => `
       ZOO_SERVERS: ${NAMES.map((host, at) => `server.${at + 1}=${host}:2888:3888;2181`).join(' ')}
       ZOO_4LW_COMMANDS_WHITELIST: srvr
       ZK_SERVER_HEAP: 256
-      SERVER_JVMFLAGS: -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Xms64m -XX:MetaspaceSize=64m
+      SERVER_JVMFLAGS: ${SERVER_JVMFLAGS}
       JMXDISABLE: "true"
     networks: { all: { aliases: [${name}] } }
     ports: [{ target: 2181, published: 2181, mode: host }]
@@ -64,7 +66,7 @@ async function createAndChange(run) {
   await run('docker stack rm s; while docker network ls | grep -q s_all; do docker network rm s_all; sleep 0.5; done');
   const [created, changed] = [await timeOf(UP), await timeOf('zkd cluster up zk --heap 200m')];
   await run('zkd cluster down zk --volumes');
-  return [deployed, created, 20_000, changed];
+  return [deployed, created, CHANGE_GOAL_MS, changed];
 }
 
 /** The longest pauses of zkd's client, kazoo and Curator, while the host of the leader loses its power. */
