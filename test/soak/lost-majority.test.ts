@@ -1,6 +1,6 @@
 /**
- * A voter whose data volume is gone must not vote before the others have told it everything (decision 4). Where they
- * are no quorum at first: test/soak/lost-data.test.ts.
+ * A voter whose data volume is gone must not vote before the others have told it everything. Where they are no quorum
+ * at first: test/soak/lost-data.test.ts.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import {

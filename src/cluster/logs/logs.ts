@@ -94,6 +94,7 @@ async function* readPast(
   try {
     for await (const line of engine.logs(container.id, options)) {
       position?.isNew(line);
+      // Field by field: over a full log, a spread is much slower.
       if (tail !== 0) yield { time: line.time, stream: line.stream, line: line.line, member: id };
     }
   } catch (error) {
