@@ -150,10 +150,12 @@ describe('an apply', () => {
       only,
     );
     await moment('staged');
-    await docker('kill', container);
+    // It would be done before a slow engine has killed the server.
+    hit.kill('SIGSTOP');
+    await docker('kill', container).finally(() => hit.kill('SIGCONT'));
     const { exitCode, stdout } = endOf(await hit);
-    expect(exitCode, stdout).toBe(6);
     await docker('start', container);
+    expect(exitCode, stdout).toBe(6);
     expect(await succeed(['config', 'apply', file, '--yes', '--timeout', '60s'], only)).toMatchObject({
       dryRun: false,
     });
