@@ -29,22 +29,28 @@ it.each(RELEASES)('whatever could be typed in %s can still be typed, and means t
 describe('a new flag', () => {
   const latest = readReleasedSurface(RELEASES.at(-1) ?? '');
 
-  it('reads no variable that scripts set for something else, and none if it destroys or opens something', () => {
+  it('reads no variable, except that --dry-run reads ZKD_DRY_RUN', () => {
     expect(findVariableBreaks(latest, current)).toEqual([]);
   });
 
   it.each([
-    ['cluster down', 'dry-run', 'ZKD_DRY_RUN', 1],
+    ['cluster up', 'flavour', undefined, 0],
+    ['cluster up', 'flavour', 'ZKD_FLAVOUR', 1],
     ['cluster status', 'connect', 'ZKD_CONNECT', 1],
     ['cluster down', 'volumes', 'ZKD_ALL_VOLUMES', 1],
-    ['cluster up', 'allow-plain', 'ZKD_ALLOW_PLAIN', 1],
+    ['cluster down', 'dry-run', 'ZKD_DRY_RUN', 1],
+    ['cluster start', 'dry-run', 'ZKD_DRY_RUN', 0],
+    ['new command', 'dry-run', 'ZKD_DRY_RUN', 0],
+    ['new command', 'dry-run', undefined, 1],
+    ['new command', 'flavour', 'ZKD_FLAVOUR', 1],
     ['new command', 'port', 'ZKD_PORT', 1],
-    ['new command', 'mode', 'ZKD_LOCK_MODE', 1],
-    ['new command', 'session', 'ZKD_SESSION', 1],
+    ['new command', 'server', 'ZKD_CONNECT', 1],
     ['new command', 'connect', 'ZKD_CONNECT', 0],
-    ['cluster up', 'flavour', 'ZKD_FLAVOUR', 0],
-  ])('"%s --%s" from %s would be %i breaks', (words, name, variable, count) => {
-    const command = { arguments: [], exits: [], runsCommand: false, aliases: [], flags: { [name]: { variable } } };
+    ['new command', 'root', 'ZKD_ROOT', 1],
+    ['config new', 'root', 'ZKD_ROOT', 0],
+  ])('"%s --%s" with the variable %s counts as %i breaks', (words, name, variable, count) => {
+    const flag = variable === undefined ? {} : { variable };
+    const command = { arguments: [], exits: [], runsCommand: false, aliases: [], flags: { [name]: flag } };
     expect(findVariableBreaks(latest, { ...latest, commands: { [words]: command } })).toHaveLength(count);
   });
 });

@@ -38,6 +38,7 @@ async function load() {
       ...Object.fromEntries(['surface', 'json-types'].map((name) => [name, join(here, `${name}.ts`)])),
     },
     platform: 'node',
+    moduleTypes: { '.sh': 'text', '.pl': 'text' },
     external: /^[^./]/,
     output: { dir: join(folder, 'built'), format: 'esm' },
     logLevel: 'warn',

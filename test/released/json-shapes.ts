@@ -159,8 +159,8 @@ const fewest = (all: readonly (readonly string[])[]): readonly string[] | undefi
   all.reduce((best, one) => (one.length < best.length ? one : best), all[0] ?? []);
 
 /**
- * Calls that were usage errors in every release may print a document of their own. Each is known by a field that the
- * released document does not have.
+ * A call that was a usage error in a release may print a document of its own. Each is known by a field that the
+ * document of that release does not have.
  */
 const NEW_CALLS: Readonly<Record<string, string>> = { 'lock inspect': 'locks', 'leader inspect': 'elections' };
 
@@ -174,6 +174,12 @@ function withoutNewCalls(command: string, shape: Fields | string, { objects }: N
     .join(' | ');
 }
 
+/** Returns whether a release already had the command's new call, whose document is then frozen like any other. */
+function hasNewCall(released: Shapes, command: string): boolean {
+  const shape = released.results[command] ?? {};
+  return withoutNewCalls(command, shape, released) !== shape;
+}
+
 /** What a script may stumble over that was written for the released documents; additions are nothing of that. */
 export function findJsonBreaks(released: Shapes, current: Shapes): readonly string[] {
   const comparison = new Comparison(released, current);
@@ -181,7 +187,8 @@ export function findJsonBreaks(released: Shapes, current: Shapes): readonly stri
     Object.entries(released[kind]).flatMap(([command, shape]) => {
       const [now, where] = [current[kind][command], `zkd ${command} --json${kind === 'lines' ? ', on each line' : ''}`];
       if (now === undefined) return [`${where}: no such document is found any more`];
-      return comparison.shapes(shape, withoutNewCalls(command, now, current)).map((what) => `${where}: ${what}`);
+      const compared = hasNewCall(released, command) ? now : withoutNewCalls(command, now, current);
+      return comparison.shapes(shape, compared).map((what) => `${where}: ${what}`);
     }),
   );
   const collected = new Comparison(released, current, true);
@@ -227,7 +234,7 @@ export function findStrays(released: Shapes, command: string, printed: string): 
   if (shapes.length === 0) return [];
   const failure = released.results['COMMAND that fails'] ?? {};
   return documentsIn(printed).flatMap((document) => {
-    if (isOfNewCall(command, document)) return [];
+    if (isOfNewCall(command, document) && !hasNewCall(released, command)) return [];
     const types = (isFailure(document) ? [failure] : shapes).map((shape) => typeOf(shape, released));
     return fewest(types.map((type) => strays(document, type, released, ''))) ?? [];
   });

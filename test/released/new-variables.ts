@@ -1,41 +1,38 @@
-/** Which variables a flag that is not released may read. Pure. */
+/** Checks which variables the flags read that no release has. Pure. */
 import type { Surface } from './surface.js';
 
-/** They say where zkd connects and how it prints, and mean the same to every command. */
+/** These variables select the connection and the output, and mean the same to every command. */
 const GENERAL = /^ZKD_(AUTH_FILE|CLUSTER|CONNECT|CONTEXT|DOCKER_HOST|OUTPUT|QUIET|(SESSION_)?TIMEOUT|TLS(_\w+)?)$/;
-/** Words in the names of flags that destroy or open something. */
-const DANGEROUS = [
-  ...['yes', 'force', 'accept', 'volumes', 'prune', 'remove', 'replace', 'rebuild', 'overwrite', 'kill'],
-  ...['allow', 'insecure', 'bind', 'publish', 'listen', 'write'],
-];
 
-/** Includes those that each topic may have of its own, such as `ZKD_LOCK_MODE`. */
-function variablesOf({ commands, variables }: Surface): ReadonlySet<string> {
-  const ofFlags = Object.entries(commands).flatMap(([words, { flags }]) => {
-    const topic = `ZKD_${words.split(' ', 1).join('').toUpperCase()}_`;
-    return Object.values(flags).flatMap(({ variable }) =>
-      variable ? [variable, variable.replace('ZKD_', topic)] : [],
-    );
-  });
-  return new Set([...variables, ...ofFlags]);
+/** Returns whether a new command may share a released flag with its variable: a general one, or its topic's root. */
+function isShared(latest: Surface, command: string, flag: string, variable: string): boolean {
+  if (variable === 'ZKD_ROOT')
+    return latest.commands[command.replace(/ .*/, ' ls')]?.flags[flag]?.variable === variable;
+  if (!GENERAL.test(variable)) return false;
+  return Object.values(latest.commands).some(({ flags }) => flags[flag]?.variable === variable);
 }
 
-/** Finds new flags that a variable would set which a script has exported for another purpose. */
+/** Returns what is wrong with the variable of one flag, if anything is. */
+function findProblem(latest: Surface, command: string, flag: string, variable?: string): string | undefined {
+  const released = latest.commands[command];
+  const releasedFlag = released?.flags[flag];
+  if (releasedFlag) {
+    // The loss of a variable is reported by findSurfaceBreaks.
+    if (variable === undefined || variable === releasedFlag.variable) return undefined;
+    return `reads ${variable}, which it did not read when it was released`;
+  }
+  if (flag === 'dry-run') return variable === 'ZKD_DRY_RUN' ? undefined : 'is new and must read ZKD_DRY_RUN';
+  if (variable === undefined) return undefined;
+  if (!released && isShared(latest, command, flag, variable)) return undefined;
+  return `reads ${variable}, but new flags read no variable`;
+}
+
+/** Returns the flags that break the rule: new flags read no variable, except that `--dry-run` reads ZKD_DRY_RUN. */
 export function findVariableBreaks(latest: Surface, current: Surface): readonly string[] {
-  const released = variablesOf(latest);
-  return Object.entries(current.commands).flatMap(([words, { flags }]) =>
-    Object.entries(flags).flatMap(([name, { variable }]) => {
-      const before = latest.commands[words];
-      if (variable === undefined || before?.flags[name]?.variable === variable) return [];
-      const reads = `zkd ${words}: --${name} reads ${variable}`;
-      if (name.split('-').some((word) => DANGEROUS.includes(word)))
-        return [`${reads}, but destroys or opens something`];
-      // All commands of a topic have to look at the same root.
-      const hasTopicRoot =
-        variable === 'ZKD_ROOT' && latest.commands[words.replace(/ .*/, ' ls')]?.flags[name]?.variable === variable;
-      if (!before && hasTopicRoot) return [];
-      if (!released.has(variable) || (!before && GENERAL.test(variable))) return [];
-      return [`${reads}, which scripts set for other commands`];
+  return Object.entries(current.commands).flatMap(([command, { flags }]) =>
+    Object.entries(flags).flatMap(([flag, { variable }]) => {
+      const problem = findProblem(latest, command, flag, variable);
+      return problem === undefined ? [] : [`zkd ${command}: --${flag} ${problem}`];
     }),
   );
 }

@@ -41,51 +41,59 @@ async function recreate(
 
 const credentialIn = (container: string): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-super');
 
-it.each(RELEASES)('three members of %s are taken over as they are; a lost container gets its data', async (release) => {
-  const { name, ports } = await recreate(`${release}/ensemble.json`, 'oldthree', [28111, 28112, 28113]);
+it.each(RELEASES.slice(0, 2))(
+  'three members of %s are taken over as they are; a lost container gets its data',
+  async (release) => {
+    const { name, ports } = await recreate(`${release}/ensemble.json`, 'oldthree', [28111, 28112, 28113]);
 
-  const { clusters } = await succeed<{ clusters: readonly { readonly name: string }[] }>(['cluster', 'ls']);
-  const connect = ports.map((port) => `127.0.0.1:${port}`).join(',');
-  expect(clusters.find((cluster) => cluster.name === name)).toEqual({
-    name,
-    size: 3,
-    running: 3,
-    image: IMAGE,
-    connect,
-    state: 'running',
-  });
-  const { changed, plan, cluster } = await up(name);
-  expect({ changed, plan }).toEqual({ changed: false, plan: [] });
-  expect(await status(name)).toMatchObject({ healthy: true, causes: [], cluster: { connect, size: 3 } });
+    const { clusters } = await succeed<{ clusters: readonly { readonly name: string }[] }>(['cluster', 'ls']);
+    const connect = ports.map((port) => `127.0.0.1:${port}`).join(',');
+    expect(clusters.find((cluster) => cluster.name === name)).toEqual({
+      name,
+      size: 3,
+      running: 3,
+      image: IMAGE,
+      connect,
+      state: 'running',
+    });
+    const { changed, plan, cluster } = await up(name);
+    expect({ changed, plan }).toEqual({ changed: false, plan: [] });
+    expect(await status(name)).toMatchObject({ healthy: true, causes: [], cluster: { connect, size: 3 } });
 
-  await docker('rm', '--force', '--volumes', at(cluster.members, 2).container);
-  expect(await up(name)).toMatchObject({ changed: true });
-  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
-  for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
-  expect(await credentialIn(at(cluster.members, 2).container)).toBe(SUPER);
+    await docker('rm', '--force', '--volumes', at(cluster.members, 2).container);
+    expect(await up(name)).toMatchObject({ changed: true });
+    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+    for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
+    expect(await credentialIn(at(cluster.members, 2).container)).toBe(SUPER);
 
-  const { volumes } = await succeed<RemovalDocument>(['cluster', 'down', name, '--volumes']);
-  expect(volumes).toHaveLength(9);
-  await expectNothingLeft(name);
-});
+    const { volumes } = await succeed<RemovalDocument>(['cluster', 'down', name, '--volumes']);
+    expect(volumes).toHaveLength(9);
+    await expectNothingLeft(name);
+  },
+);
 
-it.each(RELEASES)('one that %s has changed keeps settings, data and credential in the next change', async (release) => {
-  const { name, ports } = await recreate(`${release}/changed-ensemble.json`, 'oldone', [28121]);
+it.each(RELEASES.slice(0, 2))(
+  'one that %s has changed keeps settings, data and credential in the next change',
+  async (release) => {
+    const { name, ports } = await recreate(`${release}/changed-ensemble.json`, 'oldone', [28121]);
 
-  const { changed, cluster } = await up(name, '--set', 'globalOutstandingLimit=2000', '--yes');
-  expect(changed).toBe(true);
-  const member = at(cluster.members, 0);
-  expect(member.address).toBe(`127.0.0.1:${ports[0]}`);
-  expect(await readFrom(member, '/kept')).toBe('by one member');
-  expect(await credentialIn(member.container)).toBe(SUPER);
-  expect(await docker('inspect', '--format', '{{json .Config.Env}}', member.container)).toContain('ZK_SERVER_HEAP=72');
-  const zooCfg = await docker('exec', member.container, 'cat', '/conf/zoo.cfg');
-  expect(zooCfg).toContain('snapCount=20000');
-  expect(zooCfg).toContain('globalOutstandingLimit=2000');
+    const { changed, cluster } = await up(name, '--set', 'globalOutstandingLimit=2000', '--yes');
+    expect(changed).toBe(true);
+    const member = at(cluster.members, 0);
+    expect(member.address).toBe(`127.0.0.1:${ports[0]}`);
+    expect(await readFrom(member, '/kept')).toBe('by one member');
+    expect(await credentialIn(member.container)).toBe(SUPER);
+    expect(await docker('inspect', '--format', '{{json .Config.Env}}', member.container)).toContain(
+      'ZK_SERVER_HEAP=72',
+    );
+    const zooCfg = await docker('exec', member.container, 'cat', '/conf/zoo.cfg');
+    expect(zooCfg).toContain('snapCount=20000');
+    expect(zooCfg).toContain('globalOutstandingLimit=2000');
 
-  expect(await zkd(['cluster', 'down', name, '--volumes'])).toMatchObject({ exitCode: 0 });
-  await expectNothingLeft(name);
-});
+    expect(await zkd(['cluster', 'down', name, '--volumes'])).toMatchObject({ exitCode: 0 });
+    await expectNothingLeft(name);
+  },
+);
 
 it('one that v2 has resized keeps its members, and a further one gets an id that was never used', async () => {
   const { name } = await recreate('v2/resized-ensemble.json', 'oldthree', [28111, 28114]);

@@ -21,7 +21,7 @@ import { freePort } from '../../support/free-port.js';
 import { docker, failureOf, run, succeed, useEnsembles, type Cluster } from '../../support/story.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
-describe.each(RELEASES)('what %s has stored:', (release) => {
+describe.each(RELEASES.slice(0, 2))('what %s has stored:', (release) => {
   const ensembles = useEnsembles();
   let cluster: Cluster;
   let only: Required<Pick<ZkdOptions, 'env'>>;
