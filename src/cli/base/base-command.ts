@@ -71,6 +71,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
    * printed, and a failure is also one line.
    */
   protected isStream = false;
+  /** Whether a signal is the normal way to end the command. Then it prints no error, but keeps its exit code. */
+  protected runsUntilInterrupted = false;
   protected readonly report = new ChildReport();
 
   #target: CommandTarget = { topic: '', typed: {}, implied: {} };
@@ -158,19 +160,15 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     return this.terminal.interactive ? askConsent : undefined;
   }
 
-  /**
-   * Runs work that goes on until the user ends it or the reader of stdout has gone. A signal is then no error, except
-   * for programs: with `--json`, and if they have to tell zkd's exit code from a child's.
-   */
+  /** Runs work until the reader of stdout has gone, or until a signal, which rejects with its reason. */
   protected async stream(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    this.runsUntilInterrupted = true;
     const interruption = this.interruption();
     const signal = AbortSignal.any([interruption, this.#readerGone.signal]);
     await work(signal).catch((error: unknown) => {
       if (error !== signal.reason && error !== interruption.reason) throw error;
     });
-    if (!interruption.aborted) return;
-    if (this.jsonEnabled() || this.endsAsChild) throw interruption.reason;
-    this.endWith((interruption.reason as ZkdError).code);
+    interruption.throwIfAborted();
   }
 
   override logJson(document: object | undefined): void {
@@ -363,8 +361,9 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     const bare = toFailure(error, this.words, Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true }));
     const exitCode = bare.exitCode + (this.endsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
     const failure: Failure = { ...bare, exitCode, suggestions: this.onTarget(bare.suggestions) };
+    const isNormalEnd = this.runsUntilInterrupted && error === this.#interruption?.signal.reason;
     if (this.jsonEnabled()) this.logJson({ error: failure });
-    else this.context.stderr.write(`${formatFailure(failure, error, this.style.stderr)}\n`);
+    else if (!isNormalEnd) this.context.stderr.write(`${formatFailure(failure, error, this.style.stderr)}\n`);
     if (this.context.env['ZKD_DEBUG'] && error.stack) this.context.stderr.write(`${asTalk(error.stack)}\n`);
     process.exitCode = exitCode;
     if (this.endsAsChild) await this.reportFailure(failure);

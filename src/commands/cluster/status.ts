@@ -76,6 +76,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
 
   /** Runs until there is an error or the reader has gone. Returns the last status. */
   async #watch(check: Check, intervalMs: number): Promise<StatusResult> {
+    this.runsUntilInterrupted = true;
     const screen = await this.#screen();
     let last: StatusResult | undefined;
     try {

@@ -75,6 +75,7 @@ An existing record of the same container is replaced. If the record belongs to a
       if (isPersistent) return registered;
       // Print the document now, because the command only ends after a signal or a failure.
       this.isStream = true;
+      this.runsUntilInterrupted = true;
       if (this.jsonEnabled()) this.logJson(registered);
       await this.#hold(session, engine, registered, signal);
       return registered;

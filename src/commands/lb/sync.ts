@@ -69,6 +69,7 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
 
   async #watch(flags: Parameters<LbSync['session']>[0], names: readonly string[]): Promise<SyncResult> {
     this.isStream = true;
+    this.runsUntilInterrupted = true;
     const engine = await this.engine(flags);
     const { registryId, windowMs } = await this.inSession(flags, async (session) => {
       const id = await identifyRegistry(session);

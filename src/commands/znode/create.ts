@@ -117,6 +117,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
       if (!flags.ephemeral) return { path };
       // Print the document now, because the command only ends after a signal or a failure.
       this.isStream = true;
+      this.runsUntilInterrupted = true;
       if (this.jsonEnabled()) this.logJson({ path });
       return holdNode(session, path, (isThere) => {
         if (isThere) this.talk('Connected again');

@@ -129,7 +129,7 @@ describe('cluster status --watch', () => {
     ]);
     expect(stdout).toMatch(/^\d{4}-\S+Z\nzk: healthy, [^]*\n\n\d{4}-\S+Z\nzk: unhealthy, [^]*member 2: paused\n$/);
     expect(stdout.match(/^ID /gm)).toHaveLength(2);
-    expect(stderr).toBe('Error: Interrupted by SIGINT\n');
+    expect(stderr).toBe('');
     expect(exitCode).toBe(130);
   });
 
@@ -144,7 +144,7 @@ describe('cluster status --watch', () => {
       [(soFar) => soFar.stderr.includes('answers again'), nothing],
     ]);
     expect(stderr).toBe(
-      'Warning: Engine does not answer; trying again until it answers\nThe container engine answers again\nError: Interrupted by SIGINT\n',
+      'Warning: Engine does not answer; trying again until it answers\nThe container engine answers again\n',
     );
     expect(stdout.match(/^ID /gm)).toHaveLength(1);
     expect(exitCode).toBe(130);

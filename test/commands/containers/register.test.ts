@@ -70,7 +70,7 @@ describe('containers register', () => {
     const { exitCode, stdout, stderr } = await world.run('register', [...WEB, '--id', 'one'], onceShown(pressCtrlC));
     expect([exitCode, stdout]).toEqual([130, expect.stringMatching(/^\/docker\/web\/one: [\d.]+:80\n$/) as string]);
     expect(during).toMatch(/^0x/);
-    expect(stderr).not.toContain('has ended');
+    expect(stderr).not.toMatch(/has ended|Error/);
     expect(world.znodes.tree.stat('/docker/web/one')).toBeNull();
   });
 

@@ -243,8 +243,9 @@ describe('znode create', () => {
       seen.push(world.znodes.text('/held'));
       signal('SIGINT');
     };
-    const { stdout, exitCode } = await world.run('create', ['/held', 'me', '--ephemeral'], onceShown(pressCtrlC));
-    expect({ stdout, exitCode, seen }).toEqual({ stdout: '/held\n', exitCode: 130, seen: ['me'] });
+    const held = await world.run('create', ['/held', 'me', '--ephemeral'], onceShown(pressCtrlC));
+    expect(held).toMatchObject({ stdout: '/held\n', stderr: '', exitCode: 130 });
+    expect(seen).toEqual(['me']);
     expect(world.znodes.text('/held')).toBeUndefined();
     const json = await world.run('create', ['/held', 'me', '--ephemeral', '--json'], onceShown(pressCtrlC));
     const lines = json.stdout.trimEnd().split('\n');

@@ -36,6 +36,15 @@ describe('znode watch', () => {
     );
   });
 
+  it('with a command prints no error at Ctrl-C, only whose exit code it is', async () => {
+    const signal = signalsFromNow();
+    const pressCtrlC = stepByStep(() => signal('SIGINT'));
+    expect(await world.run('watch', ['/app', '--', 'true'], pressCtrlC)).toMatchObject({
+      stderr: `Watching "/app"\nzkd: exit code 130 is zkd's own, not the command's\n`,
+      exitCode: 130,
+    });
+  });
+
   it('prints the documents of the contract with --json', async () => {
     const signal = signalsFromNow();
     const steps = stepByStep(
