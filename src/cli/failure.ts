@@ -6,6 +6,7 @@ import { ZkdError, messageOf } from '../errors.js';
 import { exitNumber, type ExitCodeName } from '../exit-codes.js';
 import { nearest, nearestCommands } from '../runtime/text/nearest.js';
 import { asTalk, type Style } from './terminal/style.js';
+import { wrapMessage } from './terminal/wrap.js';
 
 /** The document printed under `error` with `--json`. */
 export interface Failure {
@@ -102,7 +103,7 @@ const bareWords = (text: string): string =>
   text.replace(/^HTTP \d+: /, '').replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1');
 
 /** The text for people: the message, the cause, and suggestions. */
-export function formatFailure(failure: Failure, error: unknown, style: Style): string {
+export function formatFailure(failure: Failure, error: unknown, style: Style, width = Infinity): string {
   const cause = error instanceof Error && error.cause !== undefined ? messageOf(error.cause) : '';
   const lines = [`${style.bad('Error:')} ${failure.message}`];
   if (cause && !bareWords(failure.message).includes(bareWords(cause)))
@@ -112,5 +113,5 @@ export function formatFailure(failure: Failure, error: unknown, style: Style): s
       (suggestion, index) => `${index === 0 ? style.strong('Try:  ') : '      '} ${suggestion}`,
     ),
   );
-  return lines.map(asTalk).join('\n');
+  return lines.map((line) => asTalk(wrapMessage(line, width))).join('\n');
 }

@@ -59,11 +59,8 @@ Exit 10 if a check fails; with --strict also for a warning.`;
     progress?.done();
     const checks = diagnose(facts).map((check) => ({ ...check, cures: this.onTarget(check.cures) }));
     const ensemble = name ?? connection.servers.map(formatServer).join();
-    this.print(
-      flags.output === 'prometheus'
-        ? renderMetrics(checks, facts.servers, ensemble)
-        : renderChecks(checks, this.style.stdout),
-    );
+    if (flags.output === 'prometheus') this.print(renderMetrics(checks, facts.servers, ensemble));
+    else this.printReport(renderChecks(checks, this.style.stdout));
     if (checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'))) this.endWith('negative');
     return { checks };
   }

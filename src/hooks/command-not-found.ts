@@ -4,7 +4,7 @@ import { formatFailure, toFailure, unknownCommand, type Failure } from '../cli/f
 import { asksForJson } from '../cli/flags/output.js';
 import { contextOf } from '../cli/command-context.js';
 import { loadStyle } from '../cli/terminal/style.js';
-import { describeTerminal } from '../cli/terminal/terminal.js';
+import { describeTerminal, widthOf } from '../cli/terminal/terminal.js';
 import { formatJson } from '../runtime/text/encode-text.js';
 
 interface UnknownCommand {
@@ -34,7 +34,7 @@ const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
       noColor: words.includes('--no-color'),
       quiet: false,
     });
-    stderr.write(`${formatFailure(failure, error, await loadStyle(color.stderr))}\n`);
+    stderr.write(`${formatFailure(failure, error, await loadStyle(color.stderr), widthOf(stderr))}\n`);
   }
   process.exitCode = failure.exitCode;
   return undefined;

@@ -29,6 +29,8 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Which streams are terminals; none where absent. Live drawing is off under `CI`, which these runs have. */
   readonly tty?: boolean;
+  /** The width that the streams report; 120 where absent. */
+  readonly columns?: number;
   /** Who reads stdout leaves after so many writes: those that follow fail as on a closed pipe. */
   readonly readerLeavesAfter?: number;
   /**
@@ -108,12 +110,13 @@ function useEnvironment(env: Readonly<Record<string, string>>): () => void {
 
 /** Collects what is written. */
 interface SinkOptions {
+  readonly columns?: number | undefined;
   readonly tell?: () => void;
   readonly leavesAfter?: number | undefined;
   readonly onWrite?: (() => Promise<boolean> | boolean) | undefined;
 }
 
-function sink(isTTY: boolean, { tell, leavesAfter = Infinity, onWrite = () => true }: SinkOptions = {}) {
+function sink(isTTY: boolean, { columns = 120, tell, leavesAfter = Infinity, onWrite = () => true }: SinkOptions = {}) {
   const chunks: Buffer[] = [];
   type Done = (error?: Error | null) => void;
   const write = (chunk: Uint8Array | string, encoding?: BufferEncoding | Done, callback?: Done): boolean => {
@@ -127,7 +130,7 @@ function sink(isTTY: boolean, { tell, leavesAfter = Infinity, onWrite = () => tr
     })();
     return true;
   };
-  const stream: CommandContext['stdout'] = { write, isTTY, columns: 120, rows: 40 };
+  const stream: CommandContext['stdout'] = { write, isTTY, columns, rows: 40 };
   return { stream, bytes: () => Buffer.concat(chunks), text: () => Buffer.concat(chunks).toString() };
 }
 
@@ -142,9 +145,10 @@ function inputOf({ tty = false, input = '', onRawMode }: RunOptions): CommandCon
 
 /** The ports of a run on fakes, and what came out of it. */
 export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
-  const { tty = false, readerLeavesAfter, onOutput, onOpen, onWrite } = options;
+  const { tty = false, columns, readerLeavesAfter, onOutput, onOpen, onWrite } = options;
   const tell = (): void => onOutput?.({ stdout: stdout.text(), stderr: stderr.text() });
-  const [stdout, stderr] = [sink(tty, { tell, leavesAfter: readerLeavesAfter, onWrite }), sink(tty, { tell })];
+  const stdout = sink(tty, { columns, tell, leavesAfter: readerLeavesAfter, onWrite });
+  const stderr = sink(tty, { columns, tell });
   const openings: EndpointOptions[] = [];
   const sessions: SessionOptions[] = [];
   const opened: ZooKeeperSession[] = [];

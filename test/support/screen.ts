@@ -25,3 +25,9 @@ export function linesOnScreen(written: string): string[] {
   }
   return lines.filter((line) => line !== '');
 }
+
+/** The rows that a terminal of this width shows for plain text of single-width characters. */
+export function rowsOnScreen(text: string, width: number): string[] {
+  const rows = text.match(new RegExp(`.{1,${width}}`, 'g')) ?? [];
+  return rows.map((row) => row.trimEnd());
+}

@@ -40,7 +40,9 @@ import type { EmptyList } from '../render/empty-list.js';
 import type { ListView } from '../render/list.js';
 import { askConsent } from '../terminal/prompt.js';
 import { asLine, asTalk, loadStyle, PLAIN_STYLE, type Style } from '../terminal/style.js';
-import { describeTerminal, type Terminal } from '../terminal/terminal.js';
+import type { TableLayout } from '../terminal/table.js';
+import { describeTerminal, widthOf, type Terminal } from '../terminal/terminal.js';
+import { wrapLine, wrapMessage } from '../terminal/wrap.js';
 
 type Values = Record<string, unknown>;
 
@@ -191,6 +193,21 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     this.context.stdout.write(`${(typeof lines === 'string' ? [lines] : lines).map(asLine).join('\n')}\n`);
   }
 
+  /** Prints like {@link print}, and wraps the lines on a terminal. Not for data, because wrapping adds spaces. */
+  protected printReport(lines: readonly string[]): void {
+    this.print(lines.map((line) => this.wrap(line)));
+  }
+
+  /** Wraps a line between words if stdout is a terminal. */
+  protected wrap(line: string): string {
+    return wrapLine(line, widthOf(this.context.stdout));
+  }
+
+  /** The colours and the width for a table on stdout. */
+  protected get layout(): TableLayout {
+    return { style: this.style.stdout, width: widthOf(this.context.stdout) };
+  }
+
   /**
    * Writes a list in the requested format, as fast as the reader takes it. Writes nothing with `--json`. `document` is
    * the form for programs.
@@ -209,11 +226,14 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     }
     const { listParts } = await import('../render/list.js');
     const signal = this.#interruption?.signal;
-    for await (const lines of listParts(rows, document, view, format, this.style.stdout)) {
+    const dropped: string[] = [];
+    const layout: TableLayout = { ...this.layout, onDropped: (titles) => dropped.push(...titles) };
+    for await (const lines of listParts(rows, document, view, format, layout)) {
       await setImmediate();
       signal?.throwIfAborted();
       if (!(await this.writeLines(...lines))) return;
     }
+    if (dropped.length > 0) this.talk(this.style.stderr.faint(`Use -o wide to also see ${dropped.join(', ')}.`));
   }
 
   /**
@@ -260,13 +280,15 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   /** Writes a message on stderr, unless `--quiet` is given. */
   protected talk(text: string): void {
     if (this.#quiet) return;
-    if (this.#progress) this.#progress.say(text);
-    else this.context.stderr.write(`${asTalk(text)}\n`);
+    const message = wrapMessage(text, widthOf(this.context.stderr));
+    if (this.#progress) this.#progress.say(message);
+    else this.context.stderr.write(`${asTalk(message)}\n`);
   }
 
   /** Writes an error message on stderr, even with `--quiet`. */
   protected complain(text: string): void {
-    this.context.stderr.write(`${asTalk(`Error: ${text}`)}\n`);
+    const message = wrapMessage(`Error: ${text}`, widthOf(this.context.stderr));
+    this.context.stderr.write(`${asTalk(message)}\n`);
   }
 
   protected caution(text: string): void {
@@ -362,9 +384,10 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     const exitCode = bare.exitCode + (this.endsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
     const failure: Failure = { ...bare, exitCode, suggestions: this.onTarget(bare.suggestions) };
     const isNormalEnd = this.runsUntilInterrupted && error === this.#interruption?.signal.reason;
+    const { stderr } = this.context;
     if (this.jsonEnabled()) this.logJson({ error: failure });
-    else if (!isNormalEnd) this.context.stderr.write(`${formatFailure(failure, error, this.style.stderr)}\n`);
-    if (this.context.env['ZKD_DEBUG'] && error.stack) this.context.stderr.write(`${asTalk(error.stack)}\n`);
+    else if (!isNormalEnd) stderr.write(`${formatFailure(failure, error, this.style.stderr, widthOf(stderr))}\n`);
+    if (this.context.env['ZKD_DEBUG'] && error.stack) stderr.write(`${asTalk(error.stack)}\n`);
     process.exitCode = exitCode;
     if (this.endsAsChild) await this.reportFailure(failure);
   }

@@ -27,13 +27,13 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
   name: ({ name }) => name,
   columns: [
     { title: 'NAME', cell: ({ name }) => name },
-    { title: 'SERVICE', cell: ({ service }) => service },
+    { title: 'SERVICE', dropOrder: 4, cell: ({ service }) => service },
     { title: 'PUBLISHED', cell: ({ publish }) => publish ?? '-' },
-    { title: 'MODE', cell: ({ mode }) => mode },
+    { title: 'MODE', dropOrder: 2, cell: ({ mode }) => mode },
     { title: 'SERVERS UP', cell: (balancer) => colouredServers(balancer, style) },
 
-    { title: 'STATE', cell: ({ state }) => state },
-    { title: 'REGISTRY', cell: ({ registry }) => registry ?? '-' },
+    { title: 'STATE', dropOrder: 5, cell: ({ state }) => state },
+    { title: 'REGISTRY', dropOrder: 1, cell: ({ registry }) => registry ?? '-' },
     { title: 'ROOT', wide: true, cell: ({ root }) => root },
     { title: 'NETWORK', wide: true, cell: ({ network }) => network },
     { title: 'IMAGE', wide: true, cell: ({ image }) => image },
@@ -41,8 +41,8 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
     { title: 'CERTIFICATE', wide: true, cell: ({ certificate }) => certificate?.names.join(' ') ?? '-' },
     { title: 'HOLD', wide: true, cell: ({ holdMs }) => formatDurationMs(holdMs) },
     { title: 'SLOTS', wide: true, cell: ({ slots }) => String(slots) },
-    { title: 'CONNS', cell: ({ connections }) => String(connections ?? '-') },
-    { title: 'NOTE', cell: (balancer) => noteOf(balancer, style) },
+    { title: 'CONNS', dropOrder: 3, cell: ({ connections }) => String(connections ?? '-') },
+    { title: 'NOTE', isNote: true, cell: (balancer) => noteOf(balancer, style) },
   ],
 });
 

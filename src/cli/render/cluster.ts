@@ -10,8 +10,8 @@ import type {
 } from '../../cluster/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
-import { formatTable } from '../terminal/table.js';
-import type { ListView } from './list.js';
+import type { TableLayout } from '../terminal/table.js';
+import { renderTable, type Column, type ListView } from './list.js';
 
 const orDash = (value: string | number | null): string => (value === null ? '-' : String(value));
 
@@ -26,10 +26,10 @@ export const clusterList = (style: Style): ListView<ClusterSummary> => ({
       cell: ({ state }) =>
         state === 'running' ? style.good(state) : state === 'partial' ? style.warning(state) : state,
     },
-    { title: 'SIZE', cell: ({ size }) => String(size) },
-    { title: 'RUNNING', cell: ({ running }) => String(running) },
-    { title: 'IMAGE', cell: ({ image }) => image },
-    { title: 'CONNECT', cell: ({ connect }) => connect },
+    { title: 'SIZE', dropOrder: 3, cell: ({ size }) => String(size) },
+    { title: 'RUNNING', dropOrder: 2, cell: ({ running }) => String(running) },
+    { title: 'IMAGE', dropOrder: 1, cell: ({ image }) => image },
+    { title: 'CONNECT', dropOrder: 4, cell: ({ connect }) => connect },
   ],
 });
 
@@ -41,18 +41,38 @@ export const memberList = (style: Style, members: readonly Member[]): ListView<M
   columns: [
     { title: 'ID', cell: ({ id }) => String(id) },
     { title: 'CONTAINER', cell: ({ container }) => container },
-    ...(members.some((member) => hostOf(member) !== member.container) ? [{ title: 'HOST', cell: hostOf }] : []),
-    { title: 'ROLE', cell: ({ role }) => role },
+    ...(members.some((member) => hostOf(member) !== member.container)
+      ? [{ title: 'HOST', dropOrder: 3, cell: hostOf }]
+      : []),
+    { title: 'ROLE', dropOrder: 1, cell: ({ role }) => role },
     { title: 'STATE', cell: ({ state }) => (state === 'running' ? style.good(state) : style.bad(state)) },
-    { title: 'RESTARTS', cell: ({ restarts }) => String(restarts) },
-    { title: 'ADDRESS', cell: ({ address }) => address },
+    { title: 'RESTARTS', dropOrder: 2, cell: ({ restarts }) => String(restarts) },
+    { title: 'ADDRESS', dropOrder: 4, cell: ({ address }) => address },
     { title: 'INTERNAL', cell: ({ internalAddress }) => internalAddress, wide: true },
     { title: 'CONTAINER ID', cell: ({ containerId }) => containerId?.slice(0, 12) ?? '-', wide: true },
   ],
 });
 
+function formatLatency({ latencyMs }: Member): string {
+  return latencyMs ? `${latencyMs.min}/${Number(latencyMs.avg.toFixed(1))}/${latencyMs.max} ms` : '-';
+}
+
+const statusColumns = (style: Style): Column<Member>[] => [
+  { title: 'ID', cell: ({ id }) => String(id) },
+  { title: 'ROLE', dropOrder: 1, cell: ({ role }) => role },
+  { title: 'STATE', cell: ({ state }) => (state === 'running' ? style.good(state) : style.bad(state)) },
+  { title: 'MODE', cell: ({ mode }) => (mode === 'leader' ? style.strong(mode) : orDash(mode)) },
+  { title: 'VERSION', dropOrder: 3, cell: ({ version }) => orDash(version) },
+  { title: 'ZXID', dropOrder: 5, cell: ({ zxid }) => orDash(zxid) },
+  { title: 'LAG', dropOrder: 6, cell: ({ lag }) => orDash(lag) },
+  { title: 'CONNS', dropOrder: 4, cell: ({ connections }) => orDash(connections) },
+  { title: 'LATENCY', dropOrder: 2, cell: formatLatency },
+  { title: 'ADDRESS', cell: ({ address }) => address },
+];
+
 /** The heading, the members as ZooKeeper reports them, and one line per cause. */
-export function renderStatus({ cluster, healthy, causes, warnings = [] }: StatusResult, style: Style): string[] {
+export function renderStatus({ cluster, healthy, causes, warnings = [] }: StatusResult, layout: TableLayout): string[] {
+  const { style } = layout;
   const word = healthy ? style.good('healthy') : style.bad('unhealthy');
   const leads =
     cluster.leader === null
@@ -60,24 +80,7 @@ export function renderStatus({ cluster, healthy, causes, warnings = [] }: Status
         ? 'leader unknown'
         : 'no leader'
       : `leader ${cluster.leader}, epoch ${orDash(cluster.epoch)}`;
-  const table = formatTable(
-    ['ID', 'ROLE', 'STATE', 'MODE', 'VERSION', 'ZXID', 'LAG', 'CONNS', 'LATENCY', 'ADDRESS'],
-    cluster.members.map((member) => [
-      String(member.id),
-      member.role,
-      member.state === 'running' ? style.good(member.state) : style.bad(member.state),
-      member.mode === 'leader' ? style.strong(member.mode) : orDash(member.mode),
-      orDash(member.version),
-      orDash(member.zxid),
-      orDash(member.lag),
-      orDash(member.connections),
-      member.latencyMs
-        ? `${member.latencyMs.min}/${Number(member.latencyMs.avg.toFixed(1))}/${member.latencyMs.max} ms`
-        : '-',
-      member.address,
-    ]),
-    style,
-  );
+  const table = renderTable(cluster.members, statusColumns(style), layout);
   const unchecked = cluster.members.filter(({ inSync, error }) => inSync === null && error === null);
   const reasons = [
     ...causes.map(({ member, cause }) => `${style.bad('✗')} member ${member}: ${cause}`),
@@ -109,19 +112,20 @@ export function renderUp(
 }
 
 /** The members that have data, and how the ensemble continues. */
-export function renderRescue(name: string, { cluster, survivors, lost, from }: RescueResult, style: Style): string[] {
-  const rows = survivors.map(({ member, zxid, lastChangeAt }) => [
-    member === from ? style.strong(String(member)) : String(member),
-    orDash(zxid),
-    orDash(lastChangeAt),
-  ]);
+export function renderRescue(
+  name: string,
+  { cluster, survivors, lost, from }: RescueResult,
+  layout: TableLayout,
+): string[] {
+  const { style } = layout;
+  const columns: Column<RescueResult['survivors'][number]>[] = [
+    { title: 'MEMBER', cell: ({ member }) => (member === from ? style.strong(String(member)) : String(member)) },
+    { title: 'LAST CHANGE', cell: ({ zxid }) => orDash(zxid) },
+    { title: 'WRITTEN', cell: ({ lastChangeAt }) => orDash(lastChangeAt) },
+  ];
   const gone = lost.length === 0 ? [] : [`members without data: ${lost.join(', ')}`];
   const ended = cluster ? renderUp({ cluster, changed: true, outages: [] }, style) : [style.strong(name)];
-  return [
-    ...ended,
-    ...gone,
-    ...(rows.length > 0 ? formatTable(['MEMBER', 'LAST CHANGE', 'WRITTEN'], rows, style) : []),
-  ];
+  return [...ended, ...gone, ...(survivors.length > 0 ? renderTable(survivors, columns, layout) : [])];
 }
 
 /** One line for each member that was temporarily unavailable. */
@@ -132,7 +136,7 @@ export const userList = (style: Style): ListView<User> => ({
   name: ({ name }) => name,
   columns: [
     { title: 'NAME', cell: ({ name }) => name },
-    { title: 'CERTIFICATE', cell: ({ id }) => id },
+    { title: 'CERTIFICATE', dropOrder: 1, cell: ({ id }) => id },
     {
       title: 'EXPIRES',
       cell: ({ expiresAt }) => (Date.parse(expiresAt) < Date.now() ? style.bad(`${expiresAt} (expired)`) : expiresAt),

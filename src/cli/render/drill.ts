@@ -4,7 +4,8 @@ import { nameMembers } from '../../cluster/index.js';
 import { escaped, onOneLine } from '../../runtime/text/encode-text.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
-import { formatTable } from '../terminal/table.js';
+import type { TableLayout } from '../terminal/table.js';
+import { renderTable, type Column } from './list.js';
 
 export function renderFault({ cluster, fault, members, sessions, until }: FaultResult): string {
   if (fault === 'expire') return `${cluster}: expired session${sessions.length > 1 ? 's' : ''} ${sessions.join(', ')}`;
@@ -14,26 +15,34 @@ export function renderFault({ cluster, fault, members, sessions, until }: FaultR
 
 const duration = (ms: number | null): string => (ms === null ? '-' : formatDurationMs(ms));
 
-const COLUMNS: Readonly<Record<string, (one: ScenarioResult) => string>> = {
-  MEMBERS: ({ members }) => members.join(', '),
-  LEADER: ({ leaderBefore, leaderAfter }) => `${leaderBefore ?? 'none'} -> ${leaderAfter ?? 'none'}`,
-  OUTAGE: ({ outageMs }) => duration(outageMs),
-  'WHOLE AFTER': ({ wholeAfterMs }) => duration(wholeAfterMs),
-  ACKNOWLEDGED: ({ acknowledged }) => String(acknowledged),
-  UNKNOWN: ({ unknown }) => String(unknown),
-  LOST: ({ lost }) => String(lost ?? '?'),
-};
+const COLUMNS: readonly Column<ScenarioResult>[] = [
+  { title: 'MEMBERS', dropOrder: 2, cell: ({ members }) => members.join(', ') },
+  {
+    title: 'LEADER',
+    dropOrder: 4,
+    cell: ({ leaderBefore, leaderAfter }) => `${leaderBefore ?? 'none'} -> ${leaderAfter ?? 'none'}`,
+  },
+  { title: 'OUTAGE', cell: ({ outageMs }) => duration(outageMs) },
+  { title: 'WHOLE AFTER', dropOrder: 5, cell: ({ wholeAfterMs }) => duration(wholeAfterMs) },
+  { title: 'ACKNOWLEDGED', dropOrder: 1, cell: ({ acknowledged }) => String(acknowledged) },
+  { title: 'UNKNOWN', dropOrder: 3, cell: ({ unknown }) => String(unknown) },
+  { title: 'LOST', cell: ({ lost }) => String(lost ?? '?') },
+];
 
-export function renderDrill({ cluster, passed, scenarios }: DrillResult, style: Style): string[] {
+export function renderDrill({ cluster, passed, scenarios }: DrillResult, layout: TableLayout): string[] {
+  const { style } = layout;
   const words = { passed: style.good('passed'), failed: style.bad('failed'), 'not-run': style.warning('not run') };
-  const rows = scenarios.map((one) => [
-    one.name,
-    ...Object.values(COLUMNS).map((cell) => (one.status === 'not-run' ? '-' : cell(one))),
-    words[one.status],
-  ]);
+  const columns: Column<ScenarioResult>[] = [
+    { title: 'SCENARIO', cell: ({ name }) => name },
+    ...COLUMNS.map((column) => ({
+      ...column,
+      cell: (one: ScenarioResult) => (one.status === 'not-run' ? '-' : column.cell(one)),
+    })),
+    { title: 'RESULT', cell: ({ status }) => words[status] },
+  ];
   const writes = scenarios.reduce((sum, { acknowledged }) => sum + acknowledged, 0);
   return [
-    ...formatTable(['SCENARIO', ...Object.keys(COLUMNS), 'RESULT'], rows, style),
+    ...renderTable(scenarios, columns, layout),
     '',
     ...scenarios.flatMap(({ name, causes }) => causes.flatMap((cause) => `${name}: ${cause}`.split('\n'))),
     `${style.strong(cluster)}: ${passed ? `${words.passed}, every member has all ${writes} acknowledged writes` : words.failed}`,
@@ -51,7 +60,7 @@ export function renderJunit({ cluster, scenarios, tookMs }: DrillResult): string
     scenarios.filter(({ status }) => status === wanted).length;
   const cases = scenarios.flatMap((one) => {
     const message = inXml(one.causes.join('; '));
-    const figures = Object.entries(COLUMNS).map(([title, cell]) => `${title.toLowerCase()}: ${cell(one)}`);
+    const figures = COLUMNS.map(({ title, cell }) => `${title.toLowerCase()}: ${cell(one)}`);
     return [
       `    <testcase classname="zkd.drill" name="${one.name}" time="${one.tookMs / 1000}">`,
       ...(one.status === 'failed' ? [`      <failure message="${message}">${message}</failure>`] : []),

@@ -2,11 +2,11 @@
 import type { stringify as Stringify } from 'yaml';
 import { isOneLine } from '../../runtime/text/encode-text.js';
 import type { OutputFormat } from '../flags/output.js';
-import type { Style } from '../terminal/style.js';
-import { tableParts } from '../terminal/table.js';
+import type { Heading } from '../terminal/fit-columns.js';
+import { tableParts, type TableLayout } from '../terminal/table.js';
+import { wrapLine } from '../terminal/wrap.js';
 
-export interface Column<Row> {
-  readonly title: string;
+export interface Column<Row> extends Heading {
   readonly cell: (row: Row) => string;
   /** Shown with `wide` only. */
   readonly wide?: boolean;
@@ -33,19 +33,32 @@ export async function* listParts<Row>(
   document: object,
   view: ListView<Row>,
   format: Exclude<OutputFormat, 'json'>,
-  style: Style,
+  layout: TableLayout,
 ): AsyncGenerator<readonly string[], void, undefined> {
   if (format === 'yaml') yield* yamlParts(document, (await import('yaml')).stringify);
   else if (format === 'name') for (const part of partsOf(rows)) yield part.map((row) => view.name(row));
-  else yield* tableParts(...tableOf(rows, view, format === 'wide'), style);
+  else yield* listTableParts(rows, view, format === 'wide', layout);
 }
 
-function tableOf<Row>(rows: readonly Row[], view: ListView<Row>, isWide: boolean): [string[], Iterable<string[][]>] {
+/** Returns the lines of a table that is a part of a report. */
+export function renderTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], layout: TableLayout): string[] {
+  const cells = rows.map((row) => columns.map(({ cell }) => cell(row)));
+  return [...tableParts(columns, [cells], layout)].flat();
+}
+
+/** A wide table has all columns, whatever the width of the terminal. */
+function* listTableParts<Row>(
+  rows: readonly Row[],
+  view: ListView<Row>,
+  isWide: boolean,
+  layout: TableLayout,
+): Generator<string[], void, undefined> {
   const columns = view.columns.filter(({ wide }) => !wide || isWide);
   function* cells(): Generator<string[][], void, undefined> {
     for (const part of partsOf(rows)) yield part.map((row) => columns.map(({ cell }) => cell(row)));
   }
-  return [columns.map(({ title }) => title), cells()];
+  for (const lines of tableParts(columns, cells(), isWide ? { ...layout, width: Infinity } : layout))
+    yield lines.map((line) => wrapLine(line, layout.width));
 }
 
 /** Formats the document as a whole would be, but yields each of its lists in parts. */

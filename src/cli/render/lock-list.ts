@@ -17,14 +17,18 @@ export const lockList = (style: Style): ListView<LockState> => ({
   name: ({ path }) => path,
   columns: [
     { title: 'PATH', cell: ({ path }) => path },
-    { title: 'RECIPE', cell: ({ recipe }) => recipe },
-    { title: 'STATE', cell: ({ held }) => (held ? style.warning('held') : style.good('free')) },
+    { title: 'RECIPE', dropOrder: 1, cell: ({ recipe }) => recipe },
+    { title: 'STATE', dropOrder: 3, cell: ({ held }) => (held ? style.warning('held') : style.good('free')) },
     { title: 'HOLDER', cell: ({ holders }) => some(holders, describeContender) },
-    { title: 'AGE', cell: ({ holders }) => some(holders.slice(0, 1), ({ ageMs }) => formatAge(ageMs)) },
-    { title: 'WAITING', cell: ({ waiters }) => String(waiters.length) },
+    { title: 'AGE', dropOrder: 2, cell: ({ holders }) => some(holders.slice(0, 1), ({ ageMs }) => formatAge(ageMs)) },
+    { title: 'WAITING', dropOrder: 4, cell: ({ waiters }) => String(waiters.length) },
     { title: 'SESSION', wide: true, cell: ({ holders }) => some(holders, ({ session }) => session ?? 'none') },
     { title: 'CAPACITY', wide: true, cell: ({ capacity }) => (capacity === null ? '-' : String(capacity)) },
-    { title: 'NOTE', cell: ({ warnings }) => (warnings.length === 0 ? '' : style.warning(warnings[0] ?? '')) },
+    {
+      title: 'NOTE',
+      isNote: true,
+      cell: ({ warnings }) => (warnings.length === 0 ? '' : style.warning(warnings[0] ?? '')),
+    },
   ],
 });
 
@@ -32,13 +36,17 @@ export const electionList = (style: Style): ListView<ElectionState> => ({
   name: ({ path }) => path,
   columns: [
     { title: 'PATH', cell: ({ path }) => path },
-    { title: 'RECIPE', cell: ({ recipe }) => recipe },
+    { title: 'RECIPE', dropOrder: 1, cell: ({ recipe }) => recipe },
     { title: 'LEADER', cell: ({ leader }) => (leader ? describeContender(leader) : style.warning('nobody')) },
-    { title: 'AGE', cell: ({ leader }) => (leader ? formatAge(leader.ageMs) : '-') },
-    { title: 'CANDIDATES', cell: ({ candidates }) => String(candidates.length) },
+    { title: 'AGE', dropOrder: 2, cell: ({ leader }) => (leader ? formatAge(leader.ageMs) : '-') },
+    { title: 'CANDIDATES', dropOrder: 3, cell: ({ candidates }) => String(candidates.length) },
     { title: 'SESSION', wide: true, cell: ({ leader }) => leader?.session ?? '-' },
     { title: 'DATA', wide: true, cell: ({ leader }) => leader?.data ?? '-' },
-    { title: 'NOTE', cell: ({ warnings }) => (warnings.length === 0 ? '' : style.warning(warnings[0] ?? '')) },
+    {
+      title: 'NOTE',
+      isNote: true,
+      cell: ({ warnings }) => (warnings.length === 0 ? '' : style.warning(warnings[0] ?? '')),
+    },
   ],
 });
 
@@ -49,16 +57,18 @@ export const sessionList = (style: Style, hasWatches: boolean, ownId: string): L
     { title: 'SESSION', cell: ({ id }) => id },
     {
       title: 'ADDRESS',
+      dropOrder: 3,
       cell: ({ address, connected }) => address ?? (connected === false ? style.warning('disconnected') : '-'),
     },
-    { title: 'MEMBER', cell: ({ member }) => String(member ?? '-') },
-    { title: 'TIMEOUT', cell: ({ timeoutMs }) => (timeoutMs === null ? '-' : `${timeoutMs / 1000}s`) },
-    { title: 'EPHEMERALS', cell: ({ ephemerals }) => String(ephemerals ?? '-') },
+    { title: 'MEMBER', dropOrder: 2, cell: ({ member }) => String(member ?? '-') },
+    { title: 'TIMEOUT', dropOrder: 1, cell: ({ timeoutMs }) => (timeoutMs === null ? '-' : `${timeoutMs / 1000}s`) },
+    { title: 'EPHEMERALS', dropOrder: 4, cell: ({ ephemerals }) => String(ephemerals ?? '-') },
     ...(hasWatches ? [{ title: 'WATCHES', cell: ({ watches }: SessionEntry) => String(watches ?? '-') }] : []),
     { title: 'LAST', wide: true, cell: ({ lastOperation }) => lastOperation ?? '-' },
     { title: 'OWNER', cell: ({ owner }) => describeOwner(owner) },
     {
       title: 'NOTE',
+      isNote: true,
       cell: ({ id, containerGone }) =>
         containerGone ? style.bad('container gone') : id === ownId ? 'this command' : '',
     },

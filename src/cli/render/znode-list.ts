@@ -16,13 +16,13 @@ export const nodeList = (style: Style): ListView<ListedNode> => ({
         valueOf(stat, (known) => (known.kind === 'persistent' ? kindWord(known) : style.strong(kindWord(known)))),
     },
     { title: 'SIZE', cell: ({ stat }) => valueOf(stat, ({ dataLength }) => String(dataLength)) },
-    { title: 'CHILDREN', cell: ({ stat }) => valueOf(stat, ({ numChildren }) => String(numChildren)) },
-    { title: 'VERSION', cell: ({ stat }) => valueOf(stat, ({ version }) => String(version)) },
-    { title: 'MODIFIED', cell: ({ stat }) => valueOf(stat, ({ mtime }) => mtime) },
+    { title: 'CHILDREN', dropOrder: 4, cell: ({ stat }) => valueOf(stat, ({ numChildren }) => String(numChildren)) },
+    { title: 'VERSION', dropOrder: 2, cell: ({ stat }) => valueOf(stat, ({ version }) => String(version)) },
+    { title: 'MODIFIED', dropOrder: 3, cell: ({ stat }) => valueOf(stat, ({ mtime }) => mtime) },
     { title: 'CREATED', wide: true, cell: ({ stat }) => valueOf(stat, ({ ctime }) => ctime) },
     { title: 'CZXID', wide: true, cell: ({ stat }) => valueOf(stat, ({ czxid }) => czxid) },
     { title: 'MZXID', wide: true, cell: ({ stat }) => valueOf(stat, ({ mzxid }) => mzxid) },
-    { title: 'OWNER', cell: ({ stat }) => stat?.ephemeralOwner ?? '-' },
+    { title: 'OWNER', dropOrder: 1, cell: ({ stat }) => stat?.ephemeralOwner ?? '-' },
     { title: 'NAME', cell: ({ name }) => name },
   ],
 });
@@ -32,7 +32,7 @@ export const usageList: ListView<UsageEntry> = {
   columns: [
     { title: 'BYTES', cell: ({ bytes }) => (bytes < 0 ? '-' : String(bytes)) },
     { title: 'NODES', cell: ({ nodes }) => String(nodes) },
-    { title: 'EPHEMERAL', cell: ({ ephemerals }) => (ephemerals < 0 ? '-' : String(ephemerals)) },
+    { title: 'EPHEMERAL', dropOrder: 1, cell: ({ ephemerals }) => (ephemerals < 0 ? '-' : String(ephemerals)) },
     { title: 'PATH', cell: ({ path }) => path },
   ],
 };

@@ -9,6 +9,8 @@ import { createRedraw } from './redraw.js';
 import { renderStatus } from '../render/cluster.js';
 import { openResultStream } from './result-stream.js';
 import { asLine, type Style } from './style.js';
+import { widthOf } from './terminal.js';
+import { wrapLine } from './wrap.js';
 
 export interface StatusScreen {
   /** Aborts when the reader has gone. */
@@ -22,6 +24,12 @@ export interface StatusScreen {
 }
 
 const inTurn = (say: () => void): void => say();
+
+/** Formats the status for the current width of the output, which may have changed since the last poll. */
+function statusLines(status: StatusResult, output: Output, style: Style): string[] {
+  const width = widthOf(output);
+  return renderStatus(status, { style, width }).map((line) => wrapLine(line, width));
+}
 
 /** Writes one document per line, each with the time of the poll. Blanks between documents have no meaning in JSON. */
 export function createJsonScreen(output: Output): StatusScreen {
@@ -51,7 +59,7 @@ export function createAppendedScreen(output: Output, style: Style): StatusScreen
       // The empty line is written at the poll after a table, because only a write shows that the reader has gone.
       separate();
       if (!isNew) return;
-      const lines = [style.faint(new Date().toISOString()), ...renderStatus(status, style)];
+      const lines = [style.faint(new Date().toISOString()), ...statusLines(status, output, style)];
       stream.write(`${lines.map(asLine).join('\n')}\n`);
       isSeparated = false;
     },
@@ -68,7 +76,8 @@ export async function createLiveScreen(output: Output, style: Style): Promise<St
   return {
     closed: new AbortController().signal,
     show(status) {
-      shown = [...renderStatus(status, style), '', style.faint(`updated at ${new Date().toISOString()}; Ctrl-C exits`)];
+      const footer = style.faint(`updated at ${new Date().toISOString()}; Ctrl-C exits`);
+      shown = [...statusLines(status, output, style), '', footer];
       redraw.draw(shown);
     },
     aside(say) {

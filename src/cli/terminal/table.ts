@@ -2,7 +2,8 @@
 import Table from 'cli-table3';
 import stringWidth from 'string-width';
 import { inOneField } from '../../runtime/text/encode-text.js';
-import { asLine, markCodes, PLAIN_STYLE, type Style } from './style.js';
+import { COLUMN_GAP, fitColumns, type FittedColumns, type Heading, type MeasuredColumn } from './fit-columns.js';
+import { asLine, markCodes, type Style } from './style.js';
 
 const NO_BORDERS = Object.fromEntries(
   'top top-mid top-left top-right bottom bottom-mid bottom-left bottom-right left left-mid mid mid-mid right right-mid'
@@ -14,21 +15,23 @@ const ROWS_AT_ONCE = 50;
 
 type Cells = readonly string[];
 
-/**
- * Returns the lines of a table with upper-case headings, two spaces between columns, and no trailing blanks. Each row
- * is exactly one line, whatever its cells contain.
- */
-export const formatTable = (head: Cells, rows: readonly Cells[], style: Style = PLAIN_STYLE): string[] =>
-  [...tableParts(head, [rows], style)].flat();
+export interface TableLayout {
+  readonly style: Style;
+  /** The width that the table has to fit; `Infinity` shows all columns. */
+  readonly width: number;
+  /** Called with the titles of the dropped columns, if there are any. */
+  readonly onDropped?: (titles: readonly string[]) => void;
+}
 
 /**
- * Does the same for a long table whose rows arrive in parts. It first measures all rows, and yields empty parts
- * meanwhile.
+ * Yields the lines of a table with upper-case headings, two spaces between columns, and no trailing blanks. Each row
+ * is exactly one line, whatever its cells contain; only a note that does not fit gets a line of its own. It first
+ * measures all rows, and yields empty parts meanwhile.
  */
 export function* tableParts(
-  head: Cells,
+  head: readonly Heading[],
   parts: Iterable<readonly Cells[]>,
-  style: Style,
+  { style, width, onDropped }: TableLayout,
 ): Generator<string[], void, undefined> {
   const widths = head.map(() => 1);
   const measure = (row: Cells): string[] => {
@@ -37,20 +40,37 @@ export function* tableParts(
     for (const [column, cell] of cells.entries()) widths[column] = Math.max(widths[column] ?? 1, stringWidth(cell));
     return cells;
   };
-  const measured = [[measure(head.map((title) => style.faint(title)))]];
+  const titles = measure(head.map(({ title }) => style.faint(title)));
+  const measured: Cells[][] = [];
   for (const rows of parts) {
     measured.push(rows.map(measure));
     yield [];
   }
+  const columns = head.map((heading, index) => ({ ...heading, index, width: widths[index] ?? 1 }));
+  const fitted = fitColumns(columns, width);
+  if (fitted.dropped.length > 0) onDropped?.(fitted.dropped.map(({ title }) => title));
+  yield linesOf([titles], fitted.shown);
   for (const rows of measured) {
-    for (let at = 0; at < rows.length; at += ROWS_AT_ONCE) yield linesOf(rows.slice(at, at + ROWS_AT_ONCE), widths);
+    for (let at = 0; at < rows.length; at += ROWS_AT_ONCE)
+      yield linesWithNotes(rows.slice(at, at + ROWS_AT_ONCE), fitted);
   }
 }
 
-function linesOf(rows: string[][], colWidths: number[]): string[] {
+function linesWithNotes(rows: readonly Cells[], { shown, notes }: FittedColumns): string[] {
+  return linesOf(rows, shown).flatMap((line, at) => {
+    const texts = cellsOf(rows[at] ?? [], notes).filter((text) => text !== '');
+    return [line, ...texts.map((text) => `  ${markCodes(text)}`)];
+  });
+}
+
+const cellsOf = (row: Cells, columns: readonly MeasuredColumn[]): string[] =>
+  columns.map(({ index }) => row[index] ?? '');
+
+function linesOf(rows: readonly Cells[], columns: readonly MeasuredColumn[]): string[] {
+  const colWidths = columns.map(({ width }) => width);
   const style = { head: [], border: [], 'padding-left': 0, 'padding-right': 0 };
-  const table = new Table({ chars: { ...NO_BORDERS, middle: '  ' }, colWidths, style });
-  table.push(...rows);
+  const table = new Table({ chars: { ...NO_BORDERS, middle: COLUMN_GAP }, colWidths, style });
+  table.push(...rows.map((row) => cellsOf(row, columns)));
   return table
     .toString()
     .split('\n')

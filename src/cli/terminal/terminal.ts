@@ -22,6 +22,11 @@ export interface TerminalFacts {
   readonly quiet: boolean;
 }
 
+/** Returns the current width of a terminal. That of a pipe, a file or a terminal without a size is `Infinity`. */
+export function widthOf({ isTTY, columns = 0 }: { readonly isTTY?: boolean; readonly columns?: number }): number {
+  return isTTY === true && columns > 0 ? columns : Infinity;
+}
+
 /**
  * Derives the properties from the streams, the environment and the flags. `NO_COLOR` and similar variables: see
  * https://no-color.org

@@ -71,7 +71,7 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
     try {
       const context = { ...(await this.acting(flags)), openSession: this.context.openSession };
       const result = await drill({ name, scenarios, tested, yes: flags.yes, ...limits }, context);
-      this.print(renderDrill(result, this.style.stdout));
+      this.printReport(renderDrill(result, this.layout));
       await report?.writeFile(renderJunit(result));
       if (!result.passed) this.endWith('negative');
       this.next(`zkd cluster trace ${name}`);

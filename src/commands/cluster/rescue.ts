@@ -28,7 +28,7 @@ Refused while a quorum can still return (exit 12): then "cluster up" repairs the
     const name = await this.clusterName(parsed, { mustBeSaid: true });
     const { yes, timeout, 'dry-run': dryRun } = parsed.flags;
     const result = await rescue({ name, timeoutMs: timeout, yes, dryRun }, await this.acting(parsed.flags));
-    this.print(renderRescue(name, result, this.style.stdout));
+    this.printReport(renderRescue(name, result, this.layout));
     this.next(dryRun ? `zkd cluster rescue ${name}` : `zkd cluster status ${name}`);
     return result;
   }

@@ -20,6 +20,7 @@ export default class ClusterStatus extends ClusterCommand<StatusResult> {
   static override summary = 'Show the members as ZooKeeper sees them.';
   static override description = `Asks every member on its client port for its mode, version, zxid, lag, connections and latency. Then sends a write through each member that changes no znode, and compares their data. Prints one cause for each member that is not healthy, and the commands that help.
 Exit 0 if the ensemble is healthy: a write succeeds through every member, all have the same data, and none keeps crashing. Exit 10 otherwise.
+A narrow terminal shows fewer columns. A pipe and --json always have all of them.
 
 With --connect, it judges any ZooKeeper in the same way. Only the servers that you name are asked. ZKD_CONNECT does not count here.
 --watch repeats this until Ctrl-C (exit 130), and writes only when something has changed. On a terminal the table is updated in place. Elsewhere a new table, or one line with --json, is printed at the start and after each change, except if only counters have changed. It keeps running while the engine is unavailable, and ends with exit 3 when nothing of the ensemble is left.`;
@@ -58,7 +59,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
       servers ? checkServers(servers, { ask, after }) : checkStatus(await this.engine(parsed.flags), name, ask, after);
     if (watch) return this.#watch(check, interval);
     const { status: result } = await check();
-    this.print(renderStatus(this.#shown(result), this.style.stdout));
+    this.printReport(renderStatus(this.#shown(result), this.layout));
     if (!result.healthy) {
       this.endWith('negative');
       for (const suggestion of result.suggestions) this.next(suggestion);

@@ -60,6 +60,6 @@ Kills, pauses and partitions come from the engine, which remembers only its last
     if (events.length === 0) return;
     if (!this.#hasEvents) this.print(this.style.stdout.strong(TRACE_HEAD));
     this.#hasEvents = true;
-    await this.writeParts(events, (event) => renderTraceEvent(event, this.style.stdout));
+    await this.writeParts(events, (event) => this.wrap(renderTraceEvent(event, this.style.stdout)));
   }
 }

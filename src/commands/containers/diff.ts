@@ -56,7 +56,7 @@ Records of other engines are compared only with each other.`;
     for (const path of denied) this.caution(`"${path}" is not compared: access control denies reading it`);
     if (denied.length > 0) this.endWith('partial');
     if (drift.length > 0) this.endWith('negative');
-    this.print(drift.length === 0 ? 'no drift' : drift.map((one) => this.#line(one)));
+    this.printReport(drift.length === 0 ? ['no drift'] : drift.map((one) => this.#line(one)));
     return { drift };
   }
 

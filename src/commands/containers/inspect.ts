@@ -66,7 +66,7 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
       });
     }
     const { renderRegistration } = await import('../../cli/render/registration.js');
-    this.print(renderRegistration(registration, this.style.stdout));
+    this.printReport(renderRegistration(registration, this.style.stdout));
     return { registration };
   }
 }

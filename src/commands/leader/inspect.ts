@@ -43,7 +43,7 @@ Without a path, all elections are shown; the JSON document and exit code 9 are t
     if (this.jsonEnabled()) return result;
     const { renderElection } = await import('../../cli/render/contender.js');
     const states = 'elections' in result ? result.elections : [result.election, ...(result.others ?? [])];
-    for (const state of states) this.print(renderElection(state, this.style.stdout));
+    for (const state of states) this.printReport(renderElection(state, this.style.stdout));
     this.ifEmpty(states, NO_ELECTIONS);
     return result;
   }

@@ -32,8 +32,8 @@ export default class LockGraph extends SessionCommand<GraphResult> {
   #show({ edges, deadlocks }: WaitGraph, label: (session: string) => string): void {
     const style = this.style.stdout;
     for (const { waiter, holder, lock } of edges)
-      this.print(`${label(waiter)} ${style.faint('waits for')} ${label(holder)} ${style.faint(`at ${lock}`)}`);
-    for (const sessions of deadlocks) this.print(`${style.bad('deadlock')}: ${sessions.map(label).join(', ')}`);
+      this.printReport([`${label(waiter)} ${style.faint('waits for')} ${label(holder)} ${style.faint(`at ${lock}`)}`]);
+    for (const sessions of deadlocks) this.printReport([`${style.bad('deadlock')}: ${sessions.map(label).join(', ')}`]);
     if (edges.length === 0) this.talk('No session waits for a lock');
   }
 }

@@ -55,7 +55,7 @@ The exit code is 0 whether the lock is held or not. With --check it is 10 if the
     if (flags.check && asked.some(({ held }) => held)) this.endWith('negative');
     if (this.jsonEnabled()) return result;
     const { renderLock } = await import('../../cli/render/contender.js');
-    for (const state of [...asked, ...others]) this.print(renderLock(state, this.style.stdout));
+    for (const state of [...asked, ...others]) this.printReport(renderLock(state, this.style.stdout));
     this.ifEmpty(asked, NO_LOCKS);
     return result;
   }

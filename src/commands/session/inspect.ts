@@ -102,7 +102,7 @@ export default class SessionInspect extends SessionCommand<InspectResult> {
       ...(watchedPaths === null ? [] : listed('Watches', watchedPaths)),
     ];
     const width = Math.max(...facts.map(([name]) => name.length));
-    this.print(facts.map(([name, value]) => `${style.faint(name.padEnd(width))}  ${value}`));
+    this.printReport(facts.map(([name, value]) => `${style.faint(name.padEnd(width))}  ${value}`));
   }
 }
 

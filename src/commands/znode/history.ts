@@ -90,13 +90,13 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
       this.complain(`The history is incomplete: ${message}`);
       this.endWith('partial');
     };
+    const lineOf = (document: HistoryDocument): string => this.wrap(renderHistory(document, this.style.stdout));
     for await (const entries of history.read(source, onFault)) {
       count += entries.length;
       for (const entry of entries.filter(({ cause }) => cause === null || cause === 'transaction'))
         if (entry.type !== 'deleted') deletion = undefined;
         else if (entry.session !== deletion?.session) deletion = entry;
-      if (!(await this.writeParts(entries.map(describe), (document) => renderHistory(document, this.style.stdout))))
-        return undefined;
+      if (!(await this.writeParts(entries.map(describe), lineOf))) return undefined;
     }
     const { first, last } = history;
     const reach = first && last ? `reach from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';

@@ -294,7 +294,7 @@ describe('znode create', () => {
         setTimeout(() => signal('SIGINT'), 30);
       }),
     );
-    expect(stderr).toMatch(/^Warning: the connection is lost.*\nConnected again\nError: Interrupted/);
+    expect(stderr).toMatch(/^Warning: the connection is lost.*\nConnected again\n$/);
   });
 
   it.each([

@@ -4,9 +4,8 @@ import { parse } from 'yaml';
 import type { OutputFormat } from '../../../src/cli/flags/output.js';
 import type { Cluster, ClusterSummary, Member } from '../../../src/cluster/index.js';
 import { clusterList, memberList, renderStatus, renderUp } from '../../../src/cli/render/cluster.js';
-import { listParts, type ListView } from '../../../src/cli/render/list.js';
+import { listParts, renderTable, type ListView } from '../../../src/cli/render/list.js';
 import { asLine, loadStyle, PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
-import { formatTable } from '../../../src/cli/terminal/table.js';
 
 const SUMMARIES: ClusterSummary[] = [
   { name: 'dev', size: 1, running: 0, image: 'zookeeper:3.9', connect: '127.0.0.1:3181', state: 'stopped' },
@@ -50,6 +49,7 @@ const CLUSTER: Cluster = {
   members: [member(1), member(2, { mode: 'leader' })],
 };
 
+const PIPE = { style: PLAIN_STYLE, width: Infinity };
 const escape = String.fromCharCode(27);
 type Format = Exclude<OutputFormat, 'json'>;
 
@@ -61,7 +61,7 @@ async function whole<Row>(
   format: Format,
 ): Promise<string> {
   const lines: string[] = [];
-  for await (const part of listParts(rows, document, view, format, PLAIN_STYLE)) lines.push(...part);
+  for await (const part of listParts(rows, document, view, format, PIPE)) lines.push(...part);
   return lines.join('\n');
 }
 const list = (format: Format) => whole(SUMMARIES, { clusters: SUMMARIES }, clusterList(PLAIN_STYLE), format);
@@ -109,6 +109,11 @@ zk    running  3     3        zookeeper:3.9  127.0.0.1:2181`);
   });
 });
 
+function formatTable(titles: readonly string[], rows: readonly string[][], style = PLAIN_STYLE): string[] {
+  const columns = titles.map((title, index) => ({ title, cell: (row: string[]) => row[index] ?? '' }));
+  return renderTable(rows, columns, { style, width: Infinity });
+}
+
 describe('a table', () => {
   it('does not count colour as width', async () => {
     const style = await loadStyle(true);
@@ -149,7 +154,7 @@ describe('a table', () => {
 
 describe('the status', () => {
   it('of a healthy ensemble is a heading and a table', () => {
-    expect(renderStatus({ cluster: CLUSTER, healthy: true, causes: [], suggestions: [] }, PLAIN_STYLE).join('\n'))
+    expect(renderStatus({ cluster: CLUSTER, healthy: true, causes: [], suggestions: [] }, PIPE).join('\n'))
       .toBe(`zk: healthy, leader 2, epoch 1, zookeeper:3.9
 
 ID  ROLE         STATE    MODE      VERSION  ZXID         LAG  CONNS  LATENCY     ADDRESS
@@ -159,7 +164,7 @@ ID  ROLE         STATE    MODE      VERSION  ZXID         LAG  CONNS  LATENCY   
 
   it('rounds the latency', () => {
     const cluster = { ...CLUSTER, members: [member(1, { latencyMs: { min: 0, avg: 20.4966, max: 97 } })] };
-    const text = renderStatus({ cluster, healthy: true, causes: [], suggestions: [] }, PLAIN_STYLE).join('\n');
+    const text = renderStatus({ cluster, healthy: true, causes: [], suggestions: [] }, PIPE).join('\n');
     expect(text).toContain(' 0/20.5/97 ms ');
   });
 
@@ -175,7 +180,7 @@ ID  ROLE         STATE    MODE      VERSION  ZXID         LAG  CONNS  LATENCY   
     };
     const cluster = { ...CLUSTER, leader: null, epoch: null, members: [member(1, { ...unknown, state: 'exited' })] };
     const causes = [{ member: 1, cause: 'not running: exited with code 1' }];
-    const text = renderStatus({ cluster, healthy: false, causes, suggestions: [] }, PLAIN_STYLE).join('\n');
+    const text = renderStatus({ cluster, healthy: false, causes, suggestions: [] }, PIPE).join('\n');
     expect(text).toMatch(/^zk: unhealthy, no leader/);
     expect(text).toMatch(/\n1 {3}participant {2}exited {2}- +- +- +- +- +- +127\.0\.0\.1:2181\n/);
     expect(text).toMatch(/\n✗ member 1: not running: exited with code 1$/);

@@ -65,6 +65,17 @@ describe('a status that is watched', () => {
     expect(written).not.toContain('\n\n\n');
   });
 
+  it('fits the terminal again after it was resized', async () => {
+    const screen = await createLiveScreen(stream, PLAIN_STYLE);
+    screen.show(status('zk'), true);
+    expect(written).toContain('LATENCY');
+    written = '';
+    stream.columns = 60;
+    screen.show(status('zk'), false);
+    screen.close();
+    expect(written).toMatch(/^ID {2}STATE .* ADDRESS$/m);
+  });
+
   it('is redrawn in place on a terminal, and what is said meanwhile stays above it', async () => {
     const screen = await createLiveScreen(stream, PLAIN_STYLE);
     screen.show(status('one'), true);

@@ -22,7 +22,7 @@ export default class ClusterBackupInspect extends ZkdCommand<Inspected> {
   async run(): Promise<Inspected> {
     const { args } = await this.parse(ClusterBackupInspect);
     const backup = await readBackup(args.file);
-    this.print(renderBackup(backup));
+    this.printReport(renderBackup(backup));
     this.next('zkd cluster restore', args.file);
     return { file: args.file, sizeBytes: (await stat(args.file)).size, backup };
   }

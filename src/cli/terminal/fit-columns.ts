@@ -1,0 +1,42 @@
+/** Chooses the columns of a table that fit a terminal. Pure. */
+
+export interface Heading {
+  readonly title: string;
+  /** On a narrow terminal, the column with the lowest number is dropped first. One without a number always stays. */
+  readonly dropOrder?: number;
+  /** The column has sentences. If the table is too wide, each of them moves below its row. */
+  readonly isNote?: boolean;
+}
+
+export interface MeasuredColumn extends Heading {
+  /** The position of its cell in a row. */
+  readonly index: number;
+  readonly width: number;
+}
+
+export interface FittedColumns {
+  readonly shown: readonly MeasuredColumn[];
+  readonly notes: readonly MeasuredColumn[];
+  readonly dropped: readonly MeasuredColumn[];
+}
+
+export const COLUMN_GAP = '  ';
+
+const totalWidth = (columns: readonly MeasuredColumn[]): number =>
+  columns.reduce((sum, { width }) => sum + width, 0) + COLUMN_GAP.length * (columns.length - 1);
+
+/** Keeps the required columns, even if they do not fit, and adds each other one that fits, the most important first. */
+export function fitColumns(columns: readonly MeasuredColumn[], width: number): FittedColumns {
+  if (totalWidth(columns) <= width) return { shown: columns, notes: [], dropped: [] };
+  const candidates = columns.filter(({ isNote }) => !isNote);
+  const kept = candidates.filter(({ dropOrder }) => dropOrder === undefined);
+  const optional = candidates.filter((column) => !kept.includes(column));
+  for (const column of optional.toSorted((a, b) => (b.dropOrder ?? 0) - (a.dropOrder ?? 0))) {
+    if (totalWidth([...kept, column]) <= width) kept.push(column);
+  }
+  return {
+    shown: candidates.filter((column) => kept.includes(column)),
+    notes: columns.filter(({ isNote }) => isNote),
+    dropped: optional.filter((column) => !kept.includes(column)),
+  };
+}

@@ -1,0 +1,59 @@
+/**
+ * Wraps lines between words. It inserts no line breaks: it fills each row with spaces, and the terminal wraps at its
+ * edge. A command that is copied from the screen therefore stays one line, and cannot run without its last flags.
+ */
+import stringWidth from 'string-width';
+import { asLine, asTalk, markCodes } from './style.js';
+
+/** A word with the spaces before it. Spaces in shell quotes belong to the word, because more would change it. */
+const WORD = /( *)((?:\\\S|(?<!\w)'[^']*'|[^ ])+)/g;
+const DEFAULT_INDENT = 2;
+
+interface Word {
+  readonly spaces: number;
+  readonly text: string;
+  readonly width: number;
+}
+
+/** Returns the line so that a terminal of this width breaks only those words that are longer than a row. */
+export function wrapLine(line: string, width: number): string {
+  // The width of a tab is unknown.
+  if (width === Infinity || line.includes('\t')) return line;
+  const words = Array.from(line.matchAll(WORD), ([, spaces = '', text = '']) => ({
+    spaces: spaces.length,
+    text,
+    width: stringWidth(asLine(text)),
+  }));
+  const indent = findIndent(words, width);
+  let wrapped = '';
+  let column = 0;
+  for (const word of words) {
+    let spaces = word.spaces;
+    // A word that is longer than a row is broken anyway.
+    if (column + spaces + word.width > width && word.width < width) {
+      const wordIndent = Math.min(indent, width - word.width);
+      spaces = width - column + wordIndent;
+    }
+    wrapped += ' '.repeat(spaces) + word.text;
+    column = ((column + spaces + word.width - 1) % width) + 1;
+  }
+  return wrapped;
+}
+
+/** Wraps each line of a message, which is then written through {@link asTalk}. */
+export function wrapMessage(text: string, width: number): string {
+  const lines = asTalk(text).split('\n');
+  return lines.map((line) => wrapLine(markCodes(line), width)).join('\n');
+}
+
+/** Returns where continuation rows start: below the last column of the line that starts in the left half. */
+function findIndent(words: readonly Word[], width: number): number {
+  let indent = DEFAULT_INDENT;
+  let column = 0;
+  for (const word of words) {
+    column += word.spaces;
+    if (word.spaces > 1 && column <= width / 2) indent = column;
+    column += word.width;
+  }
+  return indent;
+}

@@ -1,0 +1,53 @@
+import { execFileSync } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { asLine, asTalk, loadStyle } from '../../../src/cli/terminal/style.js';
+import { wrapLine, wrapMessage } from '../../../src/cli/terminal/wrap.js';
+import { asShellWord } from '../../../src/runtime/text/encode-text.js';
+import { rowsOnScreen } from '../../support/screen.js';
+
+const shown = (line: string, width: number): string[] => rowsOnScreen(wrapLine(line, width), width);
+
+describe('a wrapped line', () => {
+  it('continues below its last column', () => {
+    expect(shown('warn  disk  the rest needs the whole tree', 30)).toEqual([
+      'warn  disk  the rest needs the',
+      '            whole tree',
+    ]);
+  });
+
+  it('breaks no word that is shorter than a row', () => {
+    const word = fc.stringMatching(/^[a-z/-]{1,19}$/);
+    const gap = fc.constantFrom(' ', '  ', ' '.repeat(30));
+    const property = fc.property(fc.array(fc.tuple(gap, word)), fc.integer({ min: 20, max: 80 }), (parts, width) => {
+      const words = shown(parts.flat().join(''), width).flatMap((row) => row.match(/\S+/g) ?? []);
+      expect(words).toEqual(parts.map(([, text]) => text));
+    });
+    fc.assert(property);
+  });
+
+  it('leaves a longer word to the terminal, and goes on wrapping after it', () => {
+    expect(shown('at /0123456789abcd is old', 10)).toEqual(['at /012345', '6789abcd', '  is old']);
+  });
+
+  it('is still one command with the same arguments when it is pasted', () => {
+    const words = ['/a b c d', "it's a name", '--recursive', '--connect', 'staging:2181'];
+    const command = `printf '%s,' ${words.map(asShellWord).join(' ')}`;
+    const script = [20, 24, 28, 32].map((width) => wrapLine(command, width)).join('\n');
+    expect(execFileSync('sh', ['-c', script], { encoding: 'utf8' })).toBe(`${words.join()},`.repeat(4));
+  });
+
+  it('counts wide characters and escapes as they are shown, and colours not at all', async () => {
+    const style = await loadStyle(true);
+    expect(wrapLine('日本語 a\n b', 12)).toBe(`日本語${' '.repeat(8)}a\n b`);
+    const coloured = asLine(wrapLine(`${style.bad('one two')} three four`, 13));
+    expect(stripVTControlCharacters(coloured)).toBe('one two three  four');
+  });
+});
+
+it('a wrapped message keeps its own colours, and escapes all others', async () => {
+  const style = await loadStyle(true);
+  const message = `${style.bad('Error:')} \u001b[2J\nforged`;
+  expect(asTalk(wrapMessage(message, 80))).toBe(asTalk(message));
+});
