@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { IMAGE } from '../support/images.js';
 import { allBenches } from './benches.js';
 import { removeLeftovers } from './leftovers.js';
 
@@ -18,7 +19,7 @@ const { values: options } = parseArgs({
     only: { type: 'string' },
     rounds: { type: 'string' },
     nodes: { type: 'string', default: '100000' },
-    image: { type: 'string', default: 'zkd/zookeeper:3.9' },
+    image: { type: 'string', default: IMAGE },
   },
 });
 const reports = fileURLToPath(new URL('../../test-results', import.meta.url));

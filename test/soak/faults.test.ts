@@ -4,6 +4,7 @@ import { afterEach, expect, it } from 'vitest';
 import type { DrillResult } from '../../src/cluster/index.js';
 import { KAZOO } from '../support/clients/foreign-clients.js';
 import { damage, DAMAGE } from '../support/damage.js';
+import { IMAGE_3_8 } from '../support/images.js';
 import { examplesOf, useTyping, withNames } from '../support/stories/help-examples.js';
 import {
   belongingsOf,
@@ -102,7 +103,7 @@ it('an interrupted drill of a secure ensemble heals; a second one is refused, an
 });
 
 it('on 3.8, a partition ends by its timer, by up and by down, and the trace follows', async () => {
-  const name = await create('zkd/zookeeper:3.8');
+  const name = await create(IMAGE_3_8);
   const trace = followZkd(['cluster', 'trace', name, '--follow', '--since', new Date().toISOString()]);
   const isolate = (...args: string[]) => succeed(['cluster', 'fault', 'isolate', ...args, '--cluster', name]);
   await isolate('leader', '--for', '5s');

@@ -1,5 +1,6 @@
 /** A secure ensemble on three hosts, and a fourth manager without a member. */
 import { expect, it } from 'vitest';
+import { IMAGE } from '../support/images.js';
 import { commandsOn, useSwarmHosts } from '../support/machines/swarm-hosts.js';
 
 const NAMES = ['host1', 'host2', 'host3', 'host4'];
@@ -7,7 +8,7 @@ const hosts = useSwarmHosts(NAMES);
 
 const { succeed } = commandsOn(hosts);
 const UP = 'zkd cluster up zk --yes --timeout 3m';
-const CREATE = `${UP} --swarm --image zkd/zookeeper:3.9 --heap 96m`;
+const CREATE = `${UP} --swarm --image ${IMAGE} --heap 96m`;
 const AS_USER = 'set -a; . /run/users/shop/zkd.env; zkd znode get /kept';
 
 it('is converted, and every manager gets in', async () => {

@@ -3,14 +3,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { IMAGE_3_8 } from '../support/images.js';
 import { giveCertificate } from '../support/member-certificate.js';
 import { testSecuring } from '../support/stories/secure-story.js';
 import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
 
-const OLDER = 'zkd/zookeeper:3.8';
-
-describe('with ZooKeeper 3.8', () => testSecuring(OLDER));
+describe('with ZooKeeper 3.8', () => testSecuring(IMAGE_3_8));
 
 describe('a secure ensemble', () => {
   const ensembles = useEnsembles();
@@ -66,7 +65,7 @@ describe('a secure ensemble', () => {
   );
 
   it('keeps its users when it grows, is upgraded, rebuilt, restored and rescued', async () => {
-    const name = await create('--secure', '--size', '1', '--image', OLDER);
+    const name = await create('--secure', '--size', '1', '--image', IMAGE_3_8);
     await addUser(name);
     await up(name, '--size', '3', '--observers', '1', '--yes');
     await up(name, '--image', IMAGE, '--observers', '0', '--yes');

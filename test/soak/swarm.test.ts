@@ -1,6 +1,7 @@
 /** An ensemble on a swarm whose hosts fail, and hosts that cannot take a member. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
+import { IMAGE_3_8 } from '../support/images.js';
 import { useSwarmHosts } from '../support/machines/swarm-hosts.js';
 
 const NAMES = ['host1', 'host2', 'host3', 'host4'];
@@ -79,8 +80,8 @@ describe('an ensemble that cannot be created leaves nothing, and the cause has t
   });
 
   it('because an image is missing', async () => {
-    await hosts.load('host1', 'zkd/zookeeper:3.8');
-    const command = 'zkd cluster up other --swarm --yes --image zkd/zookeeper:3.8';
+    await hosts.load('host1', IMAGE_3_8);
+    const command = `zkd cluster up other --swarm --yes --image ${IMAGE_3_8}`;
     await expectRefused(command, 'host1', /on host[234]: No such image/);
   });
 

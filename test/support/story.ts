@@ -10,9 +10,10 @@ import { openEngine, type Engine } from '../../src/engine/index.js';
 import { askServer } from '../../src/zookeeper/index.js';
 import { clearTree } from './clear-tree.js';
 import { removeTestEnsemble, sharedEnsembleName, testEnsembleName } from './ensembles.js';
+import { IMAGE } from './images.js';
 import { isZkdElsewhere, zkd, type ZkdOptions, type ZkdResult } from './zkd.js';
 
-export const IMAGE = 'zkd/zookeeper:3.9';
+export { IMAGE };
 /** Servers answer writes before they are on the disk, which others keep busy: nobody cuts the power of this machine. */
 export const WITHOUT_SYNC = ['--set', 'forceSync=no'] as const;
 

@@ -6,6 +6,7 @@
 // @module-tag curator
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
+import { IMAGE_3_8 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { killUp, nth } from '../../support/stories/killed-up.js';
 import { until, useWriters } from '../../support/clients/curator-writer.js';
@@ -69,7 +70,7 @@ async function expectWhole(revision: number): Promise<void> {
 it('goes from 3.8 to 3.9 with another heap and setting, zkd being killed in the middle, and loses no acknowledged write', async () => {
   const digest = ['--set', 'DigestAuthenticationProvider.digestAlg=SHA-256'];
   const small = ['--heap', '64m', '--tick-time', '500ms', ...digest];
-  ({ cluster } = await up(name, '--client-port', 'auto', '--image', 'zkd/zookeeper:3.8', ...small));
+  ({ cluster } = await up(name, '--client-port', 'auto', '--image', IMAGE_3_8, ...small));
   const writer = writers.start({ connect: cluster.connect, tracker: 'no-tracker', root: '/roll' });
   await until('it writes', () => writer.acknowledged() >= 20);
   const before = await identities();
@@ -100,7 +101,7 @@ it('goes from 3.8 to 3.9 with another heap and setting, zkd being killed in the 
   expect(await digestIn(containers[1] ?? '')).toBe(createHash('sha256').update(credential).digest('base64'));
   await expectWhole(2);
   expect((await roll()).changed).toBe(false);
-  const back = ['cluster', 'up', name, '--image', 'zkd/zookeeper:3.8', '--yes'];
+  const back = ['cluster', 'up', name, '--image', IMAGE_3_8, '--yes'];
   await expectFailure(back, { exitCode: 12, code: 'refused', says: ['older'] });
   expect((await look(name)).healthy).toBe(true);
 });

@@ -6,6 +6,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { IMAGE_3_8 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
   belongingsOf,
@@ -88,7 +89,7 @@ describe('settings', () => {
         '--client-port',
         'auto',
         '--image',
-        'zkd/zookeeper:3.8',
+        IMAGE_3_8,
         '--subnet',
         '10.213.77.0/24',
         '--tick-time',
@@ -108,7 +109,7 @@ describe('settings', () => {
       ],
     );
     expect(cluster).toMatchObject({
-      image: 'zkd/zookeeper:3.8',
+      image: IMAGE_3_8,
       members: [{ version: expect.stringMatching(/^3\.8\./) as string }],
     });
     const zooCfg = await docker('exec', `zkd-${name}-1`, 'cat', '/conf/zoo.cfg');

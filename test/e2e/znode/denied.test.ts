@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseAcl, parseConnectString } from '../../../src/zookeeper/index.js';
+import { imageOf } from '../../support/images.js';
 import { expectFailure, expectJsonFailure, run, up, useEnsembles } from '../../support/story.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
@@ -15,7 +16,7 @@ describe.each(['3.8', '3.9'])('on a server of ZooKeeper %s', (release) => {
   let folder: string;
   let stranger: ZkdOptions;
   beforeAll(async () => {
-    const own = ['--image', `zkd/zookeeper:${release}`, '--size', '1', '--client-port', 'auto'];
+    const own = ['--image', imageOf(release), '--size', '1', '--client-port', 'auto'];
     const { cluster } = await (release === '3.9' ? ensembles.share() : up(ensembles.name(), ...own));
     stranger = { env: { ZKD_CONNECT: cluster.connect, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
     folder = await mkdtemp(join(tmpdir(), 'zkd-denied-'));

@@ -13,6 +13,7 @@ import {
   type ForeignClient,
   type NewNode,
 } from '../../support/clients/foreign-clients.js';
+import { imageOf } from '../../support/images.js';
 import { docker, succeed, up, useEnsembles, type Cluster } from '../../support/story.js';
 import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
@@ -68,7 +69,7 @@ describe.each(['3.8', '3.9'])('on servers of ZooKeeper %s', (release) => {
   let clients: Readonly<Record<'kazoo' | 'zkCli.sh', ForeignClient>>;
   beforeAll(async () => {
     const settings = ['--size', '1', '--client-port', 'auto', '--set', 'extendedTypesEnabled=true'];
-    ({ cluster } = await up(ensembles.name(), '--image', `zkd/zookeeper:${release}`, ...settings));
+    ({ cluster } = await up(ensembles.name(), '--image', imageOf(release), ...settings));
     only = { env: { ZKD_CONNECT: cluster.connect, ZKD_AUTH: ALICE, DOCKER_HOST: 'tcp://127.0.0.1:1' } };
     folder = await mkdtemp(join(tmpdir(), 'zkd-foreign-'));
     const [{ container, internalAddress: address } = { container: '', internalAddress: '' }] = cluster.members;

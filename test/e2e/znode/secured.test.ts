@@ -1,6 +1,7 @@
 /** Commands on a server as production has it: TLS, client certificates, names by SASL. */
 // @module-tag openssl
 import { describe, expect, it } from 'vitest';
+import { imageOf } from '../../support/images.js';
 import { isSoak } from '../../support/run/long-forms.js';
 import { startSecuredServer } from '../../support/machines/secured-server.js';
 import { expectFailure, succeed, useEnsembles } from '../../support/story.js';
@@ -10,7 +11,7 @@ const ensembles = useEnsembles();
 
 describe.concurrent.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('ZooKeeper %s that requires TLS', (release) => {
   it('serves all kinds of commands by the same variables, and says what is missing without them', async () => {
-    const { secure, files } = await startSecuredServer(ensembles, `zkd/zookeeper:${release}`);
+    const { secure, files } = await startSecuredServer(ensembles, imageOf(release));
     const connect = { ZKD_CONNECT: `localhost:${secure.port}` };
     const failure = { exitCode: 6, code: 'zookeeper-unavailable', says: [`${connect.ZKD_CONNECT} requires TLS`] };
     const { suggestions } = await expectFailure(['znode', 'get', '/'], failure, { env: connect });

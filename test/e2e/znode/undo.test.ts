@@ -9,6 +9,7 @@ import {
   parseConnectString,
   type ZooKeeperSession,
 } from '../../../src/zookeeper/index.js';
+import { IMAGE_3_8 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { examplesOf, useTyping, type Typed } from '../../support/stories/help-examples.js';
 import {
@@ -166,7 +167,7 @@ itInSoak('takes the files of a stopped container, with the settings that they ne
   expect(await (await connect(copy.cluster?.connect ?? '')).exists('/app/lease')).toMatchObject({ kind: 'persistent' });
 });
 
-for (const image of ['zkd/zookeeper:3.8', IMAGE])
+for (const image of [IMAGE_3_8, IMAGE])
   itInSoak(`is exact at any moment while snapshots are written under load: ${image}`, async () => {
     ({ cluster } = await up(
       ensembles.name(),

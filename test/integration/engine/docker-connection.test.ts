@@ -11,12 +11,12 @@ import { openEngine } from '../../../src/engine/index.js';
 import type { Engine } from '../../../src/engine/index.js';
 import type { EngineErrorReason } from '../../../src/reasons.js';
 import { makeCertificates } from '../../support/certificates.js';
+import { IMAGE } from '../../support/images.js';
 import { openDoor, toEngine } from '../../support/machines/engine-proxy.js';
 import type { Door } from '../../support/machines/engine-proxy.js';
 import { startSshd } from '../../support/machines/sshd.js';
 
 const RUN = `c${process.pid}`;
-const IMAGE = 'zkd/zookeeper:3.9';
 const folder = mkdtempSync(join(tmpdir(), 'zkd-engine-'));
 const doors: Door[] = [];
 const environment = { ...process.env };

@@ -10,13 +10,13 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { hasReason } from '../../../src/errors.js';
 import { openEngine } from '../../../src/engine/index.js';
 import type { ContainerSpec, Engine, LogLine } from '../../../src/engine/index.js';
+import { IMAGE } from '../../support/images.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
 import { openDoor, type Door } from '../../support/machines/engine-proxy.js';
 import { openTinyRegistry } from '../../support/machines/tiny-registry.js';
 
 const RUN = `d${process.pid}`;
 const labels = { 'zkd.test': RUN };
-const IMAGE = 'zkd/zookeeper:3.9';
 const docker = async (...args: string[]): Promise<string> => (await promisify(execFile)('docker', args)).stdout.trim();
 
 let engine: Engine;

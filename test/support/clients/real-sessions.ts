@@ -12,6 +12,7 @@ import {
 } from '../../../src/zookeeper/index.js';
 import { npmClient } from '../../../src/zookeeper/npm-client/index.js';
 import { describeSession } from '../contracts/session-contract.js';
+import { imageOf } from '../images.js';
 import { up, useEnsembles, WITHOUT_SYNC } from '../story.js';
 import { openServerProxy, type ServerProxy } from '../../integration/zookeeper/proxy.js';
 
@@ -57,14 +58,7 @@ export function describeRealSessions({ release, size, clients }: RealSessions): 
         '--client-port',
         'auto',
       ];
-      const { cluster } = await up(
-        ensembles.name(),
-        '--size',
-        String(size),
-        '--image',
-        `zkd/zookeeper:${release}`,
-        ...settings,
-      );
+      const { cluster } = await up(ensembles.name(), '--size', String(size), '--image', imageOf(release), ...settings);
       servers = parseConnectString(cluster.connect).servers;
     });
     afterAll(() => ensembles.removeAll());

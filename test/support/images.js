@@ -1,0 +1,21 @@
+/** The images of ZooKeeper that tests and the bench run. Plain JavaScript, because the bench is not compiled. */
+
+/** The newest 3.9 that `bin/setup` builds. */
+export const BUILT_IMAGE = 'zkd/zookeeper:3.9';
+
+/**
+ * The image under test. `ZKD_TEST_IMAGE` names another one of ZooKeeper 3.9, such as the official image, so a test must
+ * not assume its name, its labels or its patch release.
+ */
+export const IMAGE = process.env['ZKD_TEST_IMAGE'] || BUILT_IMAGE;
+
+/** The previous minor release, for upgrades and for behaviour that differs. */
+export const IMAGE_3_8 = 'zkd/zookeeper:3.8';
+
+/**
+ * Returns the image of a minor release.
+ *
+ * @param {string} release
+ * @returns {string}
+ */
+export const imageOf = (release) => (release === '3.8' ? IMAGE_3_8 : IMAGE);
