@@ -1,5 +1,6 @@
 /** A server with the image's defaults, and an ensemble of zkd, seen from outside. The soak run has more states. */
 import { beforeAll, expect, it } from 'vitest';
+import { compareVersions } from '../../src/cluster/model/image-version.js';
 import type { ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { examplesOf, useTyping } from '../support/stories/help-examples.js';
 import { docker, succeed, useEnsembles } from '../support/story.js';
@@ -121,6 +122,9 @@ it('judges the members of an ensemble by their addresses, all of them or some', 
     matching({ 'one-ensemble': /^fail: .* is standalone/ }),
   );
   const own = await findings([], { env: { ZKD_CLUSTER: cluster.name, ZKD_CONNECT: cluster.connect } });
-  expect(own).toMatchObject(matching({ quorum: /^pass: 3 of 3/, memory: /^pass/, release: /zkd cluster up/ }));
+  expect(own).toMatchObject(matching({ quorum: /^pass: 3 of 3/, memory: /^pass/ }));
+  // An older image gets a warning whose fix is a command of zkd, and a newer one passes.
+  const hasKnownLosses = compareVersions(cluster.members[0]?.version ?? '', '3.9.4') < 0;
+  expect(own['release']).toMatch(hasKnownLosses ? /^warn: .*zkd cluster up/ : /^pass/);
   expect(Object.values(own).filter((text) => text.startsWith('fail'))).toEqual([]);
 });

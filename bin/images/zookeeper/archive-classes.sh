@@ -2,7 +2,8 @@
 # Runs the server and its command line once while the image is built, and keeps the classes that they load as Java has them in memory.
 # Java then maps these archives at each start (zkEnv.sh), which saves a third of a start's processor time. It ignores an archive that
 # does not fit, for example because of other jars or a heap of more than 32 GB.
-# This also verifies the jars: the build fails unless the server starts and logs, and zkCli.sh reads what it has written.
+# This also verifies the jars: the build fails unless the server starts and logs, its AdminServer answers, and
+# zkCli.sh reads what it has written.
 set -euo pipefail
 
 archives=$1
@@ -15,7 +16,6 @@ dataDir=$work
 initLimit=10
 syncLimit=5
 standaloneEnabled=false
-admin.enableServer=false
 4lw.commands.whitelist=*
 server.1=localhost:2888:3888;127.0.0.1:2181
 CONFIG
@@ -36,6 +36,7 @@ get /a
 quit
 COMMANDS
 grep --quiet --extended-regexp '(^|\] )stored-value' "$work/output" # JLine 3 prints a prompt before it
+[[ $(printf 'GET /commands/ruok HTTP/1.0\r\n\r\n' | nc -w 60 127.0.0.1 8080) == *'"command" : "ruok"'* ]]
 grep --quiet ' - INFO ' "$work/log"
 kill "$server"
 wait "$server" || (($? == 128 + 15))

@@ -24,12 +24,12 @@ if [ -n "$JAVA_HOME" ]; then JAVA="$JAVA_HOME/bin/java"; else JAVA=java; fi
 printf -v jars '%s:' "$ZOOKEEPER_PREFIX"/lib/*.jar
 CLASSPATH="$jars$ZOOCFGDIR${CLASSPATH:+:$CLASSPATH}"
 
-# Options that are given come later and win. Java does not start if it is to write an archive and to use one.
-if [[ -z $JAVA_HOME && "$SERVER_JVMFLAGS $CLIENT_JVMFLAGS $JVMFLAGS" != *-XX:ArchiveClassesAtExit=* ]]; then
+# Without the archives, Java gets the same options as in the official image. Given options come later and win.
+if [[ -z $JAVA_HOME && -f $ZOOKEEPER_PREFIX/classes/client.jsa ]]; then
   SERVER_JVMFLAGS="-XX:SharedArchiveFile=$ZOOKEEPER_PREFIX/classes/server.jsa $SERVER_JVMFLAGS"
-  CLIENT_JVMFLAGS="-XX:SharedArchiveFile=$ZOOKEEPER_PREFIX/classes/client.jsa $CLIENT_JVMFLAGS"
+  # The command line has ended before the second compiler would pay.
+  CLIENT_JVMFLAGS="-XX:SharedArchiveFile=$ZOOKEEPER_PREFIX/classes/client.jsa -XX:TieredStopAtLevel=1 $CLIENT_JVMFLAGS"
 fi
 
 export SERVER_JVMFLAGS="-Xmx${ZK_SERVER_HEAP:-1000}m $SERVER_JVMFLAGS"
-# The command line has ended before the second compiler would pay.
-export CLIENT_JVMFLAGS="-Xmx${ZK_CLIENT_HEAP:-256}m -XX:TieredStopAtLevel=1 $CLIENT_JVMFLAGS"
+export CLIENT_JVMFLAGS="-Xmx${ZK_CLIENT_HEAP:-256}m $CLIENT_JVMFLAGS"

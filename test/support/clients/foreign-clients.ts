@@ -107,6 +107,8 @@ const FLAGS: Readonly<Record<CreateMode, readonly string[]>> = {
   'ttl-sequential': ['-s', '-t', `${TTL_MS}`],
 };
 
+const PROMPT = /\[zk: [^\]]*\] /;
+
 /**
  * Opens a session of `zkCli.sh`, typed into as by hand: text only goes in, without quotes, backslashes and exclamation
  * marks.
@@ -125,21 +127,22 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
   const type = async (
     commands: readonly string[],
   ): Promise<{ readonly printed: string[]; readonly told: string[] }> => {
-    // What asks for a node that is not there is echoed on stdout and complained about on stderr when all before it is
-    // done.
+    // zkCli.sh prints a prompt on stdout after each command. On stderr, the error about a missing node marks the end.
     const mark = `get /no-such-${typed}`;
     const complaint = `Node does not exist: ${mark.slice('get '.length)}`;
     const [before, toldBefore] = [typed, stderr.length];
     typed += commands.length + 1;
     child.stdin.write([...commands, mark, ''].join('\n'));
     const isDone = async (): Promise<true | undefined> =>
-      (stdout.includes(`] ${mark}`) && stderr.includes(complaint)) || undefined;
+      (stdout.split(PROMPT).length > typed + 1 && stderr.includes(complaint)) || undefined;
     if (!(await retryUntil(isDone, { timeoutMs: 60_000, intervalMs: 20 })))
       throw new Error(`zkCli.sh does not answer\n${stdout.slice(-2000)}\n${stderr}`);
     const said = stdout.replaceAll(/\nWATCHER::\n\nWatchedEvent .*\n/g, '');
-    const sections = said.split(/^\[zk: [^\]]*\] /m).slice(before + 1, typed);
+    const sections = said.split(PROMPT).slice(before + 1, typed);
+    // JLine 2 repeats the command after the prompt. JLine 3, which ZooKeeper uses since 3.9.5, does not.
+    const isEchoed = said.includes(`] ${mark}`);
     return {
-      printed: sections.map((section) => section.slice(section.indexOf('\n') + 1)),
+      printed: sections.map((section) => (isEchoed ? section.slice(section.indexOf('\n') + 1) : section)),
       told: stderr
         .slice(toldBefore)
         .split('\n')
