@@ -4,7 +4,7 @@
  */
 import { ZkdError, messageOf } from '../errors.js';
 import { exitNumber, type ExitCodeName } from '../exit-codes.js';
-import { nearest, nearestCommands } from '../runtime/text/nearest.js';
+import { nearest } from '../runtime/text/nearest.js';
 import { asTalk, type Style } from './terminal/style.js';
 import { wrapMessage } from './terminal/wrap.js';
 
@@ -20,18 +20,45 @@ export interface Failure {
 /** An error of oclif's parser, with the fields used here. */
 interface ParseError extends Error {
   readonly oclif?: { readonly exit?: number };
-  readonly flags?: readonly string[];
+  /** The unknown flags. */
+  readonly flags?: readonly unknown[];
+  /** The unexpected arguments, or the definitions of the missing ones. */
+  readonly args?: readonly unknown[];
+  readonly parse?: { readonly output?: { readonly raw: readonly { readonly type: string; readonly input: string }[] } };
 }
 
-const isParseError = (error: unknown): error is ParseError =>
+/** Suggestions by the flag or argument that they replace. */
+export type Pointers = ReadonlyMap<string, string>;
+
+export const isParseError = (error: unknown): error is ParseError =>
   error instanceof Error && ('parse' in error || (error as ParseError).oclif?.exit === 2);
+
+/** Removes a value, which may be a secret, from `--flag=VALUE`, `-fVALUE` or `KEY=VALUE`. */
+export function withoutValue(word: string): string {
+  // A word such as `-server` is a flag of another program.
+  if (/^-[a-z]/i.test(word) && !/^[a-z-]+(=|$)/.test(word)) return word.slice(0, 2);
+  return word.replace(/=.*/s, '');
+}
+
+/** Returns the flags that the parser has rejected as unknown, each once and without its value. */
+export function unknownFlagsOf(error: unknown): string[] {
+  const flags = isParseError(error) ? (error.flags ?? []) : [];
+  return [...new Set(flags.filter((flag) => typeof flag === 'string').map(withoutValue))];
+}
 
 /** Removes the text that oclif's parser adds to an error thrown by a flag's parse function. */
 const withoutParserWords = (message: string): string =>
   message.replace(/^Parsing --\S+ \n\t/, '').replace(/\nSee more help with --help$/, '');
 
 /** The message of a parse error without oclif's additions and colour codes. */
-function parseMessage(error: Error): string {
+function parseMessage(error: ParseError): string {
+  const unknown = unknownFlagsOf(error);
+  if (unknown.length > 0) return `Unknown flag${unknown.length === 1 ? '' : 's'}: ${unknown.join(', ')}`;
+  const unexpected = (error.args ?? []).filter((argument) => typeof argument === 'string');
+  if (unexpected.length > 0) {
+    const shown = unexpected.map((argument) => argument.replace(/=.*/s, '=...').replace(/\s+/g, ' '));
+    return `Unexpected argument${shown.length === 1 ? '' : 's'}: ${shown.join(', ')}`;
+  }
   const plain = error.message.replace(new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g'), '');
   const lines = withoutParserWords(plain)
     .replace(/^The following errors? occurred:\s*/, '')
@@ -44,10 +71,16 @@ function parseMessage(error: Error): string {
 
 /**
  * Converts anything thrown into a failure. `command` (its words, e.g. `cluster up`) and `flags` (its long flag names)
- * are used for suggestions. An error that is not a ZkdError becomes `failure` with its message only, so that no stack
- * trace or local path is printed.
+ * are used for suggestions, which start with the `pointers`. An error that is not a ZkdError becomes `failure` with its
+ * message only, so that no stack trace or local path is printed.
  */
-export function toFailure(error: unknown, command: string, flags: readonly string[]): Failure {
+export function toFailure(
+  error: unknown,
+  command: string,
+  flags: readonly string[],
+  pointers: Pointers = new Map(),
+): Failure {
+  const pointed = [...new Set(pointers.values())];
   const build = (
     code: ExitCodeName,
     message: string,
@@ -64,38 +97,20 @@ export function toFailure(error: unknown, command: string, flags: readonly strin
     // oclif adds its own text to errors thrown by a flag's parse function.
     const suggestions =
       error.code === 'usage' && error.suggestions.length === 0 ? [`zkd ${command} --help`] : error.suggestions;
-    return build(error.code, withoutParserWords(error.message), suggestions, error.details);
+    return build(error.code, withoutParserWords(error.message), [...pointed, ...suggestions], error.details);
   }
   // Depending on the flag, oclif wraps an error thrown by its parse function or passes it on unchanged.
-  if (error instanceof Error && error.cause instanceof ZkdError) return toFailure(error.cause, command, flags);
+  if (error instanceof Error && error.cause instanceof ZkdError)
+    return toFailure(error.cause, command, flags, pointers);
   if (isParseError(error)) {
-    const unknown = (error.flags ?? []).filter(
-      (flag): flag is string => typeof flag === 'string' && flag.startsWith('--'),
-    );
-    const meant = unknown
-      .flatMap((flag) => nearest(flag.slice(2).split('=')[0] ?? '', flags))
+    const meant = unknownFlagsOf(error)
+      .filter((flag) => flag.startsWith('--') && !pointers.has(flag))
+      .flatMap((flag) => nearest(flag.slice(2), flags))
       .map((flag) => `--${flag}`);
     const didYouMean = meant.length > 0 ? [`Did you mean ${meant.join(' or ')}?`] : [];
-    return build('usage', parseMessage(error), [...didYouMean, `zkd ${command} --help`], {});
+    return build('usage', parseMessage(error), [...pointed, ...didYouMean, `zkd ${command} --help`], {});
   }
   return build('failure', messageOf(error), [], {});
-}
-
-/** The part of oclif's configuration that lists commands and topics. */
-interface KnownCommands {
-  readonly commands: readonly { readonly id: string; readonly hidden?: boolean | undefined }[];
-  readonly topics: readonly { readonly name: string }[];
-}
-
-/** The error for an unknown command, with similar commands as suggestions. `typed`: the words that were typed. */
-export function unknownCommand(typed: string, { commands, topics }: KnownCommands): ZkdError {
-  const words = (id: string): string => id.replaceAll(':', ' ');
-  const known = commands.filter(({ hidden }) => !hidden).map(({ id }) => words(id));
-  const meant = nearestCommands(typed, known).map((command) => `zkd ${command}`);
-  const topic = topics.find(({ name }) => typed.startsWith(`${words(name)} `))?.name;
-  return new ZkdError('usage', `Unknown command: zkd ${typed}`, {
-    suggestions: [...meant, topic ? `zkd ${words(topic)} --help` : 'zkd --help'],
-  });
 }
 
 /** The text of a cause without what engines add to their answers: the HTTP status, and ids at full length. */

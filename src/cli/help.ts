@@ -7,9 +7,9 @@ import type { Command } from '@oclif/core/command';
 import { CommandHelp, Help } from '@oclif/core/help';
 import { EXIT_CODES, type ExitCodeName } from '../exit-codes.js';
 import { formatJson } from '../runtime/text/encode-text.js';
-import { unknownCommand } from './failure.js';
 import { asksForJson } from './flags/output.js';
 import { contextOf } from './command-context.js';
+import { unknownCommand } from './pointers/unknown-command.js';
 
 /** The exit codes of every command. */
 const COMMON: readonly ExitCodeName[] = ['ok', 'failure', 'usage', 'engine-unavailable', 'interrupted', 'terminated'];

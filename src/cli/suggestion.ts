@@ -74,7 +74,7 @@ function nameFor(verb: string, words: string, { cluster, connect }: TargetFlags)
   const isFlag = verb === 'backup' || verb === 'fault';
   const isNamed = isFlag ? words.includes(' --cluster ') : /^ [^-]/.test(words);
   const name = cluster ?? (connect && 'NAME');
-  if (isNamed || WITHOUT_NAME.includes(verb) || !name) return '';
+  if (isNamed || words.includes(' --connect ') || WITHOUT_NAME.includes(verb) || !name) return '';
   return `${isFlag ? ' --cluster' : ''} ${asShellWord(name)}`;
 }
 

@@ -21,7 +21,8 @@ export { DEFAULT_CLUSTER, TEMPORARY_LABEL } from './model/names.js';
 export { findRestoreTarget, restoreEnsemble, type RestoreTarget } from './actions/restore.js';
 export { rescue, type RescueResult } from './actions/rescue.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
-export { selectCluster, saidName } from './observe/select.js';
+export { noSuchEnsemble } from './observe/observe.js';
+export { findMemberByContainer, selectCluster, saidName, type NamedMember } from './observe/select.js';
 export { compareVersions, imageVersion } from './model/image-version.js';
 export {
   DEFAULT_IMAGE,

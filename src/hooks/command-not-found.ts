@@ -1,8 +1,9 @@
-/** Reports an unknown command and suggests similar ones. It never asks, and never runs a suggestion. */
+/** Reports an unknown command and suggests the right one. It never asks, and never runs a suggestion. */
 import type { Hook } from '@oclif/core/hooks';
-import { formatFailure, toFailure, unknownCommand, type Failure } from '../cli/failure.js';
+import { formatFailure, toFailure, type Failure } from '../cli/failure.js';
 import { asksForJson } from '../cli/flags/output.js';
 import { contextOf } from '../cli/command-context.js';
+import { unknownCommand } from '../cli/pointers/unknown-command.js';
 import { loadStyle } from '../cli/terminal/style.js';
 import { describeTerminal, widthOf } from '../cli/terminal/terminal.js';
 import { formatJson } from '../runtime/text/encode-text.js';

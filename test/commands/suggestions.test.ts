@@ -43,6 +43,7 @@ it.each<[string, Record<string, string>, string[]]>([
   ['zkd cluster up --set a=b', { cluster: 'b' }, ['zkd cluster up b --set a=b']],
   ['zkd cluster up --set a=b', { connect: 'a:1' }, ['zkd cluster up NAME --set a=b']],
   ['zkd cluster stop other', { cluster: 'b' }, ['zkd cluster stop other']],
+  ['zkd cluster status --connect HOST:PORT', { cluster: 'b' }, ['zkd cluster status --connect HOST:PORT']],
   ['zkd znode rm --help', { cluster: 'b' }, ['zkd znode rm --help']],
   ['docker stop a', { 'docker-host': 'ssh://a,ssh://b' }, ['docker --host ssh://a stop a']],
   ['docker context ls', { context: 'c' }, ['docker context ls']],

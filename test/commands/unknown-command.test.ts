@@ -65,6 +65,36 @@ describe('an unknown command', () => {
     expect(stderr).toBe('Error: Unknown command: zkd znode gett /app\nTry:   zkd znode get\n       zkd znode --help\n');
   });
 
+  it.each([
+    ['version', 'zkd --version'],
+    ['-v', 'zkd --version'],
+    ['-server', 'Each command takes the servers: zkd znode ls / --connect HOST:PORT'],
+    ['get:/app', 'zkd znode get PATH'],
+    ['deleteall:/app', 'zkd znode rm PATH --recursive'],
+    ['znode:delete:/app', 'zkd znode rm PATH'],
+    ['znode:getAcl:/app', 'zkd znode acl get PATH'],
+    ['setacl:/app', 'zkd znode acl set PATH ACL'],
+    ['addWatch:/app', 'zkd znode watch PATH'],
+    ['ruok', 'zkd cluster status'],
+    ['cluster:mntr', 'zkd doctor --output prometheus'],
+    ['cluster:delete:zk', 'zkd cluster down NAME'],
+  ])('of another tool, %s, first points to %s', async (id, pointer) => {
+    const { stderr, exitCode, run } = await unknown(id);
+    expect({ exitCode, run }).toEqual({ exitCode: 2, run: [] });
+    expect(stderr.split('\n')[1]).toBe(`Try:   ${pointer}`);
+  });
+
+  it.each(['addauth:digest:bob:hunter2', 'znode:sett:/password:hunter2', '--password=hunter2', '-phunter2'])(
+    'does not repeat the secret in %s',
+    async (id) => {
+      for (const argv of [[], ['--json']]) {
+        const { stdout, stderr } = await unknown(id, argv);
+        expect(stdout + stderr).toContain('Unknown command');
+        expect(stdout + stderr).not.toContain('hunter2');
+      }
+    },
+  );
+
   it('far from all known ones only shows the help', async () => {
     const { stderr } = await unknown('frobnicate');
     expect(stderr).toBe('Error: Unknown command: zkd frobnicate\nTry:   zkd --help\n');

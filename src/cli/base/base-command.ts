@@ -380,7 +380,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     // Otherwise oclif prints a warning for developers on stderr if NODE_ENV is set and not `production`.
     this.parsed = true;
     this.#progress?.close();
-    const bare = toFailure(error, this.words, Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true }));
+    const bare = await this.#toFailure(error);
     const exitCode = bare.exitCode + (this.endsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
     const failure: Failure = { ...bare, exitCode, suggestions: this.onTarget(bare.suggestions) };
     const isNormalEnd = this.runsUntilInterrupted && error === this.#interruption?.signal.reason;
@@ -390,6 +390,22 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     if (this.context.env['ZKD_DEBUG'] && error.stack) stderr.write(`${asTalk(error.stack)}\n`);
     process.exitCode = exitCode;
     if (this.endsAsChild) await this.reportFailure(failure);
+  }
+
+  /** Converts an error, and adds pointers. Their modules load only for the errors that they can explain. */
+  async #toFailure(error: Error): Promise<Failure> {
+    const name = this.words;
+    const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
+    const failure = toFailure(error, name, flags);
+    if (failure.code === 'usage') {
+      const { findPointers } = await import('../pointers/usage-error.js');
+      return toFailure(error, name, flags, findPointers(error, { name, flags }, this.argv));
+    }
+    if (!(error instanceof ZkdError) || error.code !== 'not-found' || !('cluster' in error.details)) return failure;
+    const engine = await this.#engine.find();
+    if (!engine) return failure;
+    const { pointToEnsemble } = await import('../pointers/member-container.js');
+    return toFailure(await pointToEnsemble(error, { name, flags }, engine), name, flags);
   }
 
   protected async reportFailure(failure: Failure): Promise<void> {

@@ -2,7 +2,7 @@
  * Reads `zkd.yaml`, which describes one ensemble. Only settings in the file count as given. Errors list every invalid
  * field with its line and the allowed values. The YAML library is loaded only if there is a file.
  */
-import { messageOf } from '../../errors.js';
+import { messageOf, type ZkdError } from '../../errors.js';
 import { decodeText, linesOf, NOT_UTF8 } from '../../runtime/text/decode-text.js';
 import { readAtMost, readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { checkStructure, otherFormatOf, syntaxErrorIn, wrongFile } from '../../runtime/text/yaml-problems.js';
@@ -46,6 +46,7 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
     uniqueKeys: false,
     logLevel: 'error',
   });
+  if (isMap(document.get('services'))) throw composeFileError(source);
   const structure: string[] = [];
   const complain = (at: number, what: string): void => void structure.push(`line ${lines.linePos(at).line}: ${what}`);
   if (!checkStructure(yaml, document, complain)) throw wrongFile(source, structure.slice(-1));
@@ -86,6 +87,15 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
   if (found.length === 0) return read;
   const sorted = found.sort((a, b) => a.line - b.line).map(({ line, words }) => `line ${line}: ${words}`);
   throw wrongFile(source, sorted, content);
+}
+
+function composeFileError(source: string): ZkdError {
+  return wrongFile(source, [
+    'it is a compose file; --file takes the settings of one ensemble, such as "size: 3"',
+  ]).suggesting([
+    'To create an ensemble: zkd cluster up',
+    'To check the ZooKeeper that compose runs: zkd cluster status --connect HOST:PORT',
+  ]);
 }
 
 type Complain = (path: readonly string[], words: string) => void;

@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { listClusters } from './list.js';
-import { DEFAULT_CLUSTER, parseClusterName } from '../model/names.js';
+import { containerName, DEFAULT_CLUSTER, LABEL, parseClusterName } from '../model/names.js';
 
 export interface Selection {
   /** The NAME argument. */
@@ -60,4 +60,18 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
     suggestions: ['--cluster NAME'],
     details: { clusters: names },
   });
+}
+
+export interface NamedMember {
+  readonly cluster: string;
+  readonly id: number;
+}
+
+/** Finds the member whose container has this name. Users often pass it in place of the name of the ensemble. */
+export async function findMemberByContainer(engine: Engine, name: string): Promise<NamedMember | undefined> {
+  const containers = await engine.listContainers({ [LABEL.cluster]: true, [LABEL.member]: true });
+  const labels = containers.find((container) => container.name === name)?.labels ?? {};
+  const member = { cluster: labels[LABEL.cluster] ?? '', id: Number(labels[LABEL.member]) };
+  // Anybody can write labels, and these become a part of a suggested command.
+  return containerName(member.cluster, member.id) === name ? member : undefined;
 }

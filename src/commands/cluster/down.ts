@@ -3,7 +3,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRemovalFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { renderRemoval } from '../../cli/render/actions.js';
-import { takeDown, type RemovalResult } from '../../cluster/index.js';
+import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterDown extends ClusterCommand<RemovalResult> {
@@ -40,6 +40,11 @@ If other containers use the network, nothing is removed (exit 12); --force disco
         `Nothing to do: ensemble "${name}" ${isKept ? 'is already down, and its data volumes are kept' : 'does not exist'}`,
       );
     else if (isKept) this.next(`zkd cluster up ${name}`);
+    const member = result.changed || isKept ? undefined : await findMemberByContainer(engine, name);
+    if (member) {
+      this.talk(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
+      this.next(`zkd cluster stop ${member.cluster} --member ${member.id}`);
+    }
     this.print(result.changed ? `${name}: down` : '');
     return result;
   }

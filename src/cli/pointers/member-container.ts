@@ -1,0 +1,22 @@
+/** Points from the name of a member's container, as `docker ps` prints it, to its ensemble. */
+import { findMemberByContainer, noSuchEnsemble, type NamedMember } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import type { FailedCommand } from './table.js';
+
+/** Returns a better error if the ensemble that does not exist is a member's container, else the same one. */
+export async function pointToEnsemble(error: ZkdError, command: FailedCommand, engine: Engine): Promise<ZkdError> {
+  const name = String(error.details['cluster']);
+  if (error.message !== noSuchEnsemble(name).message) return error;
+  // The original error matters more than a failure of this lookup.
+  const member = await findMemberByContainer(engine, name).catch(() => undefined);
+  if (!member) return error;
+  const message = `${error.message}: that is the container of member ${member.id} of ensemble "${member.cluster}"`;
+  return new ZkdError(error.code, message, { details: error.details, suggestions: [suggest(member, command)] });
+}
+
+function suggest({ cluster, id }: NamedMember, { name, flags }: FailedCommand): string {
+  if (!flags.includes('member')) return `Use "${cluster}" as the name of the ensemble`;
+  const suggestion = `zkd ${name} ${cluster} --member ${id}`;
+  return name === 'cluster exec' ? `${suggestion} -- COMMAND` : suggestion;
+}

@@ -1,0 +1,178 @@
+/**
+ * The pointers: what to suggest when a user types a command, flag or argument of docker, zkCli.sh or another tool.
+ * They are only suggestions in an error, never aliases. They use placeholders, because typed values may be secrets.
+ */
+
+/** The command that has failed. */
+export interface FailedCommand {
+  /** Its words, such as `cluster up`. */
+  readonly name: string;
+  /** The long names of its flags. */
+  readonly flags: readonly string[];
+}
+
+type Scope = (command: FailedCommand) => boolean;
+
+export interface CommandPointer {
+  /** The unknown word, in any case. */
+  readonly words: readonly string[];
+  /** The topics after which it is recognized; '' is the top level. */
+  readonly topics: readonly string[];
+  readonly suggestions: readonly string[];
+}
+
+export interface FlagPointer {
+  readonly flags: readonly string[];
+  readonly appliesTo: Scope;
+  readonly suggest: (flag: string) => string;
+}
+
+export interface ArgumentPointer {
+  readonly pattern: RegExp;
+  readonly appliesTo: Scope;
+  readonly suggestion: string;
+}
+
+/** Returns a function that builds the pointers of these topics. `words` are separated by spaces. */
+const after =
+  (...topics: string[]) =>
+  (words: string, ...suggestions: string[]): CommandPointer => ({ words: words.split(' '), topics, suggestions });
+
+const topLevel = after('');
+const zkCli = after('', 'znode');
+const ensemble = after('', 'cluster');
+
+const USE_AUTH = 'set ZKD_AUTH=digest:USER:PASSWORD, or use --auth-file PATH';
+const SHELL = "Open ZooKeeper's own zkCli.sh in a member: zkd cluster shell";
+const STATUS = ['zkd cluster status', 'For any other ZooKeeper: zkd cluster status --connect HOST:PORT'];
+const COMPOSE = 'Compose files are not supported. To create an ensemble: zkd cluster up';
+
+export const COMMAND_POINTERS: readonly CommandPointer[] = [
+  topLevel('version -v -version', 'zkd --version', 'For the version of the servers: zkd cluster status'),
+  topLevel('-server --server connect', 'Each command takes the servers: zkd znode ls / --connect HOST:PORT'),
+  topLevel('compose docker-compose', COMPOSE),
+
+  zkCli('ls ls2', 'zkd znode ls PATH'),
+  zkCli('get cat', 'zkd znode get PATH'),
+  zkCli('set put', 'zkd znode set PATH DATA'),
+  zkCli('create mkdir', 'zkd znode create PATH DATA'),
+  zkCli('delete del', 'zkd znode rm PATH'),
+  zkCli('deleteall rmr', 'zkd znode rm PATH --recursive'),
+  zkCli('stat', 'zkd znode stat PATH'),
+  zkCli('getAcl', 'zkd znode acl get PATH'),
+  zkCli('setAcl', 'zkd znode acl set PATH ACL'),
+  zkCli('addauth', `To authenticate a command, ${USE_AUTH}`),
+  zkCli('addWatch printwatches removewatches', 'zkd znode watch PATH'),
+  zkCli('getEphemerals', 'zkd znode find PATH --kind ephemeral'),
+  zkCli('getAllChildrenNumber', 'zkd znode du PATH --count'),
+  zkCli('reconfig', 'To add or remove members: zkd cluster up NAME --size N'),
+  zkCli('sync setquota listquota delquota whoami', SHELL),
+  after('znode')('config', 'zkd znode get /zookeeper/config'),
+  after('', 'cluster', 'znode')('zkCli zkCli.sh cli', SHELL),
+
+  // Four-letter words.
+  ensemble('ruok srvr stat stats isro envi hash 4lw', ...STATUS),
+  ensemble('mntr metrics', 'zkd doctor --output prometheus'),
+  ensemble('cons dump', 'zkd session ls'),
+  ensemble('wchs wchc wchp', 'zkd session ls --watches'),
+  ensemble('dirs', 'zkd doctor'),
+  ensemble('conf', 'zkd cluster exec NAME --member ID -- cat /conf/zoo.cfg'),
+
+  after('cluster')('version', ...STATUS),
+  after('cluster')('create', 'zkd cluster up NAME'),
+  after('cluster')('delete destroy', 'zkd cluster down NAME'),
+  after('cluster')('scale resize', 'zkd cluster up NAME --size N'),
+];
+
+const named =
+  (...names: string[]): Scope =>
+  ({ name }) =>
+    names.includes(name);
+
+const having =
+  (flag: string): Scope =>
+  ({ flags }) =>
+    flags.includes(flag);
+
+const creating = named('cluster up', 'cluster run');
+const isOfOwnEnsembles: Scope = ({ name, flags }) => name.startsWith('cluster ') && !flags.includes('connect');
+
+function instead(flags: string, appliesTo: Scope, advice: string): FlagPointer {
+  return { flags: flags.split(' '), appliesTo, suggest: (flag) => `Instead of ${flag}, ${advice}` };
+}
+
+function omit(flags: string, appliesTo: Scope, reason: string): FlagPointer {
+  return { flags: flags.split(' '), appliesTo, suggest: (flag) => `Omit ${flag}: ${reason}` };
+}
+
+/** For each unknown flag, the first entry that applies is used. */
+export const FLAG_POINTERS: readonly FlagPointer[] = [
+  // docker run
+  omit('-d --detach', creating, 'members always run in the background'),
+  omit('-d --detach', named('containers run', 'lb up'), 'containers always run in the background'),
+  instead('--name', creating, 'pass the name as an argument: zkd cluster up NAME'),
+  instead('-p --publish --port', creating, 'use --client-port PORT; the other ports are not published'),
+  instead('-p', named('lb up'), 'use --publish 127.0.0.1:8080'),
+  instead(
+    '-e --env --env-file',
+    creating,
+    'use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java',
+  ),
+  omit('-v --volume --mount', creating, 'the data is in named volumes. To copy it to a file: zkd cluster backup'),
+  instead('-m', having('memory'), 'use --memory SIZE'),
+  instead('-u', having('user'), 'use --user USER'),
+  instead('--net', having('network'), 'use --network NAME'),
+  instead('-i -t -it -ti -dit -itd --interactive --tty', creating, 'open zkCli.sh afterwards: zkd cluster shell'),
+  omit('-i -t -it -ti', named('cluster shell'), 'the shell uses your terminal'),
+  instead('--rm', creating, 'use --ephemeral, or run an ensemble for one command: zkd cluster run -- COMMAND'),
+  instead('--replicas --scale --nodes --members', having('size'), 'use --size N'),
+  instead('--size --scale', having('replicas'), 'use --replicas N'),
+
+  // Other commands of docker
+  omit('-a --all', named('cluster ps', 'cluster ls'), 'the list includes what is stopped'),
+  instead('-n', having('tail'), 'use --tail N'),
+  instead('-t', having('timestamps'), 'use --timestamps'),
+  instead('-f', having('force'), 'use --force'),
+  instead('-v', having('volumes'), 'use --volumes'),
+
+  // zkCli.sh. `znode create` reads the start of `-server` as its own flags -s and -e.
+  instead('-server --server --servers --zookeeper --host', having('connect'), 'use --connect HOST:PORT'),
+  { flags: ['-rver'], appliesTo: named('znode create'), suggest: () => 'Instead of -server, use --connect HOST:PORT' },
+  omit('-server --server --connect', isOfOwnEnsembles, "this command is only for zkd's own ensembles: zkd cluster ls"),
+  instead('--auth -u --user --password', having('auth-file'), USE_AUTH),
+  instead('-s', named('znode get', 'znode ls', 'znode set'), 'run: zkd znode stat PATH'),
+  instead('-w', named('znode get', 'znode ls', 'znode stat'), 'run: zkd znode watch PATH'),
+  instead('-r -R', having('recursive'), 'use --recursive'),
+  instead('-f', named('znode rm', 'config rm'), 'use --yes'),
+  instead('-v', having('version'), 'use --version N'),
+  instead('-c', named('znode create'), 'use --container'),
+  instead('-t', named('znode create'), 'use --ttl DURATION'),
+];
+
+/** For an argument that was rejected, the first entry that applies is used. */
+export const ARGUMENT_POINTERS: readonly ArgumentPointer[] = [
+  { pattern: /compose[^/]*\.ya?ml$/, appliesTo: creating, suggestion: COMPOSE },
+  { pattern: /\.ya?ml$/, appliesTo: creating, suggestion: 'Pass a file of settings with --file zkd.yaml' },
+  {
+    pattern: /^(zookeeper|[a-z][\w.-]*([:/@][\w.-]+)+)$/,
+    appliesTo: creating,
+    suggestion: 'Pass an image with --image REFERENCE; the argument is the name of the ensemble',
+  },
+  {
+    pattern: /^[\w.-]+:\d+(,|$)/,
+    appliesTo: named('cluster status', 'cluster wait'),
+    suggestion: 'Pass the addresses of servers with --connect HOST:PORT',
+  },
+  { pattern: /./, appliesTo: named('doctor'), suggestion: 'Use --connect HOST:PORT or --cluster NAME' },
+  { pattern: /zkCli/, appliesTo: named('cluster exec'), suggestion: SHELL },
+  {
+    pattern: /./,
+    appliesTo: named('cluster exec'),
+    suggestion: 'Put the command after "--": zkd cluster exec NAME --member ID -- COMMAND',
+  },
+  {
+    pattern: /^zkd-.+-\d+$/,
+    appliesTo: having('cluster'),
+    suggestion: "Pass the name of the ensemble, not that of a member's container: zkd cluster ls",
+  },
+];

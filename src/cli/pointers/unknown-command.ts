@@ -1,0 +1,42 @@
+/** Builds the error for an unknown command. */
+import { ZkdError } from '../../errors.js';
+import { nearestCommands } from '../../runtime/text/nearest.js';
+import { withoutValue } from '../failure.js';
+import { COMMAND_POINTERS } from './table.js';
+
+/** The part of oclif's configuration that lists commands and topics. */
+interface KnownCommands {
+  readonly commands: readonly { readonly id: string; readonly hidden?: boolean | undefined }[];
+  readonly topics: readonly { readonly name: string }[];
+}
+
+const withSpaces = (id: string): string => id.replaceAll(':', ' ');
+
+/**
+ * Returns the error with pointers, or else with similar commands. `typed` has the command's words, and may have its
+ * arguments. Of these only a path is repeated, because data and credentials may be secrets.
+ */
+export function unknownCommand(typed: string, { commands, topics }: KnownCommands): ZkdError {
+  const enclosing = topics.map(({ name }) => withSpaces(name)).filter((name) => typed.startsWith(`${name} `));
+  const topic = enclosing.toSorted((a, b) => b.length - a.length)[0] ?? '';
+  const [word = '', argument] = typed.slice(topic.length).trim().split(' ');
+  const path = argument?.startsWith('/') ? argument : '';
+  const known = commands.filter(({ hidden }) => !hidden).map(({ id }) => withSpaces(id));
+  const similar = nearestCommands(typed, known).map((command) => `zkd ${command}`);
+  const pointers = findPointers(topic, word);
+  // Without a path, `zkd ls` may also mean `zkd cluster ls`.
+  const namesakes = similar.filter((command) => path === '' && command.endsWith(` ${word}`));
+  const others = namesakes.filter((command) => !pointers.some((pointer) => pointer.startsWith(command)));
+  const suggestions = pointers.length > 0 ? [...others, ...pointers] : similar;
+  const shown = ['zkd', topic, withoutValue(word), path].filter(Boolean).join(' ');
+  return new ZkdError('usage', `Unknown command: ${shown}`, {
+    suggestions: [...suggestions, topic ? `zkd ${topic} --help` : 'zkd --help'],
+  });
+}
+
+function findPointers(topic: string, typed: string): string[] {
+  const name = withoutValue(typed).toLowerCase();
+  return COMMAND_POINTERS.filter(({ topics }) => topics.includes(topic))
+    .filter(({ words }) => words.some((word) => word.toLowerCase() === name))
+    .flatMap(({ suggestions }) => suggestions);
+}

@@ -1,0 +1,207 @@
+/** A first guess from docker or zkCli.sh stays an error, and points to a command or flag that works. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parse } from '@oclif/core/parser';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ARGUMENT_POINTERS, COMMAND_POINTERS, FLAG_POINTERS } from '../../src/cli/pointers/table.js';
+import { ZkdError } from '../../src/errors.js';
+import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
+import { flagsOf, loadCommands } from '../support/commands.js';
+import { runCommand, type RunResult, type RunWorld } from '../support/run-command.js';
+import { createWorld, type World } from '../support/worlds/ensemble-world.js';
+
+useFakeHostPorts();
+
+/** The longest name comes first, so that `cluster backup inspect` is found before `cluster backup`. */
+const commands = Array.from(await loadCommands(), ([id, command]) => ({
+  name: id.replaceAll(':', ' '),
+  flags: Object.keys(flagsOf(command)),
+  definition: { args: command.args, flags: flagsOf(command) },
+})).toSorted((a, b) => b.name.length - a.name.length);
+
+const NO_ENGINE = new ZkdError('engine-unavailable', 'No engine');
+
+function splitLine(line: string): { command: (typeof commands)[number]; argv: string[] } {
+  const command = commands.find(({ name }) => `${line} `.startsWith(`${name} `));
+  if (!command) throw new Error(`There is no such command: zkd ${line}`);
+  return { command, argv: line.slice(command.name.length).split(' ').filter(Boolean) };
+}
+
+function run(line: string, world: RunWorld | Error = NO_ENGINE): Promise<RunResult> {
+  const { command, argv } = splitLine(line);
+  return runCommand(command.name.replaceAll(' ', ':'), argv, world);
+}
+
+const suggestionsOf = ({ stderr }: RunResult): string[] =>
+  Array.from(stderr.matchAll(/^(?:Try: {3}| {7})(.*)/gm), ([, text = '']) => text);
+
+describe('a rejected flag or argument', () => {
+  it.each([
+    ['cluster up -d', 'Omit -d'],
+    ['cluster run --name zk', 'zkd cluster up NAME'],
+    ['cluster up -p 2181:2181', '--client-port PORT'],
+    ['cluster up -p2181:2181', '--client-port PORT'],
+    ['cluster up -e TZ=UTC', '--set KEY=VALUE'],
+    ['cluster up -v data:/data', 'named volumes'],
+    ['cluster up -m 1g', '--memory SIZE'],
+    ['cluster up -it', 'zkd cluster shell'],
+    ['cluster up --rm', '--ephemeral'],
+    ['cluster up --replicas=3', '--size N'],
+    ['cluster up zookeeper:3.9', '--image REFERENCE'],
+    ['cluster run zk bitnami/zookeeper', '--image REFERENCE'],
+    ['cluster up zkd.yaml', '--file zkd.yaml'],
+    ['cluster ps -a', 'Omit -a'],
+    ['cluster logs -n 3', '--tail N'],
+    ['cluster rm -f zk', '--force'],
+    ['cluster exec zk ls', '-- COMMAND'],
+    ['cluster status --server zoo:2181', '--connect HOST:PORT'],
+    ['cluster status zoo:2181', '--connect HOST:PORT'],
+    ['cluster backup --connect zoo:2181', "only for zkd's own ensembles"],
+    [`cluster logs zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],
+    ['znode ls / -server zoo:2181', '--connect HOST:PORT'],
+    ['znode create /a -server zoo:2181', '--connect HOST:PORT'],
+    ['doctor zoo', '--connect HOST:PORT'],
+    ['znode get -s /a', 'zkd znode stat PATH'],
+    ['containers run --size 3 web', '--replicas N'],
+  ])('in "%s" gets exactly one pointer, with %s', async (line, pointer) => {
+    const result = await run(line);
+    expect(result).toMatchObject({ exitCode: 2, stdout: '', openings: [] });
+    expect(suggestionsOf(result)).toEqual([expect.stringContaining(pointer), expect.stringMatching(/ --help$/)]);
+  });
+
+  it('gets one line for each part of a docker run command, also with --json', async () => {
+    const line = 'cluster run -d --name zk -p 2181:2181 -p 2888:2888 --obsrevers 1 zookeeper:latest';
+    const result = await run(line);
+    expect(result.stderr).toBe(`Error: Unknown flags: -d, --name, -p, --obsrevers
+Try:   Omit -d: members always run in the background
+       Instead of --name, pass the name as an argument: zkd cluster up NAME
+       Instead of -p, use --client-port PORT; the other ports are not published
+       Pass an image with --image REFERENCE; the argument is the name of the ensemble
+       Did you mean --observers?
+       zkd cluster run --help
+`);
+    expect(JSON.parse((await run(`${line} --json`)).stdout)).toHaveProperty('error.suggestions', suggestionsOf(result));
+  });
+
+  it.each([
+    'cluster up -e PASSWORD=hunter2',
+    'cluster up -ePASSWORD=hunter2',
+    'cluster up --env=PASSWORD=hunter2',
+    'cluster up zk PASSWORD=hunter2',
+    'znode ls / --auth=digest:bob:hunter2',
+    'znode ls / -ubob:hunter2',
+  ])('is reported without its secret: %s', async (line) => {
+    for (const { stdout, stderr, exitCode } of [await run(line), await run(`${line} --json`)]) {
+      expect(exitCode).toBe(2);
+      expect(stdout + stderr).not.toContain('hunter2');
+    }
+  });
+});
+
+it('a compose file in --file is recognized, whatever its name and variables', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-pointers-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const file = join(folder, 'stack.yml');
+  await writeFile(file, 'name: shop\nservices:\n  zoo:\n    image: zookeeper:${TAG}\n');
+  const result = await run(`cluster up --file ${file}`);
+  expect(result).toMatchObject({ exitCode: 2, openings: [] });
+  expect(result.stderr).toContain('it is a compose file');
+  expect(result.stderr).not.toContain('is not known');
+  for (const suggestion of suggestionsOf(result)) await expectCommandToParse(suggestion);
+});
+
+describe("a member's container in place of the ensemble", () => {
+  let world: World;
+  beforeAll(async () => {
+    world = createWorld();
+    await world.up();
+  });
+
+  it.each(['cluster logs zkd-zk-2', 'cluster logs --cluster zkd-zk-2'])(
+    'in "%s" points to the member',
+    async (line) => {
+      expect(await run(line, world)).toMatchObject({
+        exitCode: 3,
+        stderr: `Error: Ensemble "zkd-zk-2" does not exist: that is the container of member 2 of ensemble "zk"
+Try:   zkd cluster logs zk --member 2
+`,
+      });
+      expect(await run('cluster logs zk --member 2', world)).toMatchObject({ exitCode: 0 });
+    },
+  );
+
+  it.each(['cluster status zkd-zk-1', 'znode ls / --cluster zkd-zk-1'])('in "%s" names the ensemble', async (line) => {
+    const result = await run(line, world);
+    expect(result.exitCode).toBe(3);
+    expect(suggestionsOf(result)).toEqual(['Use "zk" as the name of the ensemble']);
+  });
+
+  it('in "cluster down" removes nothing, and does not suggest removing the ensemble', async () => {
+    const before = await world.inventory();
+    const { exitCode, stderr } = await run('cluster down zkd-zk-1 --volumes', world);
+    expect(exitCode).toBe(0);
+    expect(stderr).toMatch(/member 1 of ensemble "zk"\nnext: zkd cluster stop zk --member 1\n$/);
+    expect(await world.inventory()).toEqual(before);
+  });
+
+  it('is not assumed if there is no such container', async () => {
+    expect(suggestionsOf(await run('cluster logs zkd-zk-7', world))).toContain('zkd cluster ls');
+  });
+});
+
+const SAMPLES: Readonly<Record<string, string>> = {
+  ACL: 'world:anyone:r',
+  DATA: 'text',
+  DURATION: '5s',
+  HOST: 'zoo',
+  ID: '1',
+  N: '3',
+  OPTIONS: '-Dx=1',
+  PATH: '/app',
+  PORT: '2181',
+  SIZE: '1g',
+};
+const withSamples = (text: string): string =>
+  text.replace(/\b[A-Z]+\b/g, (placeholder) => SAMPLES[placeholder] ?? placeholder.toLowerCase());
+
+/** A command is the whole suggestion, or follows a colon. */
+const SUGGESTED_COMMAND = /(?:^|: )zkd ([a-z].*)/;
+
+async function expectToParse(argv: string[], definition: object): Promise<void> {
+  await expect(parse(argv, definition as Parameters<typeof parse>[1])).resolves.toBeDefined();
+}
+
+async function expectCommandToParse(suggestion: string): Promise<void> {
+  const line = SUGGESTED_COMMAND.exec(suggestion)?.[1] ?? '';
+  const { command, argv } = splitLine(withSamples(line.replace(/ -- .*/, '')));
+  await expectToParse(argv, command.definition);
+}
+
+describe('the pointers', () => {
+  const scoped = [
+    ...FLAG_POINTERS.map(({ appliesTo, suggest }) => ({ appliesTo, suggestion: suggest('-x') })),
+    ...ARGUMENT_POINTERS,
+  ];
+  const all = [
+    ...COMMAND_POINTERS.flatMap(({ suggestions }) => suggestions),
+    ...scoped.map(({ suggestion }) => suggestion),
+  ];
+
+  it.each([...new Set(all.filter((text) => SUGGESTED_COMMAND.test(text)))])(
+    'suggest a command that parses: %s',
+    expectCommandToParse,
+  );
+
+  it.each(scoped)('suggest flags that the failed command accepts: $suggestion', async ({ appliesTo, suggestion }) => {
+    const applicable = commands.filter(appliesTo);
+    expect(applicable).not.toEqual([]);
+    const advice = suggestion.replace(SUGGESTED_COMMAND, '');
+    for (const [usage, flag = ''] of advice.matchAll(/--([a-z-]+)(?: [A-Z\d][^ ,;]*| zkd\.yaml)?/g)) {
+      for (const { name, flags, definition } of applicable) {
+        expect(flags, name).toContain(flag);
+        await expectToParse(withSamples(usage).split(' '), { flags: { [flag]: definition.flags[flag] } });
+      }
+    }
+  });
+});
