@@ -2,7 +2,7 @@
 // start would take most of its time for opening and compiling one file after the other; see `bin/lib/compiled.cjs` for
 // the second half of that.
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'rolldown';
 import { programsAsText } from './programs-as-text.js';
@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const sourcesIn = (folder) =>
   readdirSync(join(root, 'src', folder), { recursive: true })
     .filter((file) => file.endsWith('.ts'))
-    .map((file) => `${folder}/${file.slice(0, -3)}`);
+    .map((file) => `${folder}/${file.slice(0, -3).replaceAll(sep, '/')}`);
 
 const loadedByName = [
   ...['main', 'watchdog', 'template-worker', 'cli/help', ...sourcesIn('commands'), ...sourcesIn('hooks')],
@@ -32,7 +32,7 @@ const withoutUnused = {
   resolveId: {
     filter: { id: UNUSED },
     handler: (id, importer = '') =>
-      /node_modules\/(dockerode|docker-modem)\//.test(importer)
+      /node_modules[\\/](dockerode|docker-modem)[\\/]/.test(importer)
         ? { id: '\0unused', moduleSideEffects: false }
         : undefined,
   },

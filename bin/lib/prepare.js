@@ -1,7 +1,7 @@
 // What npm runs after it has installed the dependencies of the sources, and before it packs them, also for who installs
 // zkd from a git repository: it builds `dist`. For a global installation npm leaves out the dependencies that the build
 // needs: they are installed here.
-import { execFileSync } from 'node:child_process';
+import { execSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,11 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const GLOBAL = /^npm_config_(global|location|prefix|local_prefix|global_prefix|omit)$/i;
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !GLOBAL.test(name)));
-const run = (...args) => execFileSync('npm', args, { cwd: root, env, stdio: 'inherit' });
+/**
+ * Runs a command in a shell, without which Node cannot start the npm.cmd of Windows.
+ * @param {string} command
+ */
+const run = (command) => execSync(command, { cwd: root, env, stdio: 'inherit' });
 
 /**
  * npm prepares a git repository by another `npm install` in a temporary clone. That one inherits `--global`, and puts a
@@ -26,5 +30,5 @@ function undoLinkToClone() {
 }
 
 undoLinkToClone();
-if (!existsSync(`${root}/node_modules/rolldown`)) run('ci', '--ignore-scripts', '--no-audit', '--no-fund');
-run('run', 'build');
+if (!existsSync(`${root}/node_modules/rolldown`)) run('npm ci --ignore-scripts --no-audit --no-fund');
+run('npm run build');
