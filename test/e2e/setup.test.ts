@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ENGINE_SOCKET } from '../support/machines/machine.js';
-import { ENGINES, Sandbox } from '../support/machines/setup-sandbox.js';
+import { ENGINES, pretend, Sandbox } from '../support/machines/setup-sandbox.js';
+import { openTinyRegistry } from '../support/machines/tiny-registry.js';
 
 /** An id that no account has. */
 const AS_USER = ['setpriv', '--reuid=64123', '--regid=64123', '--clear-groups', 'bash'];
@@ -26,16 +27,6 @@ describe('bin/setup', { tags: ['root'] }, () => {
     const result = await sandbox.setup(['--yess']);
     expect(result.exitCode).toBe(2);
     expect(result.stderr).toContain('setup: unknown argument: --yess');
-  });
-
-  it('calls podman by its name', async () => {
-    const version = { Version: '5.8.6', Components: [{ Name: 'Podman Engine', Version: '5.8.6' }] };
-    const server = createHttpServer((_, response) => response.end(JSON.stringify(version))).listen(sandbox.socket);
-    await once(server, 'listening');
-    const env = { DOCKER_HOST: `unix://${sandbox.socket}` };
-    const { stdout } = await execa(process.execPath, [join(sandbox.repo, 'bin/lib/engine.mjs'), 'survey'], { env });
-    server.close();
-    expect(stdout.split('\n')).toEqual([env.DOCKER_HOST, 'DOCKER_HOST', 'ok', 'Podman Engine 5.8.6']);
   });
 
   describe('on a machine with an engine and images', () => {
@@ -99,6 +90,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
         /^dependencies +up to date$/m,
         /^images +\S+:3\.8 is there$/m,
         /^images +\S+:3\.9 is there$/m,
+        /^images +\S+:3\.9\.3 is there$/m,
         /^images +\S*haproxy:2\.6 is there$/m,
         /^client +the npm package zookeeper is in /m,
         /^curator +its jars are in /m,
@@ -180,7 +172,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       await sums('1'.repeat(64));
       const refused = await sandbox.setup(['--with-tests'], env);
       expect(refused.exitCode).toBe(1);
-      expect(refused.stderr).toContain(`${archive}: FAILED`);
+      expect(refused.stderr).toContain(`${archive} does not have the checksum that SHASUMS256.txt lists`);
       expect(refused.stderr).toContain('setup: the step "node_releases" failed');
       await expect(readdir(join(cache, 'node/26'))).rejects.toThrow('ENOENT');
 
@@ -208,6 +200,22 @@ describe('bin/setup', { tags: ['root'] }, () => {
       expect((await sandbox.calls()).filter((call) => !call.startsWith('docker '))).toEqual([]);
     });
 
+    it('pulls the image of ZKD_TEST_IMAGE, and fails if that does not exist', async () => {
+      await failing();
+      const registry = await openTinyRegistry({ 'zkd.test': 'setup' });
+      onTestFinished(async () => {
+        registry.close();
+        await execa('docker', ['rmi', registry.reference], { reject: false });
+      });
+      const setup = (image: string) => sandbox.setup(['--with-tests'], { ...found, ZKD_TEST_IMAGE: image });
+
+      expect((await setup(registry.reference)).stdout).toContain(`pulled ${registry.reference}`);
+      await execa('docker', ['image', 'inspect', registry.reference]);
+      const missing = await setup(`${registry.reference}-missing`);
+      expect(missing.exitCode).toBe(5);
+      expect(missing.stderr).toContain(`${registry.reference}-missing cannot be pulled: `);
+    });
+
     it('builds again when a source is newer than the build', async () => {
       await failing();
       await writeFile(join(sandbox.repo, 'src/new.ts'), '');
@@ -218,12 +226,10 @@ describe('bin/setup', { tags: ['root'] }, () => {
 
   it('refuses a Node that is too old, before it does anything', async () => {
     for (const name of INSTALLERS) await sandbox.shim(name, 'exit 1');
-    await sandbox.shim('node', 'case $1 in --print) echo 18;; --version) echo v18.20.0;; esac');
-    const { exitCode, stdout, stderr } = await sandbox.setup(['--yes']);
-    await rm(join(sandbox.folder, 'shims/node'));
+    const { exitCode, stdout, stderr } = await sandbox.setup(['--yes'], pretend('process.versions', 'node', '18.20.0'));
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
     expect(stderr).toBe('setup: zkd needs Node.js 20 or later; this is v18.20.0');
-    expect((await sandbox.calls()).filter((call) => !call.startsWith('node '))).toEqual([]);
+    expect(await sandbox.calls()).toEqual([]);
   });
 
   describe('on a machine without an engine that answers', () => {
@@ -325,7 +331,9 @@ for name in ${names}; do engine tag "$(tar -c -T /dev/null | engine import 'LABE
   });
   afterAll(() => sandbox.destroy());
   const setup = async () =>
-    sandbox.setup(['--yes'], { PATH: await sandbox.pathWithout(ENGINES.filter((name) => name !== 'dockerd')) });
+    sandbox.setup(['--yes', '--quickstart'], {
+      PATH: await sandbox.pathWithout(ENGINES.filter((name) => name !== 'dockerd')),
+    });
 
   it('starts the engine over stale files of a killed one, and has the images built that are missing', async () => {
     await sandbox.leaveStaleFiles();

@@ -11,7 +11,7 @@ it.each([
   ['src/balancer/plan.ts', ['test/unit/', 'test/e2e/lb/', 'test/e2e/containers/']],
   ['src/watchdog.ts', ['test/e2e/lock/', 'test/e2e/leader/']],
   ['src/zookeeper/protocol/jute.ts', ['test/e2e/znode/', 'test/integration/zookeeper/']],
-  ['bin/lib/steps.sh', ['test/e2e/setup']],
+  ['bin/lib/setup/steps.js', ['test/e2e/setup']],
 ])('a change of %s is tested by %j', (file, tests) => {
   expect(affectedBy([file])).toEqual(expect.arrayContaining(tests));
 });

@@ -12,6 +12,12 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** Commands by which bin/setup knows an engine. */
 export const ENGINES = ['dockerd', 'podman', 'nerdctl', 'colima', 'orbctl', 'rdctl'];
 
+/** Returns the variables that make Node report another value for a property, such as `process.platform`. */
+export function pretend(object: string, property: string, value: string): Record<string, string> {
+  const code = `Object.defineProperty(${object}, "${property}", { value: "${value}" })`;
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` };
+}
+
 /**
  * A checkout and a search path of the test's own, so that nothing of the machine's is installed or started: `npm` is a
  * shim that records its calls, and a missing engine is a search path without one.
@@ -102,21 +108,33 @@ exit 0`,
     return folder;
   }
 
-  /**
-   * Runs bin/setup with a private place for the engine and without what the caller's environment says about engines.
-   */
-  async setup(
-    args: readonly string[],
-    env: Record<string, string | undefined> = {},
-    command: readonly string[] = ['bash'],
-  ) {
+  /** Returns a folder for PATH that has only these commands of the machine. */
+  async pathWithOnly(names: readonly string[]): Promise<string> {
+    const folder = join(await mkdtemp(join(this.folder, 'path-')), 'sbin');
+    await mkdir(folder);
+    for (const name of names) {
+      const { stdout: path } = await execa('sh', ['-c', 'command -v "$0"', name]);
+      await symlink(path, join(folder, name));
+    }
+    return folder;
+  }
+
+  /** Runs bin/setup to its end; see {@link start}. */
+  async setup(...parameters: Parameters<Sandbox['start']>) {
+    const { exitCode, stdout, stderr } = await this.start(...parameters);
+    return { exitCode, stdout, stderr };
+  }
+
+  /** Starts bin/setup with a private folder for the engine, and without the caller's variables about engines. */
+  start(args: readonly string[], env: Record<string, string | undefined> = {}, command: readonly string[] = ['bash']) {
     const [file = 'bash', ...before] = command;
-    const result = await execa(file, [...before, join(this.repo, 'bin/setup'), ...args], {
+    return execa(file, [...before, join(this.repo, 'bin/setup'), ...args], {
       reject: false,
       stdin: 'ignore',
       env: {
         CI: '',
         ZKD_ALL_TESTS: undefined,
+        ZKD_TEST_IMAGE: undefined,
         DOCKER_HOST: undefined,
         DOCKER_CONTEXT: undefined,
         DOCKER_CONFIG: this.folder,
@@ -128,7 +146,6 @@ exit 0`,
         PATH: `${join(this.folder, 'shims')}:${env['PATH'] ?? process.env['PATH'] ?? ''}`,
       },
     });
-    return { exitCode: result.exitCode, stdout: result.stdout, stderr: result.stderr };
   }
 
   /** Kills the private engine, if one was started. */

@@ -1,0 +1,110 @@
+// Sends requests to a Docker Engine. It uses only Node, since it runs before any dependency is installed and where
+// there is no docker CLI.
+import { readFileSync } from 'node:fs';
+import http from 'node:http';
+import https from 'node:https';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { text as readText } from 'node:stream/consumers';
+
+/**
+ * @typedef {object} RequestOptions
+ * @property {import('node:stream').Readable} [body]
+ * @property {string} [type] The content type of the body.
+ * @property {AbortSignal} [signal]
+ */
+
+/** An error that the engine has reported. */
+export class EngineError extends Error {
+  /**
+   * @param {string} message
+   * @param {number} status
+   */
+  constructor(message, status) {
+    super(message.trim() || `HTTP ${status}`);
+    this.status = status;
+  }
+}
+
+/** @param {string} host */
+function connectionTo(host) {
+  if (host.startsWith('unix://')) return { transport: http, options: { socketPath: host.slice('unix://'.length) } };
+  const url = new URL(host.replace(/^tcp:/, 'http:'));
+  if (!/^https?:$/.test(url.protocol)) throw new Error(`setup supports only unix:// and tcp://, not ${host}`);
+  const isTls = url.protocol === 'https:' || Boolean(process.env.DOCKER_TLS_VERIFY);
+  const options = { host: url.hostname, port: url.port || (isTls ? 2376 : 2375) };
+  if (!isTls) return { transport: http, options };
+  const folder = process.env.DOCKER_CERT_PATH || join(homedir(), '.docker');
+  const [ca, cert, key] = ['ca.pem', 'cert.pem', 'key.pem'].map((name) => readFileSync(join(folder, name)));
+  return { transport: https, options: { ...options, ca, cert, key } };
+}
+
+/**
+ * Sends a request and returns the response before its body has arrived. Throws an EngineError for an error status.
+ * @param {string} host
+ * @param {string} method
+ * @param {string} path
+ * @param {RequestOptions} [options]
+ */
+async function send(host, method, path, { body, type, signal } = {}) {
+  const { transport, options } = connectionTo(host);
+  const headers = type ? { 'Content-Type': type } : {};
+  /** @type {http.IncomingMessage} */
+  const response = await new Promise((resolve, reject) => {
+    const outgoing = transport.request({ ...options, method, path, headers, signal, agent: false }, resolve);
+    outgoing.on('error', reject);
+    if (body) body.pipe(outgoing);
+    else outgoing.end();
+  });
+  const status = response.statusCode ?? 0;
+  if (status >= 300) throw new EngineError(messageIn(await readText(response)), status);
+  return response;
+}
+
+/**
+ * Returns the message of an error response.
+ * @param {string} body
+ * @returns {string}
+ */
+function messageIn(body) {
+  try {
+    return JSON.parse(body).message ?? body;
+  } catch {
+    // A proxy does not answer with JSON.
+    return body;
+  }
+}
+
+/**
+ * Sends a request and returns the parsed body, or undefined if it is empty.
+ * @param {string} host
+ * @param {string} method
+ * @param {string} path
+ * @param {RequestOptions} [options]
+ */
+export async function request(host, method, path, options) {
+  const body = await readText(await send(host, method, path, options));
+  return body === '' ? undefined : JSON.parse(body);
+}
+
+/**
+ * Starts a long operation and yields its events. The engine answers 200 at once, and reports a failure as an event.
+ * @param {string} host
+ * @param {string} path
+ * @param {RequestOptions} [options]
+ */
+export async function* streamEvents(host, path, options) {
+  const response = await send(host, 'POST', path, options);
+  try {
+    for await (const line of createInterface({ input: response })) {
+      if (line.trim() === '') continue;
+      const event = JSON.parse(line);
+      if (event.error) throw new EngineError(event.error, 500);
+      yield event;
+    }
+    if (!response.complete) throw new Error('the engine closed the connection');
+  } finally {
+    response.destroy();
+  }
+}

@@ -1,0 +1,62 @@
+// Installs the node dependencies and builds zkd, unless they are up to date.
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
+import { join } from 'node:path';
+import { REPOSITORY } from './machine.js';
+import { report } from './output.js';
+import { readStamp, stampPath, writeStamp } from './stamp.js';
+
+const MODULES = join(REPOSITORY, 'node_modules');
+const DIST = join(REPOSITORY, 'dist');
+/** What the build depends on, besides `src`. */
+const BUILD_FILES = [
+  'bin/lib/build.js',
+  'bin/lib/bundle.js',
+  'bin/lib/compiled.cjs',
+  'bin/lib/licences.js',
+  'bin/lib/page.js',
+  '.config/programs-as-text.js',
+  '.config/rolldown.config.js',
+  'package.json',
+  'package-lock.json',
+];
+
+/** @param {import('./steps.js').Runner} runner */
+export async function installDependencies(runner) {
+  const lockFile = readFileSync(join(REPOSITORY, 'package-lock.json'));
+  const stamp = createHash('sha256').update(lockFile).digest('hex').slice(0, 32);
+  if (readStamp(MODULES) === stamp) {
+    report('dependencies', 'up to date');
+  } else {
+    report('dependencies', 'npm ci');
+    // The install scripts only compile parts of an ssh client that the build leaves out.
+    await runner.run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund']);
+    writeStamp(MODULES, stamp);
+  }
+  await build(runner);
+}
+
+/** @param {import('./steps.js').Runner} runner */
+async function build(runner) {
+  if (isBuildCurrent()) {
+    report('build', 'up to date');
+    return;
+  }
+  report('build', 'npm run build');
+  const startedAt = new Date();
+  await runner.run('npm', ['run', 'build']);
+  writeStamp(DIST, '');
+  // A file that is edited during the build counts as newer.
+  utimesSync(stampPath(DIST), startedAt, startedAt);
+}
+
+function isBuildCurrent() {
+  if (!existsSync(stampPath(DIST))) return false;
+  const builtAtMs = statSync(stampPath(DIST)).mtimeMs;
+  // Folders count too: their time shows that a file was removed.
+  const sources = readdirSync(join(REPOSITORY, 'src'), { recursive: true, encoding: 'utf8' });
+  return ['src', ...sources.map((name) => join('src', name)), ...BUILD_FILES].every((path) => {
+    const stats = statSync(join(REPOSITORY, path), { throwIfNoEntry: false });
+    return stats === undefined || stats.mtimeMs <= builtAtMs;
+  });
+}

@@ -1,0 +1,158 @@
+// Decides whether the set-up may start an engine, and otherwise explains what the user can do.
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { ENGINE_LOG, hasSystemd, isDaemonRunning, isSystemdService } from './dockerd.js';
+import { hasProgram, isDebian, isRoot } from './machine.js';
+import { SetupError, UNAVAILABLE } from './output.js';
+
+/** @typedef {import('./engine-state.js').Engine} Engine */
+
+const isMac = process.platform === 'darwin';
+const DOCKER_DESKTOP_FOLDERS = [
+  '/Applications/Docker.app',
+  join(homedir(), 'Applications/Docker.app'),
+  '/opt/docker-desktop',
+];
+
+/** Engines in a virtual machine, which their user starts. */
+const VM_ENGINES = [
+  {
+    name: 'Docker Desktop',
+    socket: /\/\.docker\/(run|desktop)\/|com\.docker\.docker/,
+    isInstalled: () => DOCKER_DESKTOP_FOLDERS.some((folder) => existsSync(folder)),
+    command: isMac ? 'open -a Docker' : 'docker desktop start',
+  },
+  {
+    name: 'Docker Desktop on Windows',
+    socket: /\/wsl\/docker-desktop\//,
+    isInstalled: () => hasProgram('docker.exe') && !hasProgram('dockerd'),
+    command: 'docker.exe desktop start    # with WSL integration enabled for this distribution',
+  },
+  { name: 'Colima', socket: /\/\.?colima\//, isInstalled: () => hasProgram('colima'), command: 'colima start' },
+  { name: 'OrbStack', socket: /\/\.orbstack\//, isInstalled: () => hasProgram('orbctl'), command: 'orbctl start' },
+  { name: 'Rancher Desktop', socket: /\/\.rd\//, isInstalled: () => hasProgram('rdctl'), command: 'rdctl start' },
+  {
+    name: 'the podman machine',
+    socket: /\/podman\/machine\/|podman-machine/,
+    isInstalled: () => isMac && hasProgram('podman'),
+    command: 'podman machine start',
+  },
+];
+
+/**
+ * Returns the engine in a virtual machine that should answer instead of this one, if there is any.
+ * @param {Engine} engine An engine that does not answer.
+ */
+export function findStoppedEngine({ host, namedBy, state }) {
+  if (state === 'denied') return undefined;
+  return VM_ENGINES.find(({ socket, isInstalled }) => (namedBy ? socket.test(host) : isInstalled()));
+}
+
+/**
+ * @param {string} message
+ * @param {string[]} suggestions
+ */
+const unavailable = (message, ...suggestions) => new SetupError(UNAVAILABLE, message, suggestions);
+
+/**
+ * Throws unless the engine answers or the set-up may start one. Changes nothing.
+ * @param {Engine} engine
+ * @param {import('./options.js').Options} options
+ */
+export function checkEngineAvailable(engine, { yes }) {
+  if (engine.state === 'ok') return;
+  checkSelectedEngine(engine);
+  // An earlier run has started it, and it is not ready yet.
+  if (isDaemonRunning()) return;
+  checkNoOtherEngine();
+  checkMayInstall(yes);
+}
+
+/**
+ * Throws if there is an engine that the user has to start or repair.
+ * @param {Engine} engine
+ */
+function checkSelectedEngine(engine) {
+  const { host, namedBy, state, detail } = engine;
+  if (state === 'denied') {
+    const joinGroup = isMac ? [] : ['sudo usermod -aG docker "$USER"    # then log in again'];
+    const useOwn = 'export DOCKER_HOST=unix:///path/to/docker.sock    # to use an engine of your own';
+    throw unavailable(`permission denied on ${host}`, ...joinGroup, useOwn);
+  }
+  const stopped = findStoppedEngine(engine);
+  if (stopped) {
+    throw unavailable(
+      `${stopped.name} does not answer on ${host} (${detail}); start it, and run this command again`,
+      stopped.command,
+    );
+  }
+  if (namedBy) {
+    throw unavailable(
+      `${namedBy} names ${host || 'no known address'}, and no engine answers there (${detail})`,
+      'docker version    # once that engine is started',
+      'unset DOCKER_HOST DOCKER_CONTEXT; docker context use default; bin/setup    # or let setup look for another one',
+    );
+  }
+  if (state === 'error') {
+    throw unavailable(`what listens on ${host} is no usable engine (${detail})`, `docker -H ${host} version`);
+  }
+}
+
+function checkNoOtherEngine() {
+  const other = ['podman', 'nerdctl'].find(hasProgram);
+  if (other) {
+    throw unavailable(
+      `no Docker Engine answers, and ${other} is installed: setup brings no second engine`,
+      other === 'podman'
+        ? 'sudo systemctl enable --now podman.socket'
+        : 'export DOCKER_HOST=unix:///path/to/its.sock    # after starting its Docker-compatible socket',
+    );
+  }
+  if (isSystemdService()) {
+    throw unavailable(
+      'the docker service is installed but does not answer',
+      'systemctl start docker',
+      'journalctl -u docker    # if that fails',
+    );
+  }
+}
+
+/** @param {boolean} yes */
+function checkMayInstall(yes) {
+  const useOther = 'export DOCKER_HOST=unix:///path/to/docker.sock    # to use an engine elsewhere';
+  if (isMac) {
+    throw unavailable(
+      'no container engine was found; install Docker Desktop or Colima, start it, and run this command again',
+      'brew install colima docker && colima start    # with Homebrew',
+      useOther,
+    );
+  }
+  if (!hasProgram('dockerd') && !isDebian()) {
+    throw unavailable(
+      'no container engine was found, and setup can install one on Debian and Ubuntu only',
+      'install Docker Engine as its documentation says for your system, start it, then run bin/setup again',
+    );
+  }
+  if (!yes) {
+    throw unavailable(
+      'no container engine was found, and setup was not told to bring one',
+      'bin/setup --yes    # lets setup install and start Docker Engine',
+      `${manualInstallation()}    # the same by hand`,
+      useOther,
+    );
+  }
+  if (!isRoot) {
+    throw unavailable(
+      'no container engine was found, and only root can start one',
+      'sudo bin/setup --yes',
+      `${manualInstallation()}    # the same by hand, as root`,
+    );
+  }
+}
+
+function manualInstallation() {
+  const start = hasSystemd() ? 'systemctl start docker' : `(setsid dockerd >${ENGINE_LOG} 2>&1 &)`;
+  if (hasProgram('dockerd')) return start;
+  return `apt-get update && apt-get install --yes --no-install-recommends docker.io iptables && ${start}`;
+}

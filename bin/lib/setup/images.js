@@ -1,0 +1,175 @@
+// Provides the images of ZooKeeper and HAProxy: it pulls the official ones, or builds them from Debian packages.
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { findLabels, isUsable, removeImage, tagImage } from '../engine/images.js';
+import { canUseDebianArchive, hasDebianArchive, requireDebianArchive } from './debian.js';
+import { REPOSITORY } from './machine.js';
+import { report, SetupError } from './output.js';
+import { pull } from './pull.js';
+
+/** @typedef {import('./steps.js').Runner} Runner */
+/** @typedef {import('./options.js').Options} Options */
+
+/**
+ * @typedef {object} Image
+ * @property {string} official Its name in the registry.
+ * @property {string} built Its name if it is built here. Tests always use this name.
+ * @property {string} script The script that builds it.
+ * @property {string[]} args The arguments that make the script build it.
+ */
+
+/**
+ * @typedef {object} Policy
+ * @property {string} host The engine.
+ * @property {boolean} canBuild
+ * @property {boolean} acceptsOfficial
+ * @property {boolean} tagsOfficial An official image also gets the name of the built one.
+ */
+
+/** The hash of the recipe that an image was built with. */
+const RECIPE_LABEL = 'zkd.build';
+const ZOOKEEPER_SCRIPT = join(REPOSITORY, 'bin/images/build');
+
+/**
+ * @param {string} release
+ * @returns {Image}
+ */
+const zookeeper = (release) => ({
+  official: `zookeeper:${release}`,
+  built: `${process.env.ZKD_IMAGE_REPOSITORY || 'zkd/zookeeper'}:${release}`,
+  script: ZOOKEEPER_SCRIPT,
+  args: [release],
+});
+
+/** @type {Image} */
+const HAPROXY = {
+  official: 'haproxy:2.6',
+  built: 'zkd/haproxy:2.6',
+  script: join(REPOSITORY, 'bin/images/haproxy/build'),
+  args: [],
+};
+const DEFAULT_IMAGE = zookeeper('3.9');
+const IMAGES = [DEFAULT_IMAGE, zookeeper('3.8'), HAPROXY];
+const TEST_IMAGES = [...IMAGES, zookeeper('3.9.3')];
+
+/**
+ * Returns what a build script prints for a flag such as --hash.
+ * @param {string} script
+ * @param {string} flag
+ */
+const queryScript = (script, flag) => execFileSync(script, [flag], { encoding: 'utf8' }).trim();
+
+/**
+ * @param {Runner} runner
+ * @param {import('./engine-state.js').Engine} engine
+ * @param {Options} options
+ */
+export async function provideImages(runner, { host, wasStarted }, options) {
+  const canBuild = canUseDebianArchive();
+  // Tests use built images wherever possible, so that they are the same on every machine.
+  const buildsForTests = options.withTests && (!options.isPartial || hasDebianArchive());
+  const policy = { host, canBuild, acceptsOfficial: !buildsForTests, tagsOfficial: options.withTests };
+  if (wasStarted && canBuild) await removeBrokenImages(host);
+
+  let mayPull = policy.acceptsOfficial && process.env.ZKD_IMAGE_SOURCE !== 'debian';
+  const toBuild = [];
+  for (const image of options.withTests ? TEST_IMAGES : IMAGES) {
+    let name = await findImage(image, policy);
+    if (!name && mayPull) {
+      name = await tryPull(runner, image, policy);
+      // Each further attempt would take the same time to fail.
+      mayPull = name !== undefined;
+    }
+    if (!name) toBuild.push(image);
+    else if (name === image.official && policy.tagsOfficial) await tagUnlessTaken(host, image);
+    // zkd pulls the other images when it needs them. They are needed now only if they may have to be built.
+    if (options.isQuickstart && image === DEFAULT_IMAGE && (name === image.official || !canBuild)) break;
+  }
+  if (toBuild.length > 0) await buildImages(runner, toBuild);
+}
+
+/**
+ * Returns the name under which the engine has an up-to-date copy of the image, or undefined.
+ * @param {Image} image
+ * @param {Policy} policy
+ */
+async function findImage({ official, built, script }, { host, canBuild, acceptsOfficial }) {
+  const recipe = (await findLabels(host, built))?.[RECIPE_LABEL];
+  let name;
+  // The scripts need Debian's tools. Elsewhere an image cannot be rebuilt, so any recipe is accepted.
+  if (recipe && (!canBuild || recipe === queryScript(script, '--hash'))) name = built;
+  else if (acceptsOfficial && (await findLabels(host, official))) name = official;
+  if (name) report('images', `${name} is there`);
+  return name;
+}
+
+/**
+ * Pulls the official image and returns its name. If that fails, it returns undefined where the image can be built.
+ * @param {Runner} runner
+ * @param {Image} image
+ * @param {Policy} policy
+ */
+async function tryPull(runner, { official }, { host, canBuild }) {
+  try {
+    await pull(runner, host, official, { hasFallback: canBuild });
+    return official;
+  } catch (error) {
+    if (!canBuild || !(error instanceof SetupError)) throw error;
+    report('images', error.message);
+    report('images', `to use the official image later: ${error.suggestions.join(' && ')}`);
+    return undefined;
+  }
+}
+
+/**
+ * @param {string} host
+ * @param {Image} image
+ */
+async function tagUnlessTaken(host, { official, built }) {
+  if (!(await findLabels(host, built))) await tagImage(host, official, built);
+}
+
+/**
+ * Runs the build scripts concurrently, each once for all of its images.
+ * @param {Runner} runner
+ * @param {Image[]} images
+ */
+async function buildImages(runner, images) {
+  await requireDebianArchive(runner, 'build images');
+  const scripts = new Set(images.map(({ script }) => script));
+  const builds = [...scripts].map((script) => {
+    const own = images.filter((image) => image.script === script);
+    const args = own.flatMap((image) => image.args);
+    report('images', `building ${own.map(({ built }) => built).join(' ')} from Debian packages`);
+    return runner.run(script, args);
+  });
+  for (const result of await Promise.allSettled(builds)) {
+    if (result.status === 'rejected') throw result.reason;
+  }
+}
+
+/**
+ * Removes built images whose layers a crash has corrupted, since a new build would reuse those layers. The base image
+ * comes last, when nothing depends on it any more.
+ * @param {string} host
+ */
+async function removeBrokenImages(host) {
+  for (const image of [...TEST_IMAGES.map(({ built }) => built), queryScript(ZOOKEEPER_SCRIPT, '--base')]) {
+    const labels = await findLabels(host, image);
+    if (!labels?.[RECIPE_LABEL] || (await isUsable(host, image))) continue;
+    report('images', `${image} is broken and will be rebuilt`);
+    await removeImage(host, image);
+  }
+}
+
+/**
+ * Pulls the image that ZKD_TEST_IMAGE names, if it is missing.
+ * @param {Runner} runner
+ * @param {string} host
+ */
+export async function pullTestImage(runner, host) {
+  const image = process.env.ZKD_TEST_IMAGE;
+  if (!image) return;
+  if (await findLabels(host, image)) report('images', `${image} is there`);
+  else await pull(runner, host, image, { hasFallback: false });
+}

@@ -1,0 +1,48 @@
+// The npm package zookeeper, the other client that zkd can use. It is compiled once for all clones and one Node ABI.
+import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { CACHE, readOrEmpty, REPOSITORY } from './machine.js';
+import { report } from './output.js';
+import { readStamp, writeStamp } from './stamp.js';
+
+const FOLDER = join(CACHE, 'npm-client');
+const FIRST_UNSUPPORTED_NODE = 26;
+
+/** @param {import('./steps.js').Runner} runner */
+export async function compileNpmClient(runner) {
+  const range = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8')).peerDependencies.zookeeper;
+  const stamp = `${range} ${process.versions.modules} ${process.arch}`;
+  if (readStamp(FOLDER) === stamp) {
+    report('client', `the npm package zookeeper is in ${FOLDER}`);
+    return;
+  }
+  rmSync(FOLDER, { recursive: true, force: true });
+  mkdirSync(FOLDER, { recursive: true });
+  report('client', `compiling the npm package zookeeper in ${FOLDER}`);
+  // By default, node-gyp uses one CPU and downloads Node's headers, which not every machine can.
+  const nodeFolder = findNodeWithHeaders();
+  const env = { JOBS: 'max', ...(nodeFolder && { npm_config_nodedir: nodeFolder }) };
+  try {
+    await runner.run('npm', ['install', '--prefix', FOLDER, '--no-audit', '--no-fund', `zookeeper@${range}`], { env });
+    writeStamp(FOLDER, stamp);
+  } catch (error) {
+    if (Number.parseInt(process.versions.node, 10) < FIRST_UNSUPPORTED_NODE) throw error;
+    report('client', 'the npm package zookeeper does not compile for this release of Node: left out');
+  }
+}
+
+/** Links the package into node_modules, from which `npm ci` removes it. */
+export function linkNpmClient() {
+  if (readStamp(FOLDER) === '') return;
+  const link = join(REPOSITORY, 'node_modules/zookeeper');
+  rmSync(link, { recursive: true, force: true });
+  symlinkSync(join(FOLDER, 'node_modules/zookeeper'), link);
+}
+
+/** Returns the folder in which this Node is installed, if that has the headers of this version. */
+function findNodeWithHeaders() {
+  const folder = resolve(realpathSync(process.execPath), '../..');
+  const header = readOrEmpty(join(folder, 'include/node/node_version.h'));
+  const parts = ['MAJOR', 'MINOR', 'PATCH'].map((part) => header.match(`define NODE_${part}_VERSION (\\d+)`)?.[1]);
+  return parts.join('.') === process.versions.node ? folder : undefined;
+}

@@ -1,0 +1,71 @@
+// The command line of bin/setup.
+import { isDebian, isRoot } from './machine.js';
+import { BAD_ARGUMENTS, SetupError } from './output.js';
+
+/**
+ * @typedef {object} Options
+ * @property {boolean} help
+ * @property {boolean} yes An engine may be installed and started.
+ * @property {boolean} withTests
+ * @property {boolean} isQuickstart Images that zkd can pull later are left out.
+ * @property {boolean} isPartial What is unavailable only leaves out some tests (test/support/run/groups.ts).
+ */
+
+export const USAGE = `bin/setup [--yes] [--quickstart] [--with-tests] [--help]
+
+Installs what zkd needs and this machine does not have, and reports each step:
+node dependencies, the build, a Docker Engine, and images of ZooKeeper 3.8 and
+3.9 and of HAProxy 2.6.
+
+  --yes         install and start a Docker Engine if there is no engine at all
+                (implied if CI is set)
+  --quickstart  pull only ZooKeeper 3.9, since zkd pulls other images when it
+                needs them; if images have to be built, all are built
+  --with-tests  also install what tests and benchmarks need: an image of
+                ZooKeeper 3.9.3, a C compiler, a JDK and the Curator client,
+                python3 and the kazoo client, the npm package zookeeper, the
+                docker CLI, docker compose, sshd (its service is not started),
+                zsh, and the supported releases of Node
+
+Packages are installed on Debian and Ubuntu, as root. Elsewhere, setup prints
+what to do. With --with-tests it leaves out what is unavailable there, unless
+ZKD_ALL_TESTS=1 is set.
+
+Environment:
+  DOCKER_HOST, DOCKER_CONTEXT  the engine to use; setup fails if it is down
+  ZKD_CACHE_DIR                /var/cache/zkd for root, else ~/.cache/zkd-setup
+  ZKD_IMAGE_REPOSITORY         the name of built images (zkd/zookeeper)
+  ZKD_IMAGE_SOURCE=debian      build images without trying a pull
+  ZKD_NODE_ARCHIVES            https://nodejs.org/dist or a mirror of it, used
+                               for releases of Node if micromamba is missing
+  ZKD_TEST_IMAGE               an image that --with-tests pulls if it is missing
+
+Exit codes: 0 ready, 1 a step failed, 2 bad arguments, 5 an engine, image or
+package is unavailable, or setup may not install it.
+`;
+
+const FLAGS = ['--yes', '--quickstart', '--with-tests', '--help', '-h'];
+
+/**
+ * Reads the arguments and the variables that modify them.
+ * @param {string[]} args
+ * @returns {Options}
+ */
+export function parseOptions(args) {
+  const help = args.includes('--help') || args.includes('-h');
+  const unknown = args.find((argument) => !FLAGS.includes(argument));
+  if (unknown !== undefined && !help) {
+    process.stderr.write(USAGE);
+    throw new SetupError(BAD_ARGUMENTS, `unknown argument: ${unknown}`);
+  }
+  const isCi = !['', '0', 'false'].includes(process.env.CI ?? '');
+  const withTests = args.includes('--with-tests');
+  const requiresAllTests = process.env.ZKD_ALL_TESTS === '1' || (isRoot && isDebian());
+  return {
+    help,
+    yes: isCi || args.includes('--yes'),
+    withTests,
+    isQuickstart: args.includes('--quickstart') && !withTests,
+    isPartial: withTests && !requiresAllTests,
+  };
+}

@@ -1,0 +1,77 @@
+// Finds the system packages that are missing, and installs them with one call of apt.
+import { existsSync } from 'node:fs';
+import { runDebianTask } from './debian.js';
+import { hasChromiumPackage, hasProgram, isDebian, isRoot, outputOf } from './machine.js';
+import { FAILED, lastLines, report, SetupError, UNAVAILABLE } from './output.js';
+import { Runner } from './steps.js';
+
+/** The programs that tests need, with their Debian packages. */
+const TEST_PACKAGES = {
+  gcc: 'g++',
+  make: 'make',
+  javac: 'default-jdk-headless',
+  python3: 'python3',
+  sshd: 'openssh-server',
+  zsh: 'zsh',
+  curl: 'curl',
+  ip: 'iproute2',
+  openssl: 'openssl',
+};
+
+function missingEnginePackages() {
+  const packages = [];
+  // An interrupted installation may have left only some of these.
+  if (!['dockerd', 'containerd', 'runc'].every(hasProgram)) packages.push('docker.io');
+  if (!hasProgram('iptables')) packages.push('iptables');
+  return packages;
+}
+
+function missingTestPackages() {
+  const missing = Object.entries(TEST_PACKAGES).filter(([program]) => !hasProgram(program));
+  const packages = missing.map(([, name]) => name);
+  if (hasChromiumPackage() && !hasProgram('chromium-headless-shell')) packages.push('chromium-headless-shell');
+  // The tests' HTTP server is linked with the static C library, which a compiler does not always come with.
+  if (process.platform === 'linux' && hasProgram('gcc')) {
+    const library = outputOf('gcc', ['-print-file-name=libc.a']);
+    if (!library || !existsSync(library)) packages.push('libc6-dev');
+  }
+  return packages;
+}
+
+/**
+ * @param {import('./engine-state.js').Engine} engine
+ * @param {import('./options.js').Options} options
+ */
+export async function installPackages(engine, { withTests, isPartial }) {
+  const packages = [];
+  if (engine.state !== 'ok') packages.push(...missingEnginePackages());
+  if (withTests) packages.push(...missingTestPackages());
+  const names = packages.join(' ');
+  if (packages.length === 0) {
+    report('packages', 'none missing');
+    return;
+  }
+  if (isPartial) {
+    report('packages', `missing for some tests: ${names} (Debian's names)`);
+    return;
+  }
+  if (!isDebian()) {
+    throw new SetupError(
+      UNAVAILABLE,
+      `missing: ${names} (Debian's names); setup installs packages on Debian and Ubuntu only`,
+      ["install them with your system's package manager, then run bin/setup again"],
+    );
+  }
+  const command = `apt-get update && apt-get install --yes --no-install-recommends ${names}`;
+  if (!isRoot) {
+    throw new SetupError(UNAVAILABLE, `missing: ${names}; only root can install packages`, [`sudo sh -c '${command}'`]);
+  }
+  report('packages', `installing ${names}`);
+  const runner = new Runner();
+  try {
+    await runDebianTask(runner, 'install_packages', ...packages);
+  } catch {
+    console.error(lastLines(runner.readLog(), 30));
+    throw new SetupError(FAILED, 'installing packages failed; the end of its output is above', [command]);
+  }
+}

@@ -1,0 +1,93 @@
+// Installs what zkd needs on this machine: dependencies, the build, a container engine and images. It can be repeated
+// at any time, and calls no package manager if nothing is missing. Only the steps for Debian need more than Node.
+import { installDependencies } from './dependencies.js';
+import { startEngine } from './dockerd.js';
+import { checkEngineAvailable, findStoppedEngine } from './engine-advice.js';
+import { findEngine } from './engine-state.js';
+import { provideImages, pullTestImage } from './images.js';
+import { acquireLock } from './lock.js';
+import { addSystemFoldersToPath } from './machine.js';
+import { provideNodeReleases } from './node-releases.js';
+import { compileNpmClient, linkNpmClient } from './npm-client.js';
+import { parseOptions, USAGE } from './options.js';
+import { printError, report, SetupError, UNAVAILABLE } from './output.js';
+import { installPackages } from './packages.js';
+import { removeOldFolders, runSteps, stopProgramsOnSignal } from './steps.js';
+import { provideCompose, provideCurator, provideDockerCli, provideKazoo } from './test-tools.js';
+
+/** @typedef {import('./options.js').Options} Options */
+/** @typedef {import('./steps.js').Step} Step */
+
+/**
+ * Runs the set-up and sets the exit code.
+ * @param {string[]} args
+ */
+export async function main(args) {
+  try {
+    const options = parseOptions(args);
+    if (options.help) process.stdout.write(USAGE);
+    else await setUp(options);
+  } catch (error) {
+    process.exitCode = printError(error);
+  }
+}
+
+/** @param {Options} options */
+async function setUp(options) {
+  rejectNativeWindows();
+  addSystemFoldersToPath();
+  stopProgramsOnSignal();
+  await acquireLock();
+  removeOldFolders();
+  const dependencies = { name: 'dependencies', run: installDependencies };
+
+  const found = await findEngine();
+  if (options.isPartial && found.state !== 'ok') {
+    report('engine', `none that can be used on ${found.host} (${found.detail}): only tests without an engine will run`);
+    const stopped = findStoppedEngine(found);
+    if (stopped) report('engine', `to run the other tests, start ${stopped.name}: ${stopped.command}`);
+    await runSteps([dependencies]);
+    return;
+  }
+  checkEngineAvailable(found, options);
+  await installPackages(found, options);
+  const engine = found.state === 'ok' ? found : await startEngine();
+  // The scripts in bin/images must use the same engine.
+  process.env.DOCKER_HOST = engine.host;
+  report('engine', `${engine.detail} answers on ${engine.host}`);
+
+  /** @type {Step[]} */
+  const steps = [
+    dependencies,
+    { name: 'images', isOptional: options.isPartial, run: (runner) => provideImages(runner, engine, options) },
+  ];
+  if (options.withTests) steps.push(...stepsForTests(engine.host, options));
+  await runSteps(steps);
+  if (options.withTests) linkNpmClient();
+  report('ready', 'next: node bin/run.js cluster up');
+}
+
+/**
+ * @param {string} host
+ * @param {Options} options
+ * @returns {Step[]}
+ */
+function stepsForTests(host, { isPartial: isOptional }) {
+  return [
+    { name: 'test_image', run: (runner) => pullTestImage(runner, host) },
+    { name: 'npm_client', isOptional, run: compileNpmClient },
+    { name: 'curator', isOptional, run: provideCurator },
+    { name: 'kazoo', isOptional, run: provideKazoo },
+    { name: 'docker_cli', isOptional, run: provideDockerCli },
+    { name: 'compose', isOptional, run: provideCompose },
+    { name: 'node_releases', isOptional, run: provideNodeReleases },
+  ];
+}
+
+function rejectNativeWindows() {
+  if (process.platform !== 'win32') return;
+  throw new SetupError(UNAVAILABLE, 'the set-up and the tests do not run on native Windows; use WSL2', [
+    'wsl --install    # then clone zkd inside WSL2, and run this command there',
+    'npm ci    # only builds zkd, which then runs as: node bin/run.js',
+  ]);
+}

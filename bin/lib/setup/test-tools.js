@@ -1,0 +1,141 @@
+// The clients and tools that tests use. Their Debian packages are unpacked, not installed, because of their many
+// dependencies.
+import { createHash } from 'node:crypto';
+import { chmodSync, copyFileSync, cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { requireDebianArchive, runDebianTask, unpackPackages } from './debian.js';
+import { CACHE, hasProgram, isDebian, isRoot, outputOf } from './machine.js';
+import { report, SetupError, UNAVAILABLE } from './output.js';
+import { readStamp, writeStamp } from './stamp.js';
+
+/** @typedef {import('./steps.js').Runner} Runner */
+
+const CURATOR_PACKAGES = [
+  'libcurator-client-java',
+  'libcurator-framework-java',
+  'libcurator-recipes-java',
+  'libcurator-discovery-java',
+  'libzookeeper-java',
+  'libguava-java',
+  'libnetty-java',
+  'libslf4j-java',
+  'libjackson2-annotations-java',
+  'libjackson2-core-java',
+  'libjackson2-databind-java',
+];
+const CURATOR_JARS = [
+  'curator-client',
+  'curator-framework',
+  'curator-recipes',
+  'curator-x-discovery',
+  'zookeeper',
+  'zookeeper-jute',
+  'guava',
+  'netty-buffer',
+  'netty-codec',
+  'netty-common',
+  'netty-handler',
+  'netty-resolver',
+  'netty-transport',
+  'netty-transport-native-epoll',
+  'netty-transport-native-unix-common',
+  'slf4j-api',
+  'slf4j-simple',
+  'jackson-annotations',
+  'jackson-core',
+  'jackson-databind',
+];
+const KAZOO_PACKAGES = ['python3-kazoo', 'python3-six'];
+
+/** @param {string[]} names */
+function stampOf(names) {
+  const hash = createHash('sha256');
+  for (const name of names) hash.update(`${name}\n`);
+  return hash.digest('hex').slice(0, 16);
+}
+
+/** @param {string} folder */
+function emptyFolder(folder) {
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+}
+
+/** @param {Runner} runner */
+export async function provideCurator(runner) {
+  const folder = join(CACHE, 'curator');
+  const stamp = stampOf([...CURATOR_PACKAGES, ...CURATOR_JARS]);
+  if (readStamp(folder) === stamp) {
+    report('curator', `its jars are in ${folder}`);
+    return;
+  }
+  await requireDebianArchive(runner, 'download Curator');
+  report('curator', `unpacking its jars into ${folder}`);
+  const root = await unpackPackages(runner, 'bookworm', CURATOR_PACKAGES);
+  const jars = CURATOR_JARS.map((jar) => `${jar}.jar`);
+  emptyFolder(folder);
+  for (const jar of jars) copyFileSync(join(root, 'usr/share/java', jar), join(folder, jar));
+  writeStamp(folder, stamp);
+}
+
+/** @param {Runner} runner */
+export async function provideKazoo(runner) {
+  const folder = join(CACHE, 'kazoo');
+  const stamp = stampOf(KAZOO_PACKAGES);
+  if (readStamp(folder) === stamp) {
+    report('kazoo', `it is in ${folder}`);
+    return;
+  }
+  await requireDebianArchive(runner, 'download kazoo');
+  report('kazoo', `unpacking it into ${folder}`);
+  const modules = join(await unpackPackages(runner, 'trixie', KAZOO_PACKAGES), 'usr/lib/python3/dist-packages');
+  emptyFolder(folder);
+  for (const name of ['kazoo', 'six.py']) cpSync(join(modules, name), join(folder, name), { recursive: true });
+  writeStamp(folder, stamp);
+}
+
+/** @param {Runner} runner */
+export async function provideDockerCli(runner) {
+  if (hasProgram('docker')) {
+    report('docker', 'the docker CLI is there');
+    return;
+  }
+  if (!isDebian() || !isRoot) {
+    throw new SetupError(UNAVAILABLE, 'the tests need the docker CLI: install it, then run bin/setup again');
+  }
+  await runDebianTask(runner, 'install_docker_cli', runner.workFolder);
+  report('docker', 'put the docker CLI into /usr/local/bin');
+}
+
+/**
+ * Puts docker compose into the cache: a script that starts the machine's own, or else Debian's binary.
+ * @param {Runner} runner
+ */
+export async function provideCompose(runner) {
+  const folder = join(CACHE, 'compose');
+  const program = join(folder, 'docker-compose');
+  if (outputOf(program, ['version']) !== undefined) {
+    report('compose', `docker compose is in ${folder}`);
+    return;
+  }
+  mkdirSync(folder, { recursive: true });
+  const partial = `${program}.new`;
+  const installed = findInstalledCompose();
+  if (installed) {
+    writeFileSync(partial, `#!/bin/sh\nexec ${installed} "$@"\n`);
+    report('compose', 'docker compose is there');
+  } else {
+    await requireDebianArchive(runner, 'download docker compose');
+    report('compose', `unpacking docker compose into ${folder}`);
+    const root = await unpackPackages(runner, 'trixie', ['docker-compose']);
+    copyFileSync(join(root, 'usr/libexec/docker/cli-plugins/docker-compose'), partial);
+  }
+  chmodSync(partial, 0o755);
+  renameSync(partial, program);
+}
+
+/** Returns the command that starts the machine's own docker compose, if it has one. */
+function findInstalledCompose() {
+  if (outputOf('docker', ['compose', 'version']) !== undefined) return 'docker compose';
+  if (outputOf('docker-compose', ['version']) !== undefined) return 'docker-compose';
+  return undefined;
+}
