@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { DEFAULT_SOCKET, selectEndpoint } from '../bin/lib/engine/endpoint.js';
 import { ALL_GROUPS, describeMissing, findMissingGroups } from '../test/support/run/groups.js';
 import { programsAsText } from './programs-as-text.js';
 
@@ -16,6 +17,12 @@ const testFilesWith = (text: string): string[] =>
     .map((file) => `test/${file}`)
     .filter((file) => file.endsWith('.test.ts') && readFileSync(`${root}${file}`, 'utf8').includes(text));
 
+/** The usual temporary folder of macOS is behind a symbolic link, and too long for the paths of sockets. */
+const temporaryFolder = process.platform === 'darwin' ? { TMPDIR: '/private/tmp' } : {};
+/** Tests with their own home folder or docker configuration would not find the engine of a context. */
+const { host } = selectEndpoint();
+const engineVariable = host === `unix://${DEFAULT_SOCKET}` ? {} : { DOCKER_HOST: host };
+
 const missing = findMissingGroups();
 // After the report of vitest.
 process.once('exit', () => writeSync(process.stdout.fd, describeMissing(missing)));
@@ -27,7 +34,7 @@ const shared = {
   exclude: missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
   pool: 'forks' as const,
   disableConsoleIntercept: true,
-  env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates },
+  env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder },
 };
 
 /** More than processors, of which there may be two: much of the time of these tests is waiting. */
@@ -44,6 +51,7 @@ const inMemory = {
  * usually takes milliseconds.
  */
 const onEngine = {
+  env: { ...shared.env, ...engineVariable },
   expect: { poll: { timeout: 20_000 } },
   sequence: { groupOrder: 1 },
   maxWorkers: 3,

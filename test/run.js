@@ -4,6 +4,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { constants, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { hasProgram } from '../bin/lib/setup/machine.js';
 import { affectedBy } from './support/run/affected.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -32,11 +33,11 @@ function vitest(paths) {
 }
 
 /**
- * Tests wait much of their time, which is the checks': they take none from what is measured in time. On Linux they run
+ * Tests wait much of their time, which is the checks': they take none from what is measured in time. With chrt they run
  * only while a processor is idle, which is when the tests on the engine have begun. Told as a whole.
  */
 async function check() {
-  const idle = process.platform === 'linux' ? ['chrt', '--idle', '0'] : [];
+  const idle = hasProgram('chrt') ? ['chrt', '--idle', '0'] : [];
   const [command, ...args] = [...idle, 'npm', 'run', '--silent', 'check'];
   const { child, end } = run(command, args, ['ignore', 'pipe', 'pipe']);
   setPriority(child.pid, constants.priority.PRIORITY_LOW);

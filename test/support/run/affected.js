@@ -7,7 +7,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 const FAST = ['test/unit/', 'test/commands/'];
 /** Whatever lies here can change how every test runs. */
 const ALL =
-  /^(\.config\/|package(-lock)?\.json$|tsconfig\.json$|test\/support\/|src\/main\.ts$|src\/hooks\/|bin\/(run|lib\/compiled)|test\/released\/)/;
+  /^(\.config\/|package(-lock)?\.json$|tsconfig\.json$|test\/support\/|src\/main\.ts$|src\/hooks\/|bin\/(run|lib\/(compiled|engine\/endpoint|setup\/machine))|test\/released\/)/;
 /** Programs that are started beside zkd are named by a URL. */
 const IMPORT = /(?:from|import\(|URL\() ?'(\.[^']+)'/g;
 

@@ -3,9 +3,10 @@
  * `ZKD_ALL_TESTS=1`, all of them run, and fail if something is missing. Elsewhere those run that can.
  */
 import { spawnSync } from 'node:child_process';
+import { hasChromiumPackage, isDebian } from '../../../bin/lib/setup/machine.js';
 import { CACHE, COMPOSE, DEFAULT_SOCKET, ENGINE_SOCKET, isRoot } from '../machines/machine.js';
 
-const ON_DEBIAN = 'command -v apt-get && grep -Eq "^ID(_LIKE)?=.*(debian|ubuntu)" /etc/os-release';
+const IMAGES = 'zkd/zookeeper:3.8 zkd/zookeeper:3.9 zkd/zookeeper:3.9.3 zkd/haproxy:2.6';
 const brought = (...folders: string[]): string =>
   folders.map((one) => `test -e "$CACHE/${one}/.zkd-setup"`).join(' && ');
 
@@ -14,9 +15,15 @@ const GROUPS = {
   engine: [
     'all of test/integration and test/e2e',
     'Docker on a socket of this machine, its CLI, and the images of bin/setup',
-    'docker --host "unix://$ENGINE_SOCKET" image inspect zkd/zookeeper:3.8 zkd/zookeeper:3.9 zkd/haproxy:2.6',
+    `docker --host "unix://$ENGINE_SOCKET" image inspect ${IMAGES}`,
   ],
   root: ['swarms, killed engines, full disks, bin/setup', 'root on Debian or Ubuntu', 'false'],
+  // In a virtual machine, an engine cannot reach a registry on loopback, and may not see temporary files.
+  linux: [
+    'process trees, lock contention, local registries, mounted programs and files',
+    'Linux with /proc, GNU tools and bash 5',
+    `test -e /proc/self/stat && command -v setsid && stat --version && bash -c 'test -n "$EPOCHREALTIME"'`,
+  ],
   bridge: [
     'remote engines, zkd in a container, clients of a balancer',
     `an engine on ${DEFAULT_SOCKET} with the bridge docker0, and ip`,
@@ -25,11 +32,11 @@ const GROUPS = {
   apt: ['images that are built here', "apt with Debian's archive", 'apt-get indextargets | grep -q "^Origin: Debian"'],
   gcc: [
     'registry, balancers, delivery, the README',
-    'gcc with a static C library',
-    'test -e "$(gcc -print-file-name=libc.a)"',
+    'gcc for Linux with a static C library',
+    'test "$(uname)" = Linux && test -e "$(gcc -print-file-name=libc.a)"',
   ],
-  curator: ['clients in Java', 'a JDK, and Curator from apt', `command -v javac && ${brought('curator')}`],
-  kazoo: ['clients in Python', 'python3, and kazoo from apt', `command -v python3 && ${brought('kazoo')}`],
+  curator: ['clients in Java', 'a JDK, and Curator from apt', `${brought('curator')} && command -v javac`],
+  kazoo: ['clients in Python', 'python3, and kazoo from apt', `${brought('kazoo')} && command -v python3`],
   compose: ['compose files of the manual', 'docker compose', '"$COMPOSE" version'],
   'npm-client': ['ZKD_CLIENT=zookeeper', 'the npm package zookeeper, which is compiled', brought('npm-client')],
   'node-releases': [
@@ -38,7 +45,7 @@ const GROUPS = {
     brought('node/20', 'node/22', 'node/24', 'node/26'),
   ],
   sshd: ['engines behind ssh', 'ssh and sshd', 'command -v ssh && test -x /usr/sbin/sshd'],
-  openssl: ['TLS', 'openssl', 'command -v openssl'],
+  openssl: ['TLS', 'OpenSSL, not the LibreSSL of macOS', 'openssl version | grep -q ^OpenSSL'],
   script: ['terminals', 'script of util-linux', 'script --version'],
   chromium: ['the page of zkd ui', "Debian's chromium-headless-shell", 'command -v chromium-headless-shell'],
   zsh: ['completion', 'zsh', 'command -v zsh'],
@@ -53,9 +60,7 @@ const succeeds = (command: string): boolean =>
 
 export function findMissingGroups(): Group[] {
   if (process.env['ZKD_ALL_TESTS'] === '1') return [];
-  // Ubuntu has no package of that browser.
-  if (isRoot && succeeds(ON_DEBIAN))
-    return succeeds(`grep -qx ID=debian /etc/os-release || ${GROUPS.chromium[2]}`) ? [] : ['chromium'];
+  if (isRoot && isDebian()) return hasChromiumPackage() || succeeds(GROUPS.chromium[2]) ? [] : ['chromium'];
   return ALL_GROUPS.filter((group) => !succeeds(GROUPS[group][2]));
 }
 
