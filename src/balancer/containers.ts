@@ -51,31 +51,16 @@ async function imageFor(
   { given, pull }: UpRequest,
   { engine, signal, observer }: UpContext,
 ): Promise<string> {
-  let step: string | undefined;
-  const end = (outcome: 'done' | 'failed'): void => {
-    if (step !== undefined) observer.end(step, outcome);
-    step = undefined;
-  };
-  try {
-    const { id } = await chooseImage(engine, {
-      // An image chosen in an earlier `up` is not replaced by the default image either.
-      given: given.image ?? (wanted === DEFAULT_IMAGE ? undefined : wanted),
-      preset: { reference: DEFAULT_IMAGE, versionLabel: IMAGE_VERSION_LABEL },
-      pull,
-      signal,
-      suggestions: ['zkd lb up SERVICE --image REFERENCE', 'In a clone of zkd: bin/setup --yes'],
-      onPull: (reference) => observer.start((step = `pull image ${reference}`)),
-      caution(text) {
-        end('failed');
-        observer.caution(text);
-      },
-    });
-    end('done');
-    return id;
-  } catch (error) {
-    end('failed');
-    throw error;
-  }
+  const { id } = await chooseImage(engine, {
+    // An image chosen in an earlier `up` is not replaced by the default image either.
+    given: given.image ?? (wanted === DEFAULT_IMAGE ? undefined : wanted),
+    preset: { reference: DEFAULT_IMAGE, repositories: ['zkd/haproxy'], versionLabel: IMAGE_VERSION_LABEL },
+    pull,
+    signal,
+    observer,
+    suggestions: ['zkd lb up SERVICE --image REFERENCE', 'In a clone of zkd: bin/setup --yes'],
+  });
+  return id;
 }
 
 export async function startBalancer(engine: Engine, id: string, publish: Publication | null): Promise<void> {

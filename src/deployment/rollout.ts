@@ -75,18 +75,7 @@ async function findImageId(
   { engine, observer, signal }: DeploymentContext,
 ): Promise<string | undefined> {
   if (dryRun) return (await engine.findImage(image))?.id;
-  const step = `get image ${image}`;
-  observer.start(step);
-  const onPull = (): void => observer.update(step, 'pulling');
-  const { id } = await chooseImage(engine, {
-    given: image,
-    pull,
-    signal,
-    onPull,
-    caution: (text) => observer.caution(text),
-    suggestions: ['docker image ls'],
-  });
-  observer.end(step, 'done');
+  const { id } = await chooseImage(engine, { given: image, pull, signal, observer, suggestions: ['docker image ls'] });
   return id;
 }
 

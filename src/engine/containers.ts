@@ -165,7 +165,11 @@ export interface ContainerDetails extends ContainerSummary {
 export interface ContainerCalls {
   /** Creates a container and its missing named volumes, and returns the container's id. Does not start it. */
   createContainer(spec: ContainerSpec): Promise<string>;
-  startContainer(id: string): Promise<void>;
+  /**
+   * Starts a container. A host of a swarm may have to pull the image first: with `signal`, this waits for that pull
+   * until the signal aborts.
+   */
+  startContainer(id: string, signal?: AbortSignal): Promise<void>;
   /**
    * Sends the stop signal, and kills the container after `timeoutMs` (rounded up to whole seconds). Default: the
    * container's own stop timeout.

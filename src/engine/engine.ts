@@ -146,9 +146,9 @@ export interface SwarmCalls {
   listHosts(): Promise<SwarmHost[]>;
   /**
    * Gives a container on a swarm another description; its name, host and volumes stay. One that runs is replaced: this
-   * resolves when the new one runs.
+   * resolves when the new one runs. For `signal` see `startContainer`.
    */
-  changeContainer(id: string, spec: ContainerSpec): Promise<void>;
+  changeContainer(id: string, spec: ContainerSpec, signal?: AbortSignal): Promise<void>;
   /**
    * Runs a command to its end, in a new container beside one on a swarm: with the same image, host, network, files and
    * volumes, which it can only read. The engine keeps the output for a moment, so it must not contain secrets.
@@ -156,12 +156,24 @@ export interface SwarmCalls {
   execBeside(id: string, options: Pick<ExecOptions, 'command'>): Promise<ExecResult>;
 }
 
+export interface PullProgress {
+  readonly downloadedBytes: number;
+  /** Null until the sizes of all layers are known. Engines report a size only when the layer's download starts. */
+  readonly totalBytes: number | null;
+  /** All layers have arrived, and the engine is extracting them. */
+  readonly isDownloaded: boolean;
+}
+
+export interface PullOptions {
+  /** Cancels the pull. */
+  readonly signal?: AbortSignal;
+  /** Called for each message of the engine. */
+  readonly onProgress?: (progress: PullProgress) => void;
+}
+
 export interface ImageCalls {
-  /** Pulls an image. `onProgress` is called whenever the engine reports progress. Aborting `signal` ends the wait. */
-  pullImage(
-    reference: string,
-    options?: { readonly signal?: AbortSignal; readonly onProgress?: () => void },
-  ): Promise<void>;
+  /** Pulls an image, without a time limit. */
+  pullImage(reference: string, options?: PullOptions): Promise<void>;
   findImage(reference: string): Promise<ImageSummary | undefined>;
   listImages(labels: LabelFilter): Promise<ImageSummary[]>;
 }

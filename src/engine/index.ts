@@ -41,9 +41,9 @@ async function openOne(options: EndpointOptions): Promise<Engine> {
   const { swarmEngine } = await import('./swarm/swarm-engine.js');
   return swarmEngine(
     connection,
-    async (reference) => {
+    async (reference, signal) => {
       const { findCredentials } = await import('./registry-credentials.js');
-      return findCredentials(reference, machine);
+      return findCredentials(reference, machine, undefined, signal);
     },
     options.answerMs,
   );

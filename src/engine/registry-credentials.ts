@@ -43,6 +43,7 @@ export async function findCredentials(
   reference: string,
   machine: Machine,
   ask: typeof askHelper = askHelper,
+  signal?: AbortSignal,
 ): Promise<FoundCredentials> {
   const registry = registryOf(reference);
   const key = registry === DOCKER_HUB ? DOCKER_HUB_KEY : registry;
@@ -50,7 +51,9 @@ export async function findCredentials(
     const file = readJson(`${dockerConfig(machine)}/config.json`, machine);
     const helper = property(property(file, 'credHelpers'), key) ?? property(file, 'credsStore');
     const isHelped = typeof helper === 'string' && helper !== '';
-    const credentials = isHelped ? await ask(helper, key, machine) : storedCredentials(property(file, 'auths'), key);
+    const credentials = isHelped
+      ? await ask(helper, key, machine, signal)
+      : storedCredentials(property(file, 'auths'), key);
     return { registry, credentials, problem: null };
   } catch (error) {
     return { registry, credentials: null, problem: messageOf(error) };
@@ -76,12 +79,18 @@ function storedCredentials(auths: unknown, key: string): RegistryCredentials | n
 }
 
 /** Runs `docker-credential-NAME get`. Null if the helper has nothing for this registry. */
-async function askHelper(name: string, key: string, { env }: Machine): Promise<RegistryCredentials | null> {
+async function askHelper(
+  name: string,
+  key: string,
+  { env }: Machine,
+  signal?: AbortSignal,
+): Promise<RegistryCredentials | null> {
   const program = `docker-credential-${name}`;
   const { stdout, outcome } = await runHelper([program, 'get'], {
     input: `${key}\n`,
     env,
     timeoutMs: HELPER_TIMEOUT_MS,
+    signal,
   });
   if (outcome === 'not-installed') throw new Error(`the credential helper ${program} is not installed`);
   if (outcome === 'failed' && /credentials not found/i.test(stdout)) return null;

@@ -106,9 +106,14 @@ export class FakeEngine implements port.Engine {
   onStop: ((container: FakeContainer) => number | undefined) | undefined;
   /**
    * What a registry answers to a pull: an image, or the words it refuses with. Refuses as without a network where
-   * absent.
+   * absent. Until it calls `report`, the engine sends no progress.
    */
-  onPull: ((reference: string) => FakeImage | string | Promise<FakeImage | string>) | undefined;
+  onPull:
+    | ((
+        reference: string,
+        report: (progress: port.PullProgress) => void,
+      ) => FakeImage | string | Promise<FakeImage | string>)
+    | undefined;
   /** The first pause before a restart by policy; each further one is twice as long. */
   restartDelayMs = 1;
 
@@ -592,19 +597,15 @@ export class FakeEngine implements port.Engine {
     return read.call(this);
   }
 
-  pullImage(
-    reference: string,
-    options: { readonly signal?: AbortSignal; readonly onProgress?: () => void } = {},
-  ): Promise<void> {
+  pullImage(reference: string, options: port.PullOptions = {}): Promise<void> {
     const attempt = {
       what: `pull image "${reference}"`,
       endpoint: this.endpoint,
       reason: 'image-unavailable',
     } as const;
     return this.#call('pullImage', [reference, options], attempt.what, async () => {
-      options.onProgress?.();
       const pull = Promise.resolve(
-        this.onPull?.(reference) ??
+        this.onPull?.(reference, (progress) => options.onProgress?.(progress)) ??
           'Get "https://registry.invalid/v2/": dial tcp: lookup registry.invalid: no such host',
       );
       const answer = await Promise.race([aborted(options.signal), pull]);

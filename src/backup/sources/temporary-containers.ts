@@ -32,15 +32,13 @@ export async function removeAbandoned(engine: Engine, own?: string): Promise<voi
 export async function temporaryImage(
   engine: Engine,
   { image: given, pull }: { readonly image: string | undefined; readonly pull: PullPolicy },
-  { signal }: ReadContext,
+  { observer, signal }: ReadContext,
 ): Promise<string> {
-  return (
-    await chooseImage(engine, {
-      given,
-      pull: pull === 'never' ? pull : 'missing',
-      signal,
-      caution: () => undefined,
-      onPull: () => undefined,
-    })
-  ).id;
+  const { id } = await chooseImage(engine, {
+    given,
+    pull: pull === 'never' ? pull : 'missing',
+    signal,
+    observer: { ...observer, caution: () => undefined },
+  });
+  return id;
 }

@@ -123,7 +123,7 @@ export async function changeInPlace(
   try {
     const stoppedAt = performance.now();
     const { id } = old.container;
-    const configured = change(id, spec);
+    const configured = change(id, spec, context.signal);
     return { containerId: id, outage: await startAndWait(id, { configured, stoppedAt, isCareful }, request, context) };
   } finally {
     await endStep(step, engine).catch(() => undefined);

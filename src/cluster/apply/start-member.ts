@@ -9,12 +9,12 @@ const AMBIGUOUS_RETRIES = 10;
 export async function startMember(
   id: string,
   { port, container }: WantedMember,
-  { engine, plan, observed, placement }: ApplyContext,
+  { engine, plan, observed, placement, signal }: ApplyContext,
 ): Promise<void> {
   let isReconnected = false;
   for (let attempt = 0; ; attempt += 1) {
     try {
-      await engine.startContainer(id);
+      await engine.startContainer(id, signal);
       return;
     } catch (error) {
       // Another zkd is about to remove its duplicate network.

@@ -73,7 +73,7 @@ export interface Placement {
   needsFirst(): Promise<readonly ('network' | 'volumes')[]>;
   spec(member: WantedMember, request: SpecRequest): Promise<ContainerSpec>;
   /** Set if a container can get another description, so that no second one has to take its place. */
-  readonly changeInPlace?: (containerId: string, spec: ContainerSpec) => Promise<void>;
+  readonly changeInPlace?: (containerId: string, spec: ContainerSpec, signal?: AbortSignal) => Promise<void>;
   /** The error of a member whose port is taken, with who has it if that can be known. */
   explainPort(
     bind: string,

@@ -41,7 +41,7 @@ export const onSwarm = (engine: Engine): Placement => ({
   seed: async (record, isNew) => seededHere(record, await engine.swarm.listHosts(), isNew),
   needsFirst: async () => ['network'],
   spec: placedContainer,
-  changeInPlace: (id, spec) => engine.swarm.changeContainer(id, spec),
+  changeInPlace: (id, spec, signal) => engine.swarm.changeContainer(id, spec, signal),
   explainPort: async (_bind, _port, { cause }) => cause,
 
   secrets: (record, containers) => ({

@@ -1,59 +1,62 @@
 /**
- * Chooses the image of an ensemble or a balancer. If the user gave an image, the command uses it or fails. Only the
- * default image has a fallback: the newest local image with zkd's label, with a warning.
+ * Chooses the image of an ensemble, a balancer or an application. If the user gave an image, the command uses it or
+ * fails. Only a default image has a fallback: an image that `bin/setup` has built, with a warning.
  */
 import type { Engine, ImageSummary } from '../../engine/index.js';
-import { hasReason, messageOf, ZkdError } from '../../errors.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { messageOf, ZkdError } from '../../errors.js';
+import type { StepObserver } from '../../runtime/step-observer.js';
 import { IMAGE_VERSION_LABEL } from '../model/names.js';
 import type { ImageChoice } from '../model/record.js';
 import { DEFAULT_IMAGE } from '../model/settings.js';
+import { findBuiltImage, type BuiltImage, type BuiltImages } from './built-image.js';
+import { tryPull } from './pull-image.js';
 
 export type PullPolicy = 'missing' | 'always' | 'never';
+
+/** A default image, and the built images that can replace it. */
+interface Preset extends BuiltImages {
+  readonly reference: string;
+}
 
 export interface ImageRequest {
   /** The image the user gave; undefined for the default. */
   readonly given: string | undefined;
-  /**
-   * The default image, and the label of images built by `bin/setup` that can replace it. If absent, those for
-   * ZooKeeper.
-   */
-  readonly preset?: { readonly reference: string; readonly versionLabel: string };
+  /** If absent, the one for ZooKeeper. */
+  readonly preset?: Preset;
   readonly pull: PullPolicy;
   readonly signal: AbortSignal;
+  /** Gets the pull as a step, and the warning about a fallback. */
+  readonly observer: StepObserver;
   /** Suggestions if the image is unavailable. If absent, those for an ensemble. */
   readonly suggestions?: readonly string[];
   /** Throws if the image cannot be used. */
   check?(reference: string, image: ImageSummary): void;
-  onPull(reference: string): void;
-  caution(text: string): void;
 }
 
-/** A pull of the default image is aborted after this time without progress. */
-const NO_PROGRESS_MS = 5000;
-
-/** Finds or pulls the image. Rejects with `engine-unavailable` and the engine's reason if it is not available. */
+/**
+ * Finds or pulls the image. Without a fallback, it waits for a pull as long as the engine does. Rejects with
+ * `engine-unavailable` and the engine's reason if the image is not available.
+ */
 export async function chooseImage(engine: Engine, request: ImageRequest): Promise<ImageChoice> {
-  const { reference, versionLabel } = request.preset ?? { reference: DEFAULT_IMAGE, versionLabel: IMAGE_VERSION_LABEL };
-  const wanted = request.given ?? reference;
+  const preset = request.preset ?? zooKeeperPreset();
+  const wanted = request.given ?? preset.reference;
   const chosen = (image: ImageSummary): ImageChoice => {
     request.check?.(wanted, image);
     return { wanted, used: wanted, id: image.id };
   };
   const local = request.pull === 'always' ? undefined : await engine.findImage(wanted);
   if (local) return chosen(local);
-  const failure = request.pull === 'never' ? neverPulled(wanted) : await pull(engine, wanted, request);
+  const mayFallBack = request.given === undefined && request.pull !== 'always';
+  const fallback = mayFallBack ? await findBuiltImage(engine, preset) : undefined;
+  const failure = request.pull === 'never' ? neverPulled(wanted) : await pull(engine, wanted, fallback, request);
   if (failure === undefined) {
     const pulled = await engine.findImage(wanted);
     if (pulled) return chosen(pulled);
   }
-  if (request.given === undefined && request.pull !== 'always') {
-    const fallback = newest(await engine.listImages({ [versionLabel]: true }), versionLabel);
-    const used = fallback?.references[0];
-    if (fallback && used) {
-      request.caution(`image ${wanted} is not available (${reasonOf(failure)}); using ${used} instead`);
-      return { wanted, used, id: fallback.id };
-    }
+  if (fallback) {
+    const used = fallback.reference;
+    request.observer.caution(`image ${wanted} is not available (${reasonOf(failure)}); using ${used} instead`);
+    return { wanted, used, id: fallback.id };
   }
   throw new ZkdError('engine-unavailable', `Image "${wanted}" is not available: ${reasonOf(failure)}`, {
     cause: failure,
@@ -63,6 +66,13 @@ export async function chooseImage(engine: Engine, request: ImageRequest): Promis
     ],
     details: { reason: 'image-unavailable', image: wanted },
   });
+}
+
+function zooKeeperPreset(): Preset {
+  // With this variable, `bin/setup` builds into another repository.
+  const configured = process.env['ZKD_IMAGE_REPOSITORY'];
+  const repositories = configured ? ['zkd/zookeeper', configured] : ['zkd/zookeeper'];
+  return { reference: DEFAULT_IMAGE, repositories, versionLabel: IMAGE_VERSION_LABEL };
 }
 
 const neverPulled = (reference: string): ZkdError =>
@@ -77,41 +87,22 @@ function reasonOf(failure: unknown): string {
   return typeof words === 'string' ? words : messageOf(failure);
 }
 
-/**
- * Pulls the image. Returns the error if the pull fails or stalls; throws if the engine cannot be used or the command is
- * aborted.
- */
-async function pull(engine: Engine, reference: string, request: ImageRequest): Promise<unknown> {
-  const stalled = new AbortController();
-  const giveUp = (): void =>
-    stalled.abort(new ZkdError('engine-unavailable', `the pull made no progress within ${NO_PROGRESS_MS / 1000} s`));
-  const mayStall = request.given !== undefined;
-  let timer = mayStall ? undefined : setTimeout(giveUp, NO_PROGRESS_MS);
-  request.onPull(reference);
-  try {
-    await engine.pullImage(reference, {
-      signal: AbortSignal.any([stalled.signal, request.signal]),
-      onProgress() {
-        if (timer === undefined) return;
-        clearTimeout(timer);
-        timer = setTimeout(giveUp, NO_PROGRESS_MS);
-      },
-    });
-    return undefined;
-  } catch (error) {
-    request.signal.throwIfAborted();
-    if (hasReason(error, 'unreachable', 'permission-denied')) throw error;
-    return stalled.signal.aborted ? stalled.signal.reason : error;
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-/** Returns the image with the highest version, and of several the newest. */
-function newest(images: readonly ImageSummary[], versionLabel: string): ImageSummary | undefined {
-  const version = (image: ImageSummary): string => image.labels[versionLabel] ?? '';
-  const tagged = images.filter(({ references }) => references.some((reference) => !reference.startsWith('<none>')));
-  return tagged.sort(
-    (a, b) => version(b).localeCompare(version(a), 'en', { numeric: true }) || compareText(b.createdAt, a.createdAt),
-  )[0];
+/** Pulls the image as a step of the progress. Returns the error if the pull fails. */
+async function pull(
+  engine: Engine,
+  reference: string,
+  fallback: BuiltImage | undefined,
+  { observer, signal }: ImageRequest,
+): Promise<unknown> {
+  const step = `pull image ${reference}`;
+  observer.start(step);
+  const failure = await tryPull(engine, {
+    reference,
+    hasFallback: fallback !== undefined,
+    signal,
+    onProgress: (note) => observer.update(step, note),
+  });
+  if (failure === undefined) observer.end(step, 'done');
+  else observer.end(step, 'failed', fallback && `falling back to ${fallback.reference}`);
+  return failure;
 }

@@ -1,4 +1,4 @@
-/** Finds the image that an ensemble is to run, and shows the progress of a pull. */
+/** Finds the image that an ensemble is to run. */
 import type { ImageSummary } from '../../engine/index.js';
 import { checkLayout } from '../model/image-layout.js';
 import type { EnsembleRecord, ImageChoice } from '../model/record.js';
@@ -23,23 +23,7 @@ export async function findImage(
     if (local) check(wanted, local);
     return { wanted, used: wanted, id: local?.id ?? '' };
   }
-  let step: string | undefined;
-  const end = (outcome: 'done' | 'failed'): void => {
-    if (step) observer.end(step, outcome);
-    step = undefined;
-  };
-  const onPull = (reference: string): void => observer.start((step = `pull image ${reference}`));
-  const caution = (text: string): void => {
-    end('failed');
-    observer.caution(text);
-  };
-  try {
-    const choice = await chooseImage(engine, { given: given.image, pull, signal, check, onPull, caution });
-    end('done');
-    return choice;
-  } finally {
-    end('failed');
-  }
+  return chooseImage(engine, { given: given.image, pull, signal, observer, check });
 }
 
 /** The recorded image, unless another is given. Pulls it again if a container is missing and the engine has lost it. */

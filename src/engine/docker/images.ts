@@ -6,23 +6,26 @@ import type { DockerClient } from './client.js';
 import { NO_CREDENTIALS } from './client.js';
 import { EngineRefusal } from './errors.js';
 import type { DockerLink } from './link.js';
+import { PullTracker, type PullMessage } from './pull-progress.js';
 import { filters, imageSummary, pullQuery, type DockerImage } from './resources.js';
 import { lines } from './streams.js';
 
 /** Called before each pull. */
-export type FindCredentials = (reference: string) => Promise<FoundCredentials>;
+export type FindCredentials = (reference: string, signal?: AbortSignal) => Promise<FoundCredentials>;
 
 export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): ImageCalls => ({
   async pullImage(reference, { signal, onProgress } = {}) {
-    const found = await findCredentials(reference);
+    const found = await findCredentials(reference, signal);
+    const tracker = new PullTracker();
     const pull = async (docker: DockerClient): Promise<void> => {
       const answer = await docker.until(signal).createImage(found.credentials ?? NO_CREDENTIALS, pullQuery(reference));
       for await (const line of lines(answer as AsyncIterable<Buffer>)) {
-        onProgress?.();
-        const { error, errorDetail } = JSON.parse(line) as { error?: string; errorDetail?: { message?: string } };
+        const message = JSON.parse(line) as PullMessage;
+        const { error, errorDetail } = message;
         // The status 200 was sent long before the pull failed.
         if (error !== undefined || errorDetail !== undefined)
           throw new EngineRefusal(500, errorDetail?.message ?? error ?? '');
+        onProgress?.(tracker.add(message));
       }
     };
     await link.attempt(`pull image "${reference}"`, pull, 'image-unavailable').catch((error: unknown) => {
@@ -54,16 +57,24 @@ export function pullAbandoned(image: string, reason: unknown): ZkdError {
 const NEEDS_CREDENTIALS =
   /unauthorized|authentication required|no basic auth credentials|access (?:to the resource is )?denied|docker login|incorrect username or password/i;
 
-/** Says which credentials were sent if a registry refused a pull for lack of them. */
+/** The error code of registries for a rate limit, and the HTTP status that the containerd store reports instead. */
+const RATE_LIMIT = /toomanyrequests|too many requests/i;
+
+/** Suggests `docker login`, and says which credentials were sent, if a login could get the pull accepted. */
 export function withCredentialsHint(error: unknown, { registry, credentials, problem }: FoundCredentials): unknown {
-  const words = error instanceof ZkdError ? error.details['engine'] : undefined;
-  if (!(error instanceof ZkdError) || typeof words !== 'string' || !NEEDS_CREDENTIALS.test(words)) return error;
-  const sent = credentials
-    ? `zkd sent the credentials that are stored for ${registry}`
-    : `zkd has no credentials for ${registry}${problem === null ? '' : `: ${problem}`}`;
-  return new ZkdError(error.code, `${error.message} (${sent})`, {
+  if (!(error instanceof ZkdError)) return error;
+  const words = error.details['engine'];
+  if (typeof words !== 'string') return error;
+  const isRateLimit = RATE_LIMIT.test(words);
+  if (!isRateLimit && !NEEDS_CREDENTIALS.test(words)) return error;
+  const login = registry === 'docker.io' ? 'docker login' : `docker login ${registry}`;
+  const missing = `zkd has no credentials for ${registry}${problem === null ? '' : `: ${problem}`}`;
+  const sent = credentials ? `zkd sent the credentials that are stored for ${registry}` : missing;
+  // The warning about a fallback shows this text, but no suggestions.
+  const hint = isRateLimit && !credentials ? `${sent}; "${login}" may raise the limit` : sent;
+  return new ZkdError(error.code, `${error.message} (${hint})`, {
     cause: error,
-    details: { ...error.details, engine: `${words} (${sent})` },
-    suggestions: [`docker login${registry === 'docker.io' ? '' : ` ${registry}`}`],
+    details: { ...error.details, engine: `${words} (${hint})` },
+    suggestions: [login],
   });
 }

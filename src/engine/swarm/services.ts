@@ -114,19 +114,21 @@ export class Services {
   }
 
   /** See `SwarmCalls.changeContainer`. */
-  async change(id: string, spec: PlacedSpec): Promise<void> {
+  async change(id: string, spec: PlacedSpec, signal?: AbortSignal): Promise<void> {
     const [sources, files] = await Promise.all([this.volumes.sourcesFor(spec), this.#files.create(spec)]);
     await this.volumes.keep(spec, sources);
     const before = await this.#get(id);
-    await this.#replace(id, ({ Spec }) => {
+    const changed = ({ Spec }: SwarmService): ServiceSpec => {
       const started = Spec.Labels?.[OWN_LABEL.started];
       const replicas = Spec.Mode?.Replicated?.Replicas ?? 0;
       return serviceBody(spec, { sources, ...files }, { replicas, started }) as unknown as ServiceSpec;
-    });
+    };
+    await this.#replace(id, changed, signal);
     await this.#files.remove(before.Spec);
   }
 
-  async start(id: string): Promise<void> {
+  /** See `ContainerCalls.startContainer`. */
+  async start(id: string, signal?: AbortSignal): Promise<void> {
     const service = await this.#get(id);
     if (isWanted(service)) return;
     const started = new Date().toISOString();
@@ -135,7 +137,7 @@ export class Services {
       Labels: { ...Spec.Labels, [OWN_LABEL.started]: started },
       Mode: { Replicated: { Replicas: 1 } },
     }));
-    await this.#awaitTask(service, []);
+    await this.#awaitTask(service, [], signal);
   }
 
   async stop(id: string): Promise<void> {
@@ -218,7 +220,7 @@ export class Services {
   }
 
   /** Recreates a running container, and waits for the new one. */
-  async #replace(id: string, change: (service: SwarmService) => ServiceSpec): Promise<void> {
+  async #replace(id: string, change: (service: SwarmService) => ServiceSpec, signal?: AbortSignal): Promise<void> {
     const service = await this.#get(id);
     const before = await this.api.tasks([id]);
     await this.#update(id, (current) => {
@@ -228,17 +230,20 @@ export class Services {
     });
     const host = (await this.hosts()).find(({ id: one }) => one === service.Spec.Labels?.[OWN_LABEL.host]);
     // A host that is away makes it when it is back.
-    if (isWanted(service) && host && !isAway(host)) await this.#awaitTask(service, before);
+    if (isWanted(service) && host && !isAway(host)) await this.#awaitTask(service, before, signal);
   }
 
   /** Waits until a new container runs. One that ends at once is judged by those who watch it. */
-  async #awaitTask({ ID, Spec }: SwarmService, before: readonly SwarmTask[]): Promise<void> {
+  async #awaitTask({ ID, Spec }: SwarmService, before: readonly SwarmTask[], signal?: AbortSignal): Promise<void> {
     const old = new Set(before.map((task) => task.ID));
+    let isPulling = false;
     let since = performance.now();
     const look = async (): Promise<SwarmTask | undefined> => {
       const tasks = await this.api.tasks([ID]);
       const [newest] = tasks.filter((task) => !old.has(task.ID)).sort(byNewest);
+      isPulling = newest !== undefined && isPullingImage(newest);
       if (!newest) return undefined;
+      if (isPulling && signal?.aborted) return newest;
       const { State, Err } = newest.Status;
       const isAlone = tasks.every((task) => task === newest || !isLiving(task));
       if (!isAlone) since = performance.now();
@@ -255,7 +260,12 @@ export class Services {
       }
       return isRunning(newest) || !isLiving(newest) ? newest : undefined;
     };
-    await retryUntil(look, { timeoutMs: TASK_MS, intervalMs: LOOK_EVERY_MS }).catch(async (error: unknown) => {
+    const wait = async (): Promise<void> => {
+      // A pull has no time limit, provided that the caller can end the wait.
+      do await retryUntil(look, { timeoutMs: TASK_MS, intervalMs: LOOK_EVERY_MS });
+      while (isPulling && signal?.aborted === false);
+    };
+    await wait().catch(async (error: unknown) => {
       const TaskTemplate = await this.api.byImageId((await this.#get(ID)).Spec.TaskTemplate, error);
       // Failures count from the last start.
       const started = { [OWN_LABEL.started]: new Date().toISOString() };
@@ -290,6 +300,10 @@ export class Services {
 
 /** Ids of services have another form than those of containers. */
 export const isServiceId = (id: string): boolean => /^[0-9a-z]{25}$/.test(id);
+
+/** A host pulls while it prepares the task. It cannot pull an image that is named by its id. */
+const isPullingImage = ({ Status, DesiredState, Spec }: SwarmTask): boolean =>
+  Status.State === 'preparing' && DesiredState === 'running' && !Spec?.ContainerSpec?.Image.startsWith('sha256:');
 
 const isContainer = ({ Spec }: SwarmService): boolean => Spec.Labels?.[OWN_LABEL.host] !== undefined;
 

@@ -33,9 +33,9 @@ export function swarmEngine(connection: EngineConnection, findCredentials: FindC
       listHosts: () => services.hosts(),
       renameVolume: (name, to, labels) => services.volumes.rename(name, to, labels),
       execBeside: (id, { command }) => services.execBeside(id, command),
-      async changeContainer(id, spec) {
+      async changeContainer(id, spec, signal) {
         if (!isPlaced(spec)) throw new TypeError(`Container "${spec.name}" has no place on a swarm`);
-        await services.change(id, spec);
+        await services.change(id, spec, signal);
       },
     },
   };
@@ -46,7 +46,7 @@ function containersOn(services: Services, local: LocalEngine): Partial<LocalEngi
   const here = async (id: string): Promise<string> => (isServiceId(id) ? services.containerHere(id) : id);
   return {
     createContainer: (spec) => (isPlaced(spec) ? services.create(spec) : local.createContainer(spec)),
-    startContainer: (id) => (isServiceId(id) ? services.start(id) : local.startContainer(id)),
+    startContainer: (id, signal) => (isServiceId(id) ? services.start(id, signal) : local.startContainer(id)),
     stopContainer: (id, options) => (isServiceId(id) ? services.stop(id) : local.stopContainer(id, options)),
     restartContainer: (id, options) => (isServiceId(id) ? services.restart(id) : local.restartContainer(id, options)),
     removeContainer: (id, options) =>

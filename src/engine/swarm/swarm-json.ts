@@ -45,6 +45,7 @@ export interface SwarmTask {
   readonly ServiceID: string;
   readonly NodeID?: string;
   readonly DesiredState: string;
+  readonly Spec?: { readonly ContainerSpec?: { readonly Image: string } };
   readonly Status: {
     readonly Timestamp: string;
     readonly State: string;

@@ -6,6 +6,7 @@ import type { PullPolicy } from '../../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
+import type { StepObserver } from '../../runtime/step-observer.js';
 import {
   actionOn,
   appContainer,
@@ -41,8 +42,7 @@ export interface RunContext {
   readonly engine: Engine;
   readonly pull: PullPolicy;
   readonly signal: AbortSignal;
-  readonly onPull: (image: string) => void;
-  readonly caution: (text: string) => void;
+  readonly observer: StepObserver;
 }
 
 /** How long to wait until the engine lists a container whose name is taken. */
@@ -65,11 +65,13 @@ export async function runContainers(request: RunRequest, context: RunContext): P
   const { engine, signal } = context;
   const plan = planRun(request, await engine.listContainers({}));
   if (plan.surplus.length > 0)
-    context.caution(
+    context.observer.caution(
       `more containers exist than asked for (${request.replicas}); not changed: ${plan.surplus.join(', ')}`,
     );
   if (plan.outdated.length > 0) {
-    context.caution(`old connection string in ${plan.outdated.join(', ')}; the ensemble is at ${request.connect} now`);
+    context.observer.caution(
+      `old connection string in ${plan.outdated.join(', ')}; the ensemble is at ${request.connect} now`,
+    );
   }
   await prepareRun(request, plan, context);
   const outcomes = await Promise.all(

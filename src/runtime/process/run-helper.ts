@@ -1,7 +1,15 @@
+interface HelperOptions {
+  readonly input?: string;
+  readonly timeoutMs: number;
+  readonly env?: NodeJS.ProcessEnv;
+  /** Ends the program, which then counts as failed. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** Runs a helper program to its end. Never rejects: an error would contain the output, which may be a secret. */
 export async function runHelper(
   [program, ...args]: readonly [string, ...string[]],
-  { input = '', timeoutMs, env = process.env }: { input?: string; timeoutMs: number; env?: NodeJS.ProcessEnv },
+  { input = '', timeoutMs, env = process.env, signal }: HelperOptions,
 ): Promise<{ readonly stdout: string; readonly outcome: 'done' | 'failed' | 'not-installed' }> {
   const { execa } = await import('execa');
   const { stdout, failed, code } = await execa(program, args, {
@@ -11,6 +19,7 @@ export async function runHelper(
     extendEnv: false,
     reject: false,
     cleanup: false,
+    ...(signal && { cancelSignal: signal }),
   });
   return code === 'ENOENT' ? { stdout: '', outcome: 'not-installed' } : { stdout, outcome: failed ? 'failed' : 'done' };
 }

@@ -1,4 +1,5 @@
 import { execFile, spawnSync } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
@@ -7,13 +8,14 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import type { PullProgress } from '../../../src/engine/index.js';
 import { hasReason } from '../../../src/errors.js';
 import { openEngine } from '../../../src/engine/index.js';
 import type { ContainerSpec, Engine, LogLine } from '../../../src/engine/index.js';
 import { IMAGE } from '../../support/images.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
 import { openDoor, type Door } from '../../support/machines/engine-proxy.js';
-import { openTinyRegistry } from '../../support/machines/tiny-registry.js';
+import { LAYER_BYTES, openTinyRegistry } from '../../support/machines/tiny-registry.js';
 
 const RUN = `d${process.pid}`;
 const labels = { 'zkd.test': RUN };
@@ -327,6 +329,28 @@ describe('a pull on a real engine', () => {
     } finally {
       registry.close();
       await docker('rmi', registry.reference);
+    }
+  });
+
+  it('reports the downloaded bytes while the layer is still arriving', async () => {
+    const reports: PullProgress[] = [];
+    const bytes = new EventEmitter();
+    const hasBytes = once(bytes, 'reported').then(() => undefined);
+    const onProgress = (progress: PullProgress): void => {
+      reports.push(progress);
+      if (progress.downloadedBytes > 0) bytes.emit('reported');
+    };
+    const registry = await openTinyRegistry(labels, { onHalfLayer: () => hasBytes });
+    try {
+      await engine.pullImage(registry.reference, { onProgress });
+      const first = reports.find(({ downloadedBytes }) => downloadedBytes > 0);
+      expect(first?.downloadedBytes).toBeLessThan(LAYER_BYTES);
+      expect(first?.totalBytes).toBeGreaterThan(LAYER_BYTES);
+      const totalBytes = first?.totalBytes;
+      expect(reports.at(-1)).toEqual({ downloadedBytes: totalBytes, totalBytes, isDownloaded: true });
+    } finally {
+      registry.close();
+      spawnSync('docker', ['rmi', registry.reference]);
     }
   });
 

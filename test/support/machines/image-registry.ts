@@ -30,11 +30,15 @@ export interface ImageRegistry {
   close(): void;
 }
 
-interface ImageRegistryOptions {
+export interface ImageRegistryOptions {
   /** `user:password` that a pull has to send. */
   readonly login?: string | undefined;
   /** Layers are not what the manifests say. */
   readonly isBroken?: boolean | undefined;
+  /** Rejects requests for manifests as Docker Hub does at its rate limit. */
+  readonly isRateLimited?: boolean;
+  /** Called when half of a layer has been sent. The rest follows when it resolves. */
+  readonly onHalfLayer?: () => Promise<void>;
 }
 
 const MANIFEST = 'application/vnd.docker.distribution.manifest.v2+json';
@@ -44,14 +48,23 @@ export const digest = (bytes: Buffer): string => `sha256:${createHash('sha256').
 export async function openImageRegistry({
   login,
   isBroken = false,
+  isRateLimited = false,
+  onHalfLayer,
 }: ImageRegistryOptions = {}): Promise<ImageRegistry> {
   const wanted = login === undefined ? undefined : `Basic ${Buffer.from(login).toString('base64')}`;
   const blobs = new Map<string, Buffer>();
+  const layerDigests = new Set<string>();
   const manifests = new Map<string, Buffer>();
   const server = createServer((request, response) => {
     const send = (body: Buffer, headers: Readonly<Record<string, string>> = {}): void => {
       // A HEAD is asked for the length, which node only adds to what it sends.
       response.writeHead(200, { 'content-length': body.length, ...headers }).end(body);
+    };
+    const sendInHalves = async (body: Buffer): Promise<void> => {
+      const half = Math.floor(body.length / 2);
+      response.writeHead(200, { 'content-length': body.length }).write(body.subarray(0, half));
+      await onHalfLayer?.();
+      response.end(body.subarray(half));
     };
     const refuse = (status: number, code: string, message: string): void => {
       response
@@ -64,8 +77,10 @@ export async function openImageRegistry({
     if (wanted !== undefined && request.headers.authorization !== wanted)
       refuse(401, 'UNAUTHORIZED', 'authentication required');
     else if (request.url === '/v2/') send(Buffer.from('{}'));
+    else if (isRateLimited) refuse(429, 'TOOMANYREQUESTS', 'You have reached your pull rate limit.');
     else if (kind === 'manifests' && manifest)
       send(manifest, { 'content-type': MANIFEST, 'docker-content-digest': digest(manifest) });
+    else if (blob && layerDigests.has(reference)) void sendInHalves(blob);
     else if (blob) send(blob);
     else refuse(404, 'MANIFEST_UNKNOWN', 'manifest unknown');
   });
@@ -77,6 +92,7 @@ export async function openImageRegistry({
       const config = Buffer.from(JSON.stringify(configuration));
       blobs.set(digest(config), config);
       for (const layer of layers) blobs.set(digest(layer), isBroken ? Buffer.alloc(layer.length) : layer);
+      for (const layer of layers) layerDigests.add(digest(layer));
       const described = (mediaType: string, bytes: Buffer) => ({
         mediaType,
         size: bytes.length,

@@ -1,7 +1,11 @@
-/** An image registry of one image without content. */
+/** An image registry of one small image. */
+import { randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { packArchive } from '../../../src/engine/docker/archive.js';
-import { digest, openImageRegistry } from './image-registry.js';
+import { digest, openImageRegistry, type ImageRegistryOptions } from './image-registry.js';
+
+/** The least size of the image's only layer. */
+export const LAYER_BYTES = 256 * 1024;
 
 /** A running registry. */
 export interface TinyRegistry {
@@ -13,11 +17,10 @@ export interface TinyRegistry {
 /** Serves one image with these labels; for the options see `image-registry.ts`. */
 export async function openTinyRegistry(
   labels: Readonly<Record<string, string>>,
-  options: { readonly isBroken?: boolean; readonly login?: string } = {},
+  options: ImageRegistryOptions = {},
 ): Promise<TinyRegistry> {
-  const layer = await packArchive([
-    { path: '/hello', content: `hello ${JSON.stringify(labels)}\n`, mode: 0o644, uid: 0, gid: 0 },
-  ]);
+  // Random content keeps its size when it is compressed, and no engine has the layer yet.
+  const layer = await packArchive([{ path: '/hello', content: randomBytes(LAYER_BYTES), mode: 0o644, uid: 0, gid: 0 }]);
   const configuration = {
     architecture: 'amd64',
     os: 'linux',

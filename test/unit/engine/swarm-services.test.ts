@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { DockerClient } from '../../../src/engine/docker/client.js';
 import { ZkdError } from '../../../src/errors.js';
 import { Services } from '../../../src/engine/swarm/services.js';
@@ -32,5 +32,42 @@ it('says where the managers are if the engine is a worker', async () => {
   await expect(new Services((_, work) => work(docker)).hosts()).rejects.toMatchObject({
     suggestions: ['--docker-host ssh://10.0.0.1,ssh://10.0.0.2'],
     details: { reason: 'no-manager' },
+  });
+});
+
+describe('a start on a host that is pulling the image', () => {
+  afterEach(() => vi.useRealTimers());
+
+  /** Each poll takes ten seconds. Returns the last state that the start has seen. */
+  async function startThrough(stateAt: (poll: number) => object, signal: AbortSignal): Promise<unknown> {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    const service = { ID: 's1', Version: { Index: 1 }, Spec: { TaskTemplate: { ContainerSpec: { Image: 'zk@1' } } } };
+    const seen: object[] = [];
+    const docker = new DockerClient(async ({ path }) => {
+      if (path !== '/tasks?') return [service];
+      vi.advanceTimersByTime(10_000);
+      const task = { ID: 't1', DesiredState: 'running', ...stateAt(seen.length) };
+      seen.push(task);
+      return [task];
+    });
+    await new Services((_, work) => work(docker)).start('s1', signal);
+    return seen.at(-1);
+  }
+  const preparing = { Status: { State: 'preparing' } };
+  const running = { Status: { State: 'running' } };
+
+  it('waits until the container runs', async () => {
+    const stateAt = (poll: number): object => (poll < 8 ? preparing : running);
+    expect(await startThrough(stateAt, new AbortController().signal)).toMatchObject(running);
+  });
+
+  it('stops waiting at an interruption', async () => {
+    const stateAt = (poll: number): object => (poll < 1 ? preparing : running);
+    expect(await startThrough(stateAt, AbortSignal.abort())).toMatchObject(preparing);
+  });
+
+  it('stops waiting if the swarm has given the task up', async () => {
+    const stateAt = (poll: number): object => (poll < 8 ? { ...preparing, DesiredState: 'shutdown' } : running);
+    expect(await startThrough(stateAt, new AbortController().signal)).toMatchObject(preparing);
   });
 });

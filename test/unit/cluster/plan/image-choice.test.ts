@@ -6,19 +6,27 @@ import { failureOf } from '../../../support/failure-of.js';
 
 const OURS = { labels: { 'zkd.zookeeper.version': '3.9.3' } };
 
-afterEach(() => vi.useRealTimers());
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllEnvs();
+});
 
 function choose(engine: FakeEngine, request: Partial<ImageRequest> = {}) {
   const said: string[] = [];
+  const notes: string[] = [];
   const choice = chooseImage(engine, {
     given: undefined,
     pull: 'missing',
     signal: new AbortController().signal,
-    onPull: (reference) => said.push(`pull ${reference}`),
-    caution: (text) => said.push(`caution: ${text}`),
+    observer: {
+      start: (step) => said.push(step),
+      update: (_, note) => notes.push(note),
+      end() {},
+      caution: (text) => said.push(`caution: ${text}`),
+    },
     ...request,
   });
-  return { choice, said };
+  return { choice, said, notes };
 }
 
 const pulls = (engine: FakeEngine): unknown[] =>
@@ -57,7 +65,27 @@ describe('an image that is missing', () => {
     engine.onPull = () => ({ labels: { from: 'registry' } });
     const { choice, said } = choose(engine, { given: 'elsewhere:1' });
     expect(await choice).toMatchObject({ wanted: 'elsewhere:1', used: 'elsewhere:1' });
-    expect(said).toEqual(['pull elsewhere:1']);
+    expect(said).toEqual(['pull image elsewhere:1']);
+  });
+
+  it('is pulled with its progress in bytes', async () => {
+    const megabyte = 1024 ** 2;
+    const engine = new FakeEngine();
+    engine.onPull = (_, report) => {
+      report({ downloadedBytes: 0, totalBytes: null, isDownloaded: false });
+      report({ downloadedBytes: 3 * megabyte, totalBytes: null, isDownloaded: false });
+      report({ downloadedBytes: 40 * megabyte, totalBytes: 110 * megabyte, isDownloaded: false });
+      report({ downloadedBytes: 110 * megabyte, totalBytes: 110 * megabyte, isDownloaded: true });
+      return {};
+    };
+    const { choice, notes } = choose(engine);
+    await choice;
+    expect(notes).toEqual([
+      'waiting for the registry',
+      '3 MB downloaded',
+      '40 MB of 110 MB downloaded',
+      '110 MB downloaded, extracting',
+    ]);
   });
 
   it('is never pulled with never', async () => {
@@ -101,6 +129,14 @@ describe('the default image that cannot be had', () => {
     expect(await choose(engine, { pull: 'never' }).choice).toMatchObject({ used: 'zkd/zookeeper:3.9' });
   });
 
+  it('falls back to an image in the repository that ZKD_IMAGE_REPOSITORY names', async () => {
+    const engine = new FakeEngine();
+    engine.addImage('team/zookeeper:3.9', OURS);
+    expect((await failureOf(choose(engine).choice)).code).toBe('engine-unavailable');
+    vi.stubEnv('ZKD_IMAGE_REPOSITORY', 'team/zookeeper');
+    expect(await choose(engine).choice).toMatchObject({ used: 'team/zookeeper:3.9' });
+  });
+
   it('is an error where there is none of ours', async () => {
     const engine = new FakeEngine();
     engine.addImage('zookeeper-of-others:9', {});
@@ -138,25 +174,39 @@ describe('a pull that hangs', () => {
     expect(said[1]).toContain('no progress within 5 s');
   });
 
-  it('is waited for as long as it shows signs of life', async () => {
-    const engine = hangingEngine();
-    let progress: (() => void) | undefined;
-    let finish: (() => void) | undefined;
-    engine.pullImage = (reference, options) =>
-      new Promise((resolve) => {
-        progress = options?.onProgress;
-        finish = () => {
-          engine.addImage(reference);
-          resolve();
-        };
-      });
+  it('is waited for if there is no fallback', async () => {
+    vi.useFakeTimers();
+    const engine = new FakeEngine();
+    engine.onPull = () => new Promise((resolve) => setTimeout(resolve, 3600_000, {}));
     const { choice } = choose(engine);
-    for (let second = 0; second < 20; second += 4) {
-      await vi.advanceTimersByTimeAsync(4000);
-      progress?.();
-    }
-    finish?.();
+    await vi.advanceTimersByTimeAsync(3600_000);
     expect(await choice).toMatchObject({ used: 'zookeeper:3.9' });
+  });
+
+  it('is waited for despite a fallback while it makes slow progress', async () => {
+    const engine = hangingEngine();
+    engine.onPull = async (_, report) => {
+      for (let minute = 1; minute <= 10; minute += 1) {
+        report({ downloadedBytes: minute, totalBytes: 10, isDownloaded: false });
+        await new Promise((resolve) => setTimeout(resolve, 60_000));
+      }
+      return {};
+    };
+    const { choice } = choose(engine);
+    await vi.advanceTimersByTimeAsync(600_000);
+    expect(await choice).toMatchObject({ used: 'zookeeper:3.9' });
+  });
+
+  it('is given up for the fallback two minutes after its last progress', async () => {
+    const engine = hangingEngine();
+    engine.onPull = (_, report) => {
+      report({ downloadedBytes: 1, totalBytes: 10, isDownloaded: false });
+      return new Promise(() => undefined);
+    };
+    const { choice, said } = choose(engine);
+    await vi.advanceTimersByTimeAsync(120_000);
+    expect(await choice).toMatchObject({ used: 'zkd/zookeeper:3.9' });
+    expect(said[1]).toContain('no progress within 120 s');
   });
 
   it('of an image that was asked for is not given up', async () => {
