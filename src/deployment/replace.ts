@@ -29,7 +29,7 @@ export async function replace(
   const { engine, observer, signal } = context;
   const name = nextName(old.name);
   const step = `start ${name}, and wait until it is ready`;
-  observer.start(step);
+  observer.start(step, { title: `start ${name}` });
   const id =
     started ??
     (await engine.createContainer({ ...spec, name, labels: { ...spec.labels, [REPLACES_LABEL]: old.name } }));

@@ -74,7 +74,7 @@ it('a backup goes on if the leader is killed meanwhile', async () => {
     const child = startZkd(['cluster', 'backup', join(folder, 'zk.tar.gz'), '--cluster', name, '--json']);
     let killed: Promise<string> | undefined;
     child.stderr.on('data', (text: Buffer) => {
-      if (text.includes('copy the data')) killed ??= docker('kill', `zkd-${name}-${cluster.leader}`);
+      if (text.includes('Copying the data')) killed ??= docker('kill', `zkd-${name}-${cluster.leader}`);
     });
     const { exitCode, stdout, stderr } = endOf(await child);
     expect(exitCode, stderr).toBe(0);

@@ -36,6 +36,7 @@ import { removeCarriageReturns, topicVariables } from '../flags/topic-variables.
 import { written } from '../terminal/flow.js';
 import { contextOf, type CommandContext } from '../command-context.js';
 import { createLineProgress, createLiveProgress, SILENT_PROGRESS, type Progress } from '../terminal/progress.js';
+import { summaryLines, VERBOSE_LINES } from '../terminal/progress-lines.js';
 import type { EmptyList } from '../render/empty-list.js';
 import type { ListView } from '../render/list.js';
 import { askConsent } from '../terminal/prompt.js';
@@ -358,9 +359,11 @@ export abstract class ZkdCommand<Result extends object> extends Command {
 
   protected async progress(): Promise<Progress> {
     if (this.#quiet) return SILENT_PROGRESS;
+    const isSummary = 'verbose' in { ...this.ctor.flags } && !this.isTyped('verbose');
+    const lines = isSummary ? summaryLines() : VERBOSE_LINES;
     this.#progress ??= this.terminal.animated
       ? await createLiveProgress(this.context.stderr, this.style.stderr)
-      : createLineProgress((line) => void this.context.stderr.write(`${asTalk(line)}\n`));
+      : createLineProgress((line) => void this.context.stderr.write(`${asTalk(line)}\n`), lines);
     return this.#progress;
   }
 
@@ -368,7 +371,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   protected async observer(): Promise<StepObserver> {
     const progress = await this.progress();
     return {
-      start: (step) => progress.start(step),
+      start: (step, summary) => progress.start(step, summary),
       end: (step, outcome, note) => progress.end(step, outcome, note),
       update: (step, note) => progress.update(step, note),
       caution: (text) => this.caution(text),

@@ -5,6 +5,7 @@ import type { EngineFlagValues } from '../flags/engine.js';
 import { rootFlag } from '../flags/registry.js';
 import type { SessionFlagValues } from '../flags/session.js';
 import { timeoutFlag } from '../flags/wait.js';
+import { verboseFlag } from '../flags/verbose.js';
 import { SessionCommand } from './session-command.js';
 
 const CONNECT_MS = 10_000;
@@ -18,7 +19,7 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
     'denied',
     'refused',
   ];
-  static override flags = { ...rootFlag, ...timeoutFlag({ default: '60s' }) };
+  static override flags = { ...rootFlag, ...timeoutFlag({ default: '60s' }), ...verboseFlag };
 
   protected async deploying(
     flags: SessionFlagValues & EngineFlagValues & { readonly root: string; readonly timeout: number },

@@ -17,6 +17,7 @@ import { givenSettings, settingFlags } from '../flags/settings.js';
 import { pullFlag } from '../flags/pull.js';
 import { timeoutFlag, waitFlag } from '../flags/wait.js';
 import { yesFlag } from '../flags/confirm.js';
+import { verboseFlag } from '../flags/verbose.js';
 import { renderUp } from '../render/cluster.js';
 
 interface UpInput {
@@ -63,6 +64,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       },
     })(),
     'dry-run': boolean({ env: 'ZKD_DRY_RUN', summary: 'Only print what would be done.' }),
+    ...verboseFlag,
   };
   protected abstract readonly mode: 'up' | 'run';
 

@@ -1,10 +1,11 @@
 /**
- * Shows the progress of long operations on stderr: a live list of steps on a terminal; elsewhere one line when a step
- * starts and one when it ends, and a heartbeat during long waits.
+ * Shows the progress of long operations on stderr: a live list of steps on a terminal; elsewhere lines for a log, with
+ * a heartbeat during long waits.
  */
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
+import type { StepObserver, StepSummary } from '../../runtime/step-observer.js';
 import type { Output } from '../command-context.js';
+import type { LoggedStep, ProgressLines } from './progress-lines.js';
 import { createRedraw } from './redraw.js';
 import { asTalk, type Style } from './style.js';
 
@@ -28,24 +29,33 @@ const HEARTBEAT_MS = 10_000;
 const FRAME_MS = 120;
 const FRAMES = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
 
-/** Prints lines for logs and CI: one at each start and end, and a heartbeat every ten seconds while something runs. */
-export function createLineProgress(write: (line: string) => void): Progress {
-  const running = new Map<string, Step>();
+interface RunningStep {
+  readonly startedAt: number;
+  readonly summary: StepSummary;
+  note: string;
+}
+
+/** Prints lines for logs and CI, and a heartbeat every ten seconds while something runs. */
+export function createLineProgress(write: (line: string) => void, lines: ProgressLines): Progress {
+  const running = new Map<string, RunningStep>();
+  const describe = (name: string): LoggedStep => {
+    const { startedAt = performance.now(), summary, note = '' } = running.get(name) ?? {};
+    return { ...summary, name, elapsedMs: performance.now() - startedAt, note };
+  };
   const heartbeat = setInterval(() => {
-    for (const [step, { startedAt, note }] of running) {
-      write(`${step}: still running (${formatDurationMs(performance.now() - startedAt)})${note ? `: ${note}` : ''}`);
-    }
+    for (const step of running.keys()) write(lines.running(describe(step)));
   }, HEARTBEAT_MS);
   heartbeat.unref();
   return {
-    start(step) {
-      running.set(step, { startedAt: performance.now(), outcome: 'running', note: '', tookMs: 0 });
-      write(`${step} ...`);
+    start(step, summary = {}) {
+      running.set(step, { startedAt: performance.now(), summary, note: '' });
+      const line = lines.started(describe(step));
+      if (line !== undefined) write(line);
     },
     end(step, outcome, note = '') {
-      const tookMs = performance.now() - (running.get(step)?.startedAt ?? performance.now());
+      const line = lines[outcome]({ ...describe(step), note });
       running.delete(step);
-      write(`${step}: ${outcome} (${formatDurationMs(tookMs)})${note ? `: ${note}` : ''}`);
+      if (line !== undefined) write(line);
     },
     update(step, note) {
       const current = running.get(step);

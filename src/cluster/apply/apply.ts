@@ -11,6 +11,7 @@ import { runOperation } from './run-operation.js';
 import { formatOperation, type Operation } from '../plan/operations.js';
 import { ReadAhead } from './read-ahead.js';
 import { refuseOutdated } from './save-record.js';
+import { summarizeOperation } from './summarize-operation.js';
 
 /**
  * Runs the plan. After the first failure no further operation starts; running ones are awaited, then the first error is
@@ -52,7 +53,7 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
     const step = formatOperation(operation, plan.record.settings.bind);
     try {
       signal.throwIfAborted();
-      context.observer.start(step);
+      context.observer.start(step, summarizeOperation(operation, context));
       if (context.resizeWaits && operation.kind !== 'record-change') await refuseOutdated(engine, plan.record);
       await runOperation(operation, context, shared);
       context.observer.end(step, 'done');

@@ -71,7 +71,7 @@ async function runAll(request: DrillRequest, context: DrillContext, later: Later
   const results: ScenarioResult[] = [];
   try {
     for (const scenario of request.scenarios) {
-      observer.start(scenario.name);
+      observer.start(scenario.name, { title: `run scenario ${scenario.name}` });
       const isBroken = results.some(({ status, wholeAfterMs }) => status === 'failed' && wholeAfterMs === null);
       const result = isBroken
         ? notRun(scenario, 'the ensemble is not whole')

@@ -12,6 +12,7 @@ import {
 } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
@@ -63,6 +64,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
       summary: 'With --dir: after a verified backup, remove all but the newest N of this ensemble.',
     })(),
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<BackupResult> {

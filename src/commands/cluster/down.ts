@@ -2,6 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRemovalFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -21,6 +22,7 @@ If other containers use the network, nothing is removed (exit 12); --force disco
     force: boolean({ summary: 'Disconnect other containers from the network.' }),
     ...dryRemovalFlag,
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<RemovalResult> {

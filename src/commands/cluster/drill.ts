@@ -6,6 +6,7 @@ import { clusterArgument } from '../../cli/flags/cluster.js';
 import { yesFlag } from '../../cli/flags/confirm.js';
 import { repeated } from '../../cli/flags/repeated.js';
 import { durationFlag, timeoutFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderDrill, renderJunit } from '../../cli/render/drill.js';
 import { chooseScenarios, drill, type DrillResult } from '../../cluster/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
@@ -55,6 +56,7 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
     junit: string({ env: 'ZKD_JUNIT', helpValue: 'FILE', summary: 'Write a report as JUnit XML.' }),
     ...timeoutFlag({ default: '2m' }),
     ...yesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<DrillResult> {

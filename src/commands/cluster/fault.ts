@@ -3,6 +3,7 @@ import { string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { idleYesFlag } from '../../cli/flags/confirm.js';
 import { durationFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderFault } from '../../cli/render/drill.js';
 import {
   expireSessions,
@@ -54,6 +55,7 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
     for: durationFlag({ summary: 'With isolate: when the partition ends by itself. [default: 5m]' }),
     container: string({ helpValue: 'NAME', summary: 'With expire: only the sessions of this container.' }),
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<FaultResult> {

@@ -1,6 +1,7 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { heal, type HealResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
@@ -14,7 +15,7 @@ A member that is still looking for its leader after 8 seconds is restarted, beca
     { description: 'With more time for a large tree', command: '<%= config.bin %> cluster heal zk --timeout 5m' },
   ];
   static override args = clusterArgument;
-  static override flags = timeoutFlag({ default: '60s' });
+  static override flags = { ...timeoutFlag({ default: '60s' }), ...verboseFlag };
 
   async run(): Promise<HealResult> {
     const parsed = await this.parse(ClusterHeal);

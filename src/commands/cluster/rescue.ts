@@ -3,6 +3,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { yesFlag } from '../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRescue } from '../../cli/render/cluster.js';
 import { rescue, type RescueResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -21,6 +22,7 @@ Refused while a quorum can still return (exit 12): then "cluster up" repairs the
     ...yesFlag,
     'dry-run': boolean({ env: 'ZKD_DRY_RUN', summary: 'Only show the members that have data.' }),
     ...timeoutFlag({ default: '60s' }),
+    ...verboseFlag,
   };
 
   async run(): Promise<RescueResult> {

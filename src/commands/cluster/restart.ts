@@ -5,6 +5,7 @@ import { idleYesFlag } from '../../cli/flags/confirm.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeated } from '../../cli/flags/repeated.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { renderOutages } from '../../cli/render/cluster.js';
 import { restartMembers, type RestartResult } from '../../cluster/index.js';
@@ -25,6 +26,7 @@ If members chosen with --member are needed for a healthy quorum, the command ref
     force: boolean({ summary: 'Restart members even if the quorum is lost, without waiting for the others first.' }),
     ...timeoutFlag({ default: '60s' }),
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<RestartResult> {

@@ -7,6 +7,7 @@ import { momentFlag, namedFiles, PLACE_FLAGS, placeFlags } from '../../cli/flags
 import { pullFlag } from '../../cli/flags/pull.js';
 import { givenSettings, settingFlags } from '../../cli/flags/settings.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderUp } from '../../cli/render/cluster.js';
 import { saidName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
@@ -70,6 +71,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
       env: 'ZKD_KEEP_ON_FAILURE',
       summary: 'Keep what was created if the ensemble does not become ready.',
     }),
+    ...verboseFlag,
   };
 
   async run(): Promise<RestoreResult> {

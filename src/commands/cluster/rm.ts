@@ -4,6 +4,7 @@ import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRemovalFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeated } from '../../cli/flags/repeated.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { removeContainers, type RemovalResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -27,6 +28,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
     ...dryRemovalFlag,
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<RemovalResult> {

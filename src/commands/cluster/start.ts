@@ -3,6 +3,7 @@ import { clusterArgument } from '../../cli/flags/cluster.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeated } from '../../cli/flags/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { startMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -21,7 +22,7 @@ Safe to repeat. For containers that are gone or were never started, use "cluster
     },
   ];
   static override args = clusterArgument;
-  static override flags = { ...membersFlag, ...waitFlag, ...timeoutFlag({ default: '60s' }) };
+  static override flags = { ...membersFlag, ...waitFlag, ...timeoutFlag({ default: '60s' }), ...verboseFlag };
 
   async run(): Promise<ActionResult> {
     const parsed = await this.parse(ClusterStart);

@@ -4,6 +4,7 @@ import { clusterArgument } from '../../cli/flags/cluster.js';
 import { idleYesFlag } from '../../cli/flags/confirm.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeated } from '../../cli/flags/repeated.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { stopMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -26,6 +27,7 @@ Safe to repeat: if the members are already stopped, the command succeeds.`;
     ...membersFlag,
     force: boolean({ summary: 'Stop members even if the quorum is lost.' }),
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<ActionResult> {

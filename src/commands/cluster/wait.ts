@@ -3,6 +3,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { otherServers, otherServersFlags } from '../../cli/flags/other-servers.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { WAIT_STATES, waitFor, waitForServers, type WaitResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -30,6 +31,7 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
     for: option({ options: WAIT_STATES, env: 'ZKD_FOR', default: 'ready', summary: 'State to wait for.' })(),
     ...timeoutFlag({ default: '60s' }),
     ...otherServersFlags,
+    ...verboseFlag,
   };
 
   async run(): Promise<WaitResult> {

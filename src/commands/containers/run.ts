@@ -8,6 +8,7 @@ import { repeated } from '../../cli/flags/repeated.js';
 import type { SessionFlagValues } from '../../cli/flags/session.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -142,6 +143,7 @@ With --connect, you have to give --network, too.`;
     ...timeoutFlag({ default: '30s' }),
     ...rootFlag,
     ...containerFlags,
+    ...verboseFlag,
   };
 
   async run(): Promise<RunResult> {
@@ -160,13 +162,7 @@ With --connect, you have to give --network, too.`;
     const signal = this.interruption();
     const result = await runContainers(
       { ...wanted, ...surroundings, container, files: user?.files },
-      {
-        engine,
-        signal,
-        pull: flags.pull,
-        onPull: (image) => this.talk(`Pulling ${image} ...`),
-        caution: (text) => this.caution(text),
-      },
+      { engine, signal, pull: flags.pull, observer: await this.observer() },
     );
     if (session) await this.#wait(session, engine, result, flags);
     this.print(result.containers.map(({ name, action }) => `${this.style.stdout.strong(name)}: ${action}`));

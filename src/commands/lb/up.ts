@@ -18,6 +18,7 @@ import { rootFlag } from '../../cli/flags/registry.js';
 import type { SessionFlagValues } from '../../cli/flags/session.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
+import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderFailedChecks, renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -101,6 +102,7 @@ HAProxy checks the servers itself. If all instances disappear from the registry,
     ...rootFlag,
     ...timeoutFlag({ default: '30s' }),
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<LbUpResult> {

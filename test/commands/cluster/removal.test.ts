@@ -18,7 +18,7 @@ describe('cluster down', () => {
   it('takes the default ensemble down without being told its name, and keeps the data', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:down', [], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: down\n', exitCode: 0 });
-    expect(stderr).toMatch(/remove member 1 \(zkd-zk-1\): done/);
+    expect(stderr).toContain('Removing member 1 (zkd-zk-1) ...');
     expect(stderr).toMatch(/next: zkd cluster up zk\n$/);
     expect(await world.inventory()).toHaveLength(9);
   });

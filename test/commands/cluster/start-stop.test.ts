@@ -27,7 +27,7 @@ describe('cluster stop', () => {
   it('says what it stopped, and what to do next', async () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:stop', ['zk'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: stopped zkd-zk-1, zkd-zk-2, zkd-zk-3\n', exitCode: 0 });
-    expect(stderr).toMatch(/stop member 1 \(zkd-zk-1\): done/);
+    expect(stderr).toContain('Stopping member 1 (zkd-zk-1) ...');
     expect(stderr).toMatch(/next: zkd cluster start zk\n$/);
     expect(await runCommand('cluster:stop', ['zk'], world)).toMatchObject({
       stdout: 'zk: nothing to stop\n',
@@ -100,8 +100,8 @@ describe('cluster start', () => {
     await world.stop();
     const { stdout, stderr, exitCode } = await runCommand('cluster:start', [], world);
     expect({ stdout, exitCode }).toEqual({ stdout: 'zk: started zkd-zk-1, zkd-zk-2, zkd-zk-3\n', exitCode: 0 });
-    expect(stderr).toMatch(/start member 1: exited with code 143: done/);
-    expect(stderr).toMatch(/wait until the ensemble is ready: done/);
+    expect(stderr).toContain('Starting member 1 (exited with code 143) ...');
+    expect(stderr).toContain('Waiting until the ensemble is ready ...');
     expect(stderr).toMatch(/next: zkd cluster status zk\n$/);
     expect((await runCommand('cluster:start', [], world)).stdout).toBe('zk: nothing to start\n');
   });

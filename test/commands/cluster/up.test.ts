@@ -17,6 +17,27 @@ describe('cluster up', () => {
     const { stdout, stderr, exitCode } = await runCommand('cluster:up', [], world);
     expect(exitCode).toBe(0);
     expect(stdout).toBe('zk: up, leader is member 3\nconnect: 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183\n');
+    expect(stderr.split('\n')).toEqual([
+      'Creating members 1, 2, 3 ...',
+      'Creating network zkd-zk ...',
+      'Starting members 1, 2, 3 ...',
+      'Waiting until the ensemble is ready ...',
+      'next: zkd cluster status zk',
+      '',
+    ]);
+  });
+
+  it('prints which member it is at during a rolling change and a resize', async () => {
+    await runCommand('cluster:up', [], world);
+    const rolled = await runCommand('cluster:up', ['--heap', '128m', '--yes'], world);
+    expect(rolled.stderr.match(/^Replacing member \d/gm)).toEqual([1, 2, 3].map((id) => `Replacing member ${id}`));
+    const grown = await runCommand('cluster:up', ['--size', '5', '--yes'], world);
+    expect(grown.stderr).toContain('Syncing member 4 with the leader ...\n');
+    expect(grown.stderr).toContain('Syncing member 5 with the leader ...\n');
+  });
+
+  it('prints the start and the end of every step with --verbose', async () => {
+    const { stderr } = await runCommand('cluster:up', ['--verbose'], world);
     expect(stderr).toMatch(/^create member 1 \(participant, zkd-zk-1, 127\.0\.0\.1:2181\): new \.\.\.\n/);
     expect(stderr).toMatch(/create network zkd-zk: done \(\d+ ms\)\n/);
     expect(stderr).toMatch(/wait until the ensemble is ready: done \([\d. ms]+\)\nnext: zkd cluster status zk\n$/);
@@ -137,7 +158,7 @@ describe('cluster up', () => {
     world.zooKeeper.tell('zkd-zk-2', { silence: 'port-closed' });
     const { stderr, exitCode, stdout } = await runCommand('cluster:up', ['--timeout', '200ms'], world);
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
-    expect(stderr).toContain('wait until the ensemble is ready: failed');
+    expect(stderr).toContain('Waiting until the ensemble is ready failed');
     expect(stderr).toContain('Error: Ensemble "zk" is not ready within 200 ms\n  member 2: its client port is closed');
     expect(stderr).toContain('Everything that was created has been removed');
     expect(await world.inventory()).toEqual([]);

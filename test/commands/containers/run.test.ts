@@ -592,7 +592,7 @@ describe('the image', () => {
   it('is pulled where it is not there, and only then', async () => {
     world.engine.onPull = () => ({});
     const first = await run(['web:9']);
-    expect([first.exitCode, first.stderr]).toEqual([0, 'Pulling web:9 ...\nnext: zkd containers ls web\n']);
+    expect([first.exitCode, first.stderr]).toEqual([0, 'Pulling image web:9 ...\nnext: zkd containers ls web\n']);
     const second = await run(['--replicas', '2', 'web:9']);
     expect(second.stderr).not.toContain('Pulling');
     const always = await run(['--replicas', '3', '--pull', 'always', 'web:9']);

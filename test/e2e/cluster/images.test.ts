@@ -5,7 +5,9 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { findBuiltImage } from '../../../src/cluster/plan/built-image.js';
+import { openEngine } from '../../../src/engine/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
   openImageRegistry,
@@ -13,8 +15,17 @@ import {
   type ImageRegistry,
   type ServedImage,
 } from '../../support/machines/image-registry.js';
-import { docker, expectFailure, IMAGE, succeed, useEnsembles, type UpDocument } from '../../support/story.js';
-import { zkd } from '../../support/zkd.js';
+import { openTinyRegistry } from '../../support/machines/tiny-registry.js';
+import {
+  docker,
+  expectFailure,
+  expectNothingLeft,
+  IMAGE,
+  succeed,
+  useEnsembles,
+  type UpDocument,
+} from '../../support/story.js';
+import { endOf, startZkd, zkd } from '../../support/zkd.js';
 
 const LOGIN = 'jane:s3cret';
 const NAMES = ['zookeeper', 'bitnami/zookeeper'];
@@ -84,4 +95,41 @@ it('an image with the layout of another vendor is refused before anything is mad
   const result = await zkd(['cluster', 'up', name, '--image', other], { env });
   expect(result).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('has the layout of Bitnami') as string });
   expect(await docker('ps', '--all', '--quiet', '--filter', `label=zkd.cluster=${name}`)).toBe('');
+});
+
+it('a rate limit of the registry suggests docker login', async () => {
+  const limited = await openTinyRegistry({}, { isRateLimited: true });
+  onTestFinished(() => limited.close());
+  const args = ['cluster', 'up', ensembles.name(), '--client-port', 'auto', '--image', limited.reference];
+  const failure = await expectFailure(args, { exitCode: 5, code: 'engine-unavailable', says: ['rate limit'] });
+  expect(failure.suggestions).toContain(`docker login ${limited.reference.split('/')[0]}`);
+});
+
+it('Ctrl-C ends a pull that is still running, and leaves nothing', async () => {
+  const slow = await openTinyRegistry({}, { onHalfLayer: () => new Promise(() => child.kill('SIGINT')) });
+  onTestFinished(() => slow.close());
+  const name = ensembles.name();
+  const child = startZkd(['cluster', 'up', name, '--client-port', 'auto', '--image', slow.reference]);
+  expect(endOf(await child)).toMatchObject({
+    exitCode: 130,
+    stderr: expect.stringContaining(`Pulling image ${slow.reference} ...`) as string,
+  });
+  await expectNothingLeft(name);
+  expect(await docker('images', '--quiet', slow.reference)).toBe('');
+});
+
+it('an image that is derived from a built one is not used as the fallback', { tags: ['apt'] }, async () => {
+  const derived = `zkdtest/derived-${process.pid}:3.9`;
+  const container = await docker('create', IMAGE);
+  onTestFinished(async () => {
+    await docker('rm', '--volumes', container);
+    await docker('rmi', derived);
+  });
+  await docker('commit', container, derived);
+  const engine = await openEngine({});
+  onTestFinished(() => engine.close());
+  const built = { repositories: ['zkd/zookeeper'], versionLabel: 'zkd.zookeeper.version' };
+  const labelled = await engine.listImages({ [built.versionLabel]: true });
+  expect(labelled.flatMap(({ references }) => references)).toContain(derived);
+  expect(await findBuiltImage(engine, built)).toMatchObject({ reference: IMAGE });
 });

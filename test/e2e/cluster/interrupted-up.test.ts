@@ -59,7 +59,7 @@ describe('up that is interrupted', () => {
     const name = ensembles.name();
     const child = startZkd(['cluster', 'up', name, ...ARGS, '--json']);
     child.stderr.on('data', (chunk: Buffer) => {
-      if (chunk.toString().includes('wait until the ensemble is ready ...')) child.kill('SIGTERM');
+      if (chunk.toString().includes('Waiting until the ensemble is ready ...')) child.kill('SIGTERM');
     });
     const failure = expectJsonFailure(endOf(await child), {
       exitCode: 143,

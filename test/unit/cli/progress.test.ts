@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { createLineProgress, SILENT_PROGRESS, type Progress } from '../../../src/cli/terminal/progress.js';
+import { summaryLines, VERBOSE_LINES } from '../../../src/cli/terminal/progress-lines.js';
 
 let lines: string[];
 let progress: Progress;
@@ -7,7 +8,7 @@ let progress: Progress;
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
   lines = [];
-  progress = createLineProgress((line) => lines.push(line));
+  progress = createLineProgress((line) => lines.push(line), VERBOSE_LINES);
 });
 afterEach(() => {
   progress.close();
@@ -58,4 +59,31 @@ it('says nothing at all when it is silent', () => {
   SILENT_PROGRESS.say('x');
   SILENT_PROGRESS.close();
   expect(lines).toEqual([]);
+});
+
+describe('the summary of the progress', () => {
+  beforeEach(() => {
+    progress.close();
+    progress = createLineProgress((line) => lines.push(line), summaryLines());
+  });
+
+  it('has one line for a step, and one for a whole group', () => {
+    progress.start('create member 1: new', { group: 'create members 1, 2' });
+    progress.start('stop member 3');
+    progress.start('create member 2: new', { group: 'create members 1, 2' });
+    for (const step of ['create member 1: new', 'stop member 3', 'create member 2: new']) progress.end(step, 'done');
+    expect(lines).toEqual(['Creating members 1, 2 ...', 'Stopping member 3 ...']);
+  });
+
+  it('names the step of a group that takes long or fails', () => {
+    progress.start('start member 2: new container', { title: 'start member 2', group: 'start members 1, 2' });
+    progress.update('start member 2: new container', 'paused');
+    vi.advanceTimersByTime(10_000);
+    progress.end('start member 2: new container', 'failed', 'port is taken');
+    expect(lines).toEqual([
+      'Starting members 1, 2 ...',
+      'Still starting member 2 (10 s): paused',
+      'Starting member 2 failed (10 s): port is taken',
+    ]);
+  });
 });

@@ -3,6 +3,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
 import { idleYesFlag } from '../../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
+import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { addUsers, parseUserName, type AddedUser, type UserChange } from '../../../cluster/index.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { parseLifetimeMs } from '../../../runtime/text/quantities.js';
@@ -40,6 +41,7 @@ The members restart one by one, and stopped ones are started. Sessions live on. 
     }),
     ...timeoutFlag({ default: '60s' }),
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<UserChange<AddedUser>> {

@@ -3,6 +3,7 @@ import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
 import { idleYesFlag } from '../../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
+import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { parseUserName, removeUser, type UserChange } from '../../../cluster/index.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 
@@ -25,6 +26,7 @@ export default class UserRm extends ClusterCommand<UserChange> {
     old: boolean({ summary: "Keep the user's newest certificate, and remove the others." }),
     ...timeoutFlag({ default: '60s' }),
     ...idleYesFlag,
+    ...verboseFlag,
   };
 
   async run(): Promise<UserChange> {

@@ -1,0 +1,61 @@
+/** The two forms of progress for logs and CI: a summary, and every step. Pure. */
+import type { StepSummary } from '../../runtime/step-observer.js';
+import { formatDurationMs } from '../../runtime/text/quantities.js';
+
+export interface LoggedStep extends StepSummary {
+  readonly name: string;
+  readonly elapsedMs: number;
+  readonly note: string;
+}
+
+/** The line for each event of a step; undefined if the event prints none. */
+export interface ProgressLines {
+  started(step: LoggedStep): string | undefined;
+  running(step: LoggedStep): string;
+  done(step: LoggedStep): string | undefined;
+  failed(step: LoggedStep): string;
+}
+
+/** Prints a line at the start and at the end of every step. */
+export const VERBOSE_LINES: ProgressLines = {
+  started: ({ name }) => `${name} ...`,
+  running: (step) => `${step.name}: still running ${details(step)}`,
+  done: (step) => `${step.name}: done ${details(step)}`,
+  failed: (step) => `${step.name}: failed ${details(step)}`,
+};
+
+/** Prints one line for each step or group of steps, and a second one only for a failure or a long wait. */
+export function summaryLines(): ProgressLines {
+  const startedGroups = new Set<string>();
+  return {
+    started(step) {
+      const { group } = step;
+      if (group !== undefined) {
+        if (startedGroups.has(group)) return undefined;
+        startedGroups.add(group);
+      }
+      return `${capitalize(asActivity(group ?? titleOf(step)))} ...`;
+    },
+    running: (step) => `Still ${asActivity(titleOf(step))} ${details(step)}`,
+    done: () => undefined,
+    failed: (step) => `${capitalize(asActivity(titleOf(step)))} failed ${details(step)}`,
+  };
+}
+
+const titleOf = ({ title, name }: LoggedStep): string => title ?? name;
+
+const details = ({ elapsedMs, note }: LoggedStep): string =>
+  `(${formatDurationMs(elapsedMs)})${note ? `: ${note}` : ''}`;
+
+const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** Verbs that double their last letter before "ing". */
+const DOUBLING_VERBS = ['cut', 'get', 'run', 'set', 'stop'];
+
+/** Turns the imperative at the start of a step into its "-ing" form: `create network` becomes `creating network`. */
+function asActivity(step: string): string {
+  return step.replace(/^[a-z]+/, (verb) => {
+    const stem = DOUBLING_VERBS.includes(verb) ? verb + verb.slice(-1) : verb.replace(/e$/, '');
+    return `${stem}ing`;
+  });
+}

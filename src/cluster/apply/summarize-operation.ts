@@ -1,0 +1,34 @@
+/** Shortens the operations of a plan for the summary of the progress. Pure. */
+import type { StepSummary } from '../../runtime/step-observer.js';
+import { nameMembers } from '../model/members.js';
+import type { Operation } from '../plan/operations.js';
+import type { ApplyRequest } from './apply-context.js';
+
+/** The members of a new or restored ensemble are created and started as one group. Otherwise each gets its own line. */
+export function summarizeOperation(
+  operation: Operation,
+  { plan, observed }: Pick<ApplyRequest, 'plan' | 'observed'>,
+): StepSummary {
+  const isNew = observed.record === undefined || Boolean(observed.restore);
+  const members = nameMembers(plan.members.map(({ id }) => id));
+  switch (operation.kind) {
+    case 'create-member': {
+      const title = `create member ${operation.member.id}`;
+      if (isNew) return { title, group: `create ${members}` };
+      // The full text names the volumes that are removed.
+      return operation.discards ? {} : { title: `${title} (${operation.cause})` };
+    }
+    case 'configure-member':
+      return isNew ? { group: `create ${members}` } : {};
+    case 'start-member': {
+      const title = `start member ${operation.member.id}`;
+      return isNew ? { title, group: `start ${members}` } : { title: `${title} (${operation.cause})` };
+    }
+    case 'replace-member':
+      return { title: `replace member ${operation.member.id} (${operation.cause})` };
+    case 'join-member':
+      return { title: `sync member ${operation.member.id} with the leader` };
+    default:
+      return {};
+  }
+}
