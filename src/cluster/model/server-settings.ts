@@ -1,16 +1,18 @@
 /**
  * Knows the settings of ZooKeeper 3.5 to 3.9: where each one takes effect, and which release introduced it. Taken from
- * the sources of 3.5.10, 3.6.4, 3.7.2, 3.8.6 and 3.9.5. Pure.
+ * the sources of 3.5.10, 3.6.4, 3.7.2, 3.8.6 and 3.9.6. Pure.
  */
 import { getHashes } from 'node:crypto';
 import { nearest } from '../../runtime/text/nearest.js';
+import { compareVersions } from './image-version.js';
 
-/** Keys of zoo.cfg by the minor release that introduced them. Without those that zkd sets itself. */
+/** Keys of zoo.cfg by the release that introduced them. Without those that zkd sets itself. */
 const KEYS: Readonly<Record<string, string>> = {
   '3.5': `
     4lw.commands.whitelist admin.commandURL admin.enableServer admin.idleTimeout admin.serverAddress
-    admin.serverPort allowSaslFailedClients autopurge.purgeInterval autopurge.snapRetainCount cnxTimeout
-    commitProcessor.numWorkerThreads commitProcessor.shutdownTimeout datadir.autocreate electionAlg
+    admin.serverPort allowSaslFailedClients autopurge.purgeInterval autopurge.snapRetainCount
+    client.portUnification cnxTimeout commitProcessor.numWorkerThreads commitProcessor.shutdownTimeout
+    datadir.autocreate electionAlg
     electionPortBindRetry emulate353TTLNodes extendedTypesEnabled forceSnapshotSync forceSync
     fsync.warningthresholdms globalOutstandingLimit initLimit jmx.log4j.disable jmx.log4j.mbean
     jute.maxbuffer.extrasize jvm.pause.info-threshold.ms jvm.pause.monitor jvm.pause.sleep.time.ms
@@ -52,12 +54,39 @@ const KEYS: Readonly<Record<string, string>> = {
     enforce.auth.enabled enforce.auth.schemes enforceQuota follower.skipLearnerRequestToNextProcessor
     forward_learner_requests_to_commit_processor_disabled kerberos.canonicalizeHostNames leader.closeSocketAsync
     learner.closeSocketAsync netty.server.earlyDropSecureConnectionHandshakes throttled_op_wait_time`,
-  '3.8': `
-    oraclePath`,
+  '3.7.2': 'client.certReload',
+  '3.8': 'oraclePath',
+  '3.8.2': 'fips-mode',
   '3.9': `
     admin.needClientAuth admin.rateLimiterIntervalInMS admin.restore.enabled admin.snapshot.enabled
-    IPAuthenticationProvider.usexforwardedfor serializeLastProcessedZxid.enabled`,
+    serializeLastProcessedZxid.enabled`,
+  '3.9.3': 'IPAuthenticationProvider.usexforwardedfor',
 };
+
+/** Keys that a later minor release received only in one of its patch releases. */
+const BACKPORTS: ReadonlyMap<string, string> = new Map([['client.certReload', '3.8.5']]);
+
+/** Headings in ZooKeeper's guide that look like keys but that no server reads, each with the key that it describes. */
+const GUIDE_NAMES: ReadonlyMap<string, string> = new Map([
+  ['advancedFlowControlEnabled', 'netty.advancedFlowControl.enabled'],
+  ['connectionDecreaseRatio', 'connection_throttle_decrease_ratio'],
+  ['connectionDropDecrease', 'connection_throttle_drop_decrease'],
+  ['connectionDropIncrease', 'connection_throttle_drop_increase'],
+  ['connectionFreezeTime', 'connection_throttle_freeze_time'],
+  ['connectionMaxTokens', 'connection_throttle_tokens'],
+  ['connectionTokenFillCount', 'connection_throttle_fill_count'],
+  ['connectionTokenFillTime', 'connection_throttle_fill_time'],
+  ['maxConcurrentDiffSyncs', 'leader.maxConcurrentDiffSyncs'],
+  ['maxConcurrentSnapSyncs', 'leader.maxConcurrentSnapSyncs'],
+  ['maxTimeToWaitForEpoch', 'leader.maxTimeToWaitForEpoch'],
+  ['outstandingHandshake.limit', 'netty.server.outstandingHandshake.limit'],
+  ['requestStaleConnectionCheck', 'request_stale_connection_check'],
+  ['requestStaleLatencyCheck', 'request_stale_latency_check'],
+  ['requestThrottleDropStale', 'request_throttle_drop_stale'],
+  ['requestThrottleLimit', 'request_throttle_max_requests'],
+  ['requestThrottleStallTime', 'request_throttle_stall_time'],
+  ['throttledOpWaitTime', 'throttled_op_wait_time'],
+]);
 
 /** Keys whose last part is free, or depends on a provider. */
 const FAMILIES = ['authProvider.', 'metricsProvider.', 'ssl.'];
@@ -118,14 +147,24 @@ export function settingWarning(key: string, version: string | null): string | un
   if (FAMILIES.some((family) => name.startsWith(family)) || (name === key && isJavaProperty(key))) return undefined;
   const since = RELEASES.get(name);
   if (since !== undefined) {
-    const isTooOld = version !== null && minorOf(version) < minorOf(since);
-    return isTooOld
-      ? `setting "${key}" has no effect: ZooKeeper ${version} does not know it, ${since} does`
-      : undefined;
+    if (version === null) return undefined;
+    const backport = BACKPORTS.get(name);
+    const required = backport !== undefined && minorOf(backport) === minorOf(version) ? backport : since;
+    if (!isOlder(version, required)) return undefined;
+    return `setting "${key}" has no effect: ZooKeeper ${version} does not know it, ${required} does`;
   }
+  const described = GUIDE_NAMES.get(name);
+  if (described !== undefined)
+    return `setting "${key}" has no effect, although ZooKeeper's guide lists it; use "${described}"`;
   const [closest] = nearest(name, [...RELEASES.keys(), ...JAVA_PROPERTIES]);
   const hint = closest === undefined ? '' : `; did you mean "${closest}"?`;
   return `ZooKeeper 3.5 to 3.9 has no setting "${key}"${hint}`;
 }
 
 const minorOf = (version: string): number => Number(/^\d+\.(\d+)/.exec(version)?.[1] ?? 0);
+
+/** Whether a version is certainly older. One without a patch release, from a tag such as `3.8`, may be the latest. */
+function isOlder(version: string, required: string): boolean {
+  const hasPatchRelease = version.split('.').length > 2;
+  return hasPatchRelease ? compareVersions(version, required) < 0 : minorOf(version) < minorOf(required);
+}
