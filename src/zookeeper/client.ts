@@ -58,12 +58,16 @@ export interface ClientRequests {
   sync(path: string, done: Done): void;
   /** Executes all steps or none. Returns the step that was refused. */
   transact(steps: readonly TransactionStep[], done: Done<{ readonly refused: TransactionStep | undefined }>): void;
-  authenticate(scheme: string, credential: string, done: Done): void;
+  /** A failure comes with a problem if the server has not checked the credential. */
+  authenticate(scheme: string, credential: string, done: Done<SaslProblem>): void;
   /** Returns the latest zxid before the watch. Fails if the server does not support such watches. */
   watchTree(path: string, done: Done<bigint>): void;
   /** Absent in a client that cannot send it. */
   countBelow?(path: string, done: Done<number>): void;
 }
+
+/** Why a SASL handshake ended before the password was used: the server rejected it, or sent no DIGEST-MD5 challenge. */
+export type SaslProblem = 'rejected' | 'no-challenge';
 
 /** What another client needs to resume a session. */
 export interface SessionPass {

@@ -1,5 +1,5 @@
 /** Sends credentials on one connection. Other requests wait during a SASL handshake. */
-import type { Done } from '../client.js';
+import type { Done, SaslProblem } from '../client.js';
 import { authPacket, saslPacket } from './jute.js';
 import { CONNECTION_LOST, type RequestQueue } from './request-queue.js';
 import { answerChallenge } from './sasl.js';
@@ -9,7 +9,7 @@ const AUTH_FAILED = -115;
 export class Authentication {
   readonly #queue: RequestQueue;
   readonly #onRefused: () => void;
-  readonly #waiting: Done[] = [];
+  readonly #waiting: Done<SaslProblem>[] = [];
 
   /** `onRefused`: the server refuses the credentials, and closes the connection. */
   constructor(queue: RequestQueue, onRefused: () => void) {
@@ -17,7 +17,7 @@ export class Authentication {
     this.#onRefused = onRefused;
   }
 
-  authenticate(scheme: string, credential: string, done: Done): void {
+  authenticate(scheme: string, credential: string, done: Done<SaslProblem>): void {
     if (scheme === 'sasl') this.#handshake(credential, done);
     else if (this.#queue.isOver) done(CONNECTION_LOST);
     else {
@@ -37,24 +37,26 @@ export class Authentication {
     for (const done of this.#waiting.splice(0)) done(CONNECTION_LOST);
   }
 
-  #handshake(credential: string, done: Done): void {
-    const end = (code: number): void => {
+  #handshake(credential: string, done: Done<SaslProblem>): void {
+    const end = (code: number, problem?: SaslProblem): void => {
       this.#queue.release();
-      done(code);
+      done(code, problem);
       if (code === AUTH_FAILED) this.#onRefused();
     };
-    const step = (token: string, answered: (text: string) => void): void =>
+    const step = (token: string, answered: (text: string) => void, problem?: SaslProblem): void =>
       this.#queue.sendStep(
         (xid) => saslPacket(xid, Buffer.from(token)),
         (code, reader) => {
           if (code === 0) answered(reader.buffer().toString());
-          else end(code === CONNECTION_LOST ? code : AUTH_FAILED);
+          else if (code === CONNECTION_LOST) end(code);
+          else end(AUTH_FAILED, problem);
         },
       );
-    step('', (challenge) => {
+    const respond = (challenge: string): void => {
       const answer = answerChallenge(challenge, credential);
       if (answer) step(answer.response, (proof) => end(proof === answer.proof ? 0 : AUTH_FAILED));
-      else end(AUTH_FAILED);
-    });
+      else end(AUTH_FAILED, 'no-challenge');
+    };
+    step('', respond, 'rejected');
   }
 }

@@ -1,6 +1,6 @@
 /** Translates the requests of a session into packets of ZooKeeper's protocol. */
 import type { Authentication } from './authentication.js';
-import type { ClientRequests, Creation, Done, RawAcl, RawChildren, RawNode, WithStat } from '../client.js';
+import type { ClientRequests, Creation, Done, RawAcl, RawChildren, RawNode, SaslProblem, WithStat } from '../client.js';
 import {
   CONTAINER_FLAG,
   createPacket,
@@ -149,7 +149,7 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  authenticate(scheme: string, credential: string, done: Done): void {
+  authenticate(scheme: string, credential: string, done: Done<SaslProblem>): void {
     this.#connection.authentication.authenticate(scheme, credential, done);
   }
 

@@ -5,10 +5,11 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
 import { BETWEEN_TRIES_MS, FIRST_TRY_MS, GRACE_MS, inTime, longestTryMs, playRound, unreachable } from './attempts.js';
-import type { Client, OpenClient } from '../client.js';
+import type { Client, OpenClient, SaslProblem } from '../client.js';
 import { probeServers, verdictsOf, type Verdicts } from './probe-servers.js';
 import { checkPath } from '../paths.js';
 import type { SessionOptions, ZooKeeperSession } from '../port.js';
+import { SASL_PROBLEMS } from '../sasl-problems.js';
 import type { ServerVerdict } from './probe-server.js';
 import { reopen } from './reopen.js';
 import { RequestLimit } from './request-limit.js';
@@ -146,7 +147,10 @@ async function authenticate(
 ): Promise<void> {
   for (const { scheme, credential } of auth) {
     connection.remember(scheme, credential);
-    const reply = await connection.ask((client, done) => client.authenticate(scheme, credential, done), deadline);
+    const reply = await connection.ask<SaslProblem>(
+      (client, done) => client.authenticate(scheme, credential, done),
+      deadline,
+    );
     // If the reply was lost, the next connection sends the credentials again.
     if (reply?.code === 0 || reply?.code === -4 || reply?.code === -7) continue;
     // The client reports the reason of a session's end just after the reply.
@@ -156,8 +160,13 @@ async function authenticate(
         details: { reason: 'timeout', path: null },
       });
     }
+    const details = { reason: 'auth-failed', path: null, scheme } as const;
+    if (reply?.answer !== undefined) {
+      const { why, suggestion } = SASL_PROBLEMS[reply.answer];
+      throw new ZkdError('denied', `Cannot authenticate to ZooKeeper: ${why}`, { details, suggestions: [suggestion] });
+    }
     throw new ZkdError('denied', `ZooKeeper refuses the credentials of the scheme "${scheme}"`, {
-      details: { reason: 'auth-failed', path: null, scheme },
+      details,
       suggestions: ['Check ZKD_AUTH or --auth-file: scheme:credential'],
     });
   }

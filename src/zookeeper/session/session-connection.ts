@@ -5,7 +5,7 @@
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { elapsedMs, thisMoment, type Moment } from '../../runtime/text/moment.js';
 import { pause } from '../../runtime/async/pause.js';
-import type { Client, ClientRequests, Done, EndReason, SessionPass } from '../client.js';
+import type { Client, ClientRequests, Done, EndReason, SaslProblem, SessionPass } from '../client.js';
 import { sessionError } from '../errors.js';
 import { PendingRequests } from './pending-requests.js';
 import type { SessionState } from '../port.js';
@@ -54,6 +54,7 @@ export class SessionConnection {
   #timeoutMs = Infinity;
   #state: SessionState = 'connected';
   #end: EndReason | undefined;
+  #saslProblem: SaslProblem | undefined;
 
   /** Takes over a client that is connected at this moment. */
   constructor(client: Client, reopen: Reopen) {
@@ -87,6 +88,11 @@ export class SessionConnection {
   /** Undefined while the session is alive. */
   get endReason(): EndReason | undefined {
     return this.#end;
+  }
+
+  /** Set if the session has ended because a later server did not check the SASL password. */
+  get saslProblem(): SaslProblem | undefined {
+    return this.#saslProblem;
   }
 
   /** Resolves with true when requests can be sent, and with false when the session has ended or the time is up. */
@@ -180,7 +186,9 @@ export class SessionConnection {
   #resume(client: Client): void {
     this.#use(client);
     for (const { scheme, credential } of this.#credentials)
-      client.requests.authenticate(scheme, credential, () => undefined);
+      client.requests.authenticate(scheme, credential, (_code, problem) => {
+        this.#saslProblem ??= problem;
+      });
     client.restore(this.watches);
     this.#become('connected');
   }

@@ -9,6 +9,7 @@ import { backoffMs } from '../../runtime/async/backoff.js';
 import { within } from '../../runtime/async/within.js';
 import { debugLog } from '../../runtime/debug.js';
 import { codeError, sessionError, timeoutError, type Asked, type Outcome } from '../errors.js';
+import { SASL_PROBLEMS } from '../sasl-problems.js';
 import { NOT_EXECUTED, type Reply, type Send, type SessionConnection } from './session-connection.js';
 import type { RawStat } from '../stat.js';
 
@@ -170,7 +171,7 @@ export class SessionRequests {
 
   #unconnected(request: Request<unknown>, mayBeDone: boolean): ZkdError {
     const outcome = outcomeOf(request, !mayBeDone);
-    return sessionError(this.#connection.endReason ?? 'connection-lost', request, outcome);
+    return sessionError(this.#connection.endReason ?? 'connection-lost', request, { ...outcome, ...this.#endCause() });
   }
 
   #unanswered(request: Request<unknown>, isNotSent: boolean): ZkdError {
@@ -178,7 +179,13 @@ export class SessionRequests {
     const { endReason } = this.#connection;
     return endReason === undefined
       ? timeoutError(request, this.#timeoutMs, outcome.outcome)
-      : sessionError(endReason, request, outcome);
+      : sessionError(endReason, request, { ...outcome, ...this.#endCause() });
+  }
+
+  /** Returns what is known about the end of the session besides its reason. */
+  #endCause(): { readonly why?: string; readonly suggestion?: string } {
+    const { saslProblem } = this.#connection;
+    return saslProblem === undefined ? {} : SASL_PROBLEMS[saslProblem];
   }
 
   #note(answer: unknown): void {

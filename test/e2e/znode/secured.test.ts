@@ -11,7 +11,7 @@ const ensembles = useEnsembles();
 
 describe.concurrent.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('ZooKeeper %s that requires TLS', (release) => {
   it('serves all kinds of commands by the same variables, and says what is missing without them', async () => {
-    const { secure, files } = await startSecuredServer(ensembles, imageOf(release));
+    const { secure, files } = await startSecuredServer(ensembles, { image: imageOf(release) });
     const connect = { ZKD_CONNECT: `localhost:${secure.port}` };
     const failure = { exitCode: 6, code: 'zookeeper-unavailable', says: [`${connect.ZKD_CONNECT} requires TLS`] };
     const { suggestions } = await expectFailure(['znode', 'get', '/'], failure, { env: connect });

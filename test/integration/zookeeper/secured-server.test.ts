@@ -6,7 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { openSession, type AclEntry, type SessionOptions } from '../../../src/zookeeper/index.js';
+import { compareVersions } from '../../../src/cluster/model/image-version.js';
+import {
+  askFourLetterWord,
+  openSession,
+  parseConnectString,
+  type AclEntry,
+  type SessionOptions,
+} from '../../../src/zookeeper/index.js';
 import { makeCertificates, makeExpiredCertificate } from '../../support/certificates.js';
 import { failureOf } from '../../support/failure-of.js';
 import { startSecuredServer, type SecuredServer } from '../../support/machines/secured-server.js';
@@ -15,8 +22,12 @@ import { openServerProxy } from './proxy.js';
 
 const ensembles = useEnsembles();
 let server: SecuredServer;
+let fipsServer: SecuredServer;
 beforeAll(async () => {
-  server = await startSecuredServer(ensembles);
+  [server, fipsServer] = await Promise.all([
+    startSecuredServer(ensembles),
+    startSecuredServer(ensembles, { isFipsMode: true }),
+  ]);
 });
 
 /** On a busy machine Java takes seconds for the first connections with TLS. */
@@ -129,6 +140,26 @@ describe('a server that knows names by SASL', () => {
     const auth = [{ scheme: 'sasl', credential: 'alice:guess-of-mine' }];
     const error = await failureOf(openSession({ servers: [server.plain], auth, ...PATIENCE }));
     expect(error).toMatchObject({ code: 'denied', details: { reason: 'auth-failed', scheme: 'sasl' } });
+    expect(error.message).toBe('ZooKeeper refuses the credentials of the scheme "sasl"');
     expect(`${error.message}${JSON.stringify(error.details)}`).not.toContain('guess-of-mine');
+  });
+
+  it('names FIPS mode from 3.9.6 on, where it rejects the right password; older releases accept it', async () => {
+    const status = await askFourLetterWord(fipsServer.plain, 'srvr', PATIENCE);
+    const opening = open({ servers: [fipsServer.plain], auth: alice });
+    if (compareVersions(status, '3.9.6') < 0) {
+      await expect(opening).resolves.toBeDefined();
+      return;
+    }
+    const error = await failureOf(opening);
+    expect(error).toMatchObject({ code: 'denied', details: { reason: 'auth-failed', scheme: 'sasl' } });
+    expect(error.message).toContain('without checking the password, because it runs in FIPS mode');
+    expect(error.suggestions).toEqual([expect.stringContaining('set fips-mode=false')]);
+  });
+
+  it('is told apart from a server without a SASL configuration', async () => {
+    const { cluster } = await ensembles.share();
+    const error = await failureOf(open({ servers: parseConnectString(cluster.connect).servers, auth: alice }));
+    expect(error.message).toContain('did not ask for the SASL password, because it has no SASL configuration');
   });
 });

@@ -40,10 +40,13 @@ export interface SecuredServer {
   readonly tls: TlsOptions;
 }
 
-/** Removed with the ensembles of the test file. The certificate is for `localhost` and 127.0.0.1. */
+/**
+ * Starts a server that is removed with the ensembles of the test file. The certificate is for `localhost` and
+ * 127.0.0.1. `isFipsMode` keeps the default of 3.9, with which 3.9.6 accepts no SASL passwords.
+ */
 export async function startSecuredServer(
   { name, later }: Pick<Ensembles, 'name' | 'later'>,
-  image = IMAGE,
+  { image = IMAGE, isFipsMode = false } = {},
 ): Promise<SecuredServer> {
   const folder = mkdtempSync(join(tmpdir(), 'zkd-secured-'));
   later(async () => rmSync(folder, { recursive: true, force: true }));
@@ -53,7 +56,7 @@ export async function startSecuredServer(
   mkdirSync(conf);
   writeFileSync(join(conf, 'store.pem'), [files.key, files.cert].map((file) => readFileSync(file, 'utf8')).join(''));
   copyFileSync(files.cert, join(conf, 'trust.pem'));
-  writeFileSync(join(conf, 'zoo.cfg'), ZOO_CFG);
+  writeFileSync(join(conf, 'zoo.cfg'), isFipsMode ? ZOO_CFG : `${ZOO_CFG}fips-mode=false\n`);
   writeFileSync(join(conf, 'jaas.conf'), JAAS);
   // The server runs as somebody else.
   for (const path of [folder, conf]) chmodSync(path, 0o755);

@@ -5,6 +5,9 @@ import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { PacketCutter } from '../../../src/zookeeper/protocol/packet-reader.js';
 import { ProtocolClient } from '../../../src/zookeeper/protocol/protocol-client.js';
+import { RequestLimit } from '../../../src/zookeeper/session/request-limit.js';
+import { SessionConnection } from '../../../src/zookeeper/session/session-connection.js';
+import { Session } from '../../../src/zookeeper/session/session.js';
 import { Watches } from '../../../src/zookeeper/watches.js';
 
 /** A connection that goes nowhere, and what was written to it. */
@@ -101,6 +104,19 @@ describe('a client', () => {
     client.requests.sync('/', (code) => codes.push(code));
     client.lose();
     expect(codes).toEqual([-4, -4]);
+  });
+
+  it('makes a session name FIPS mode if a server rejects SASL after a reconnect', async () => {
+    const first = connected().client;
+    const second = connected();
+    const connection = new SessionConnection(first, async () => second.client);
+    connection.remember('sasl', 'a:b');
+    first.lose();
+    await expect.poll(() => second.written).not.toEqual([]);
+    second.client.receive(header(1, -115));
+    const limit = new RequestLimit(async () => true);
+    const session = new Session(connection, { timeoutMs: 1000, chroot: null, hasCredentials: true, limit });
+    await expect(session.get('/a')).rejects.toThrow('without checking the password, because it runs in FIPS mode');
   });
 
   it('answers each request once, whatever comes', () => {
