@@ -1,6 +1,12 @@
 // Runs one bench for run.js, and sends it the figures.
+import { buildWithoutArchives } from '../support/without-archives.js';
 import { allBenches } from './benches.js';
+import { PREFIX } from './leftovers.js';
 
-const [name, options] = process.argv.slice(2);
-const figures = [await allBenches(JSON.parse(options))[name]()].flat();
+const [name, json] = process.argv.slice(2);
+const options = JSON.parse(json);
+// Both sides of each ratio run without class-data archives, because the official image has none.
+const image = `${PREFIX}/zookeeper:without-archives`;
+await buildWithoutArchives(options.image, image);
+const figures = [await allBenches({ ...options, image })[name]()].flat();
 process.send(figures, () => process.exit());

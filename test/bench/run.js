@@ -72,7 +72,9 @@ if (names.some((name) => !known.includes(name))) {
 
 removeLeftovers();
 mkdirSync(reports, { recursive: true });
-console.log(`${cpus().length} cores of ${cpus()[0].model}, Node ${process.version}, ${options.image}\n`);
+console.log(
+  `${cpus().length} cores of ${cpus()[0].model}, Node ${process.version}, ${options.image} without class-data archives\n`,
+);
 printRow('what', 'against', 'rounds', 'baseline', 'zkd', 'ratio', 'limit');
 printRow(...Array.from({ length: 7 }, () => '---'));
 const results = [];

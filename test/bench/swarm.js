@@ -8,7 +8,6 @@ import { against, compareSeveral } from './measure.js';
 
 const NAMES = ['host1', 'host2', 'host3'];
 const CONNECT = NAMES.map((name) => `${name}:2181`).join(',');
-const UP = 'zkd cluster up zk --swarm --yes --client-port 2181';
 const CHANGE_GOAL_MS = 20_000;
 /** `syncLimit` ticks, and three seconds for the election. */
 const PAUSE_GOAL_MS = 5 * 2000 + 3000;
@@ -18,9 +17,9 @@ const shellLine = (...words) => words.map((word) => `'${word.replaceAll("'", `'\
 const node = (script, ...args) => shellLine(process.execPath, pathOf(script), ...args);
 
 /** With the heap and the Java options of zkd. */
-const member = (name, index) => `
+const member = (image, name, index) => `
   zk${index + 1}:
-    image: zkd/zookeeper:3.9
+    image: ${image}
     environment:
       ZOO_MY_ID: ${index + 1}
       ZOO_SERVERS: ${NAMES.map((host, at) => `server.${at + 1}=${host}:2888:3888;2181`).join(' ')}
@@ -31,10 +30,16 @@ const member = (name, index) => `
     networks: { all: { aliases: [${name}] } }
     ports: [{ target: 2181, published: 2181, mode: host }]
     deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.hostname==${name}] } }`;
-const STACK = `version: "3.8"\nservices:${NAMES.map(member).join('')}\nnetworks: { all: { attachable: true } }\n`;
+
+function stackFile(image) {
+  const services = NAMES.map((name, index) => member(image, name, index)).join('');
+  return `version: "3.8"\nservices:${services}\nnetworks: { all: { attachable: true } }\n`;
+}
+
+const upCommand = (image) => `zkd cluster up zk --swarm --yes --client-port 2181 --image ${image}`;
 
 /** `work` gets the hosts, and a function that runs a command on one of them and fails if that takes two minutes. */
-async function onSwarm(work) {
+async function onSwarm(image, work) {
   const hosts = await loadSwarmHosts(NAMES);
   async function run(command, host = 'host1') {
     const { exitCode, all } = await hosts.run(host, shellLine('timeout', '120', 'bash', '-c', command));
@@ -43,6 +48,7 @@ async function onSwarm(work) {
   }
   try {
     await hosts.boot();
+    for (const host of NAMES) await hosts.load(host, image);
     await run('docker swarm init --advertise-addr 10.0.0.1');
     const token = await run('docker swarm join-token --quiet manager');
     for (const host of NAMES.slice(1)) await run(`docker swarm join --token ${token} 10.0.0.1:2377`, host);
@@ -52,26 +58,27 @@ async function onSwarm(work) {
   }
 }
 
-async function createAndChange(run) {
+async function createAndChange(image, run) {
   async function timeOf(command) {
     const startedAt = performance.now();
     await run(command);
     return performance.now() - startedAt;
   }
-  await run(`printf %s ${shellLine(STACK)} >zk.yaml`);
+  await run(`printf %s ${shellLine(stackFile(image))} >zk.yaml`);
   const deployed = await timeOf(
     `docker stack deploy --resolve-image never -c zk.yaml s && ${node('swarm/await-quorum.js', ...NAMES)}`,
   );
   // "stack rm" leaves the network if a task still uses it.
   await run('docker stack rm s; while docker network ls | grep -q s_all; do docker network rm s_all; sleep 0.5; done');
-  const [created, changed] = [await timeOf(UP), await timeOf('zkd cluster up zk --heap 200m')];
+  const created = await timeOf(upCommand(image));
+  const changed = await timeOf('zkd cluster up zk --heap 200m');
   await run('zkd cluster down zk --volumes');
   return [deployed, created, CHANGE_GOAL_MS, changed];
 }
 
 /** The longest pauses of zkd's client, kazoo and Curator, while the host of the leader loses its power. */
-async function loseLeader(run, hosts) {
-  await run(UP);
+async function loseLeader(image, run, hosts) {
+  await run(upCommand(image));
   const lost = NAMES[JSON.parse(await run('zkd cluster status zk --json')).cluster.leader - 1];
   const other = NAMES.find((name) => name !== lost);
   const curator = ['-cp', `${SETUP_CACHE}/curator/*`, pathOf('../support/clients/curator/Writer.java')];
@@ -87,20 +94,20 @@ async function loseLeader(run, hosts) {
   return pauses.map(Number);
 }
 
-export const swarmBenches = ({ rounds }) => ({
+export const swarmBenches = ({ rounds, image }) => ({
   swarm: () =>
-    onSwarm((run) =>
+    onSwarm(image, (run) =>
       compareSeveral({
         comparisons: [
           { name: 'cluster up --swarm', baseline: 'docker stack deploy, tuned as zkd does', limit: 1.2 },
           { name: 'a changed heap, three hosts', baseline: 'its goal', limit: 1 },
         ],
         rounds: rounds(3),
-        measure: () => createAndChange(run),
+        measure: () => createAndChange(image, run),
       }),
     ),
   async 'lost-host'() {
-    const [own, kazoo, curator] = await onSwarm(loseLeader);
+    const [own, kazoo, curator] = await onSwarm(image, (run, hosts) => loseLeader(image, run, hosts));
     const name = "pause of a writer, the leader's host lost";
     const others = await compareSeveral({
       comparisons: ['kazoo', 'Curator'].map((baseline) => ({ name, baseline })),

@@ -1,9 +1,24 @@
 /**
- * An ensemble grows and shrinks. The same on ZooKeeper 3.8: test/soak/resize.test.ts. Killed at every change of the
- * engine, on a fake one: test/unit/cluster/actions/resize-interrupted.test.ts.
+ * An ensemble grows and shrinks, on an image whose servers and zkCli.sh start as slowly as those of the official one.
+ * The same on ZooKeeper 3.8: test/soak/resize.test.ts. Killed at every change of the engine, on a fake one:
+ * test/unit/cluster/actions/resize-interrupted.test.ts.
  */
 // @module-tag curator
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { testEnsembleName } from '../../support/ensembles.js';
 import { testResizing } from '../../support/stories/resize-story.js';
-import { IMAGE } from '../../support/story.js';
+import { docker, IMAGE } from '../../support/story.js';
+import { buildWithoutArchives } from '../../support/without-archives.js';
 
-testResizing(IMAGE);
+const image = `zkdtest/without-archives:${testEnsembleName()}`;
+beforeAll(() => buildWithoutArchives(IMAGE, image));
+afterAll(() => docker('image', 'rm', '--force', image));
+
+it('the image of this scenario gives Java neither an archive nor a compiler option', async () => {
+  const script = 'ZOOBINDIR=$PWD/bin; . bin/zkEnv.sh; echo "$SERVER_JVMFLAGS $CLIENT_JVMFLAGS"';
+  const flags = await docker('run', '--rm', '--network', 'none', '--entrypoint', 'bash', image, '-c', script);
+  expect(flags).toContain('-Xmx');
+  expect(flags).not.toMatch(/SharedArchiveFile|TieredStopAtLevel/);
+});
+
+testResizing(image);
