@@ -1,0 +1,38 @@
+/** bin/images/build, if the Debian suite with the newest ZooKeeper 3.9 yields no working image. */
+// @module-tag apt
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { expect, it, onTestFinished } from 'vitest';
+import { testEnsembleName } from '../support/ensembles.js';
+import { docker } from '../support/story.js';
+
+const BUILD = fileURLToPath(new URL('../../bin/images/build', import.meta.url));
+
+it.each([
+  {
+    fault: 'the suite is unavailable',
+    program: 'apt-get',
+    guard: 'if grep -qs forky "${APT_CONFIG%/*}/sources.list"; then exit 100; fi',
+  },
+  {
+    fault: 'its jars do not work together',
+    program: 'cp',
+    guard: 'if [[ $* == */3.9/*/jackson-databind.jar* ]]; then exit 0; fi',
+  },
+])('the image of 3.9 is built with ZooKeeper 3.9.3 if $fault', async ({ program, guard }) => {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-image-fallback-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, program), `#!/bin/bash\n${guard}\nexec /usr/bin/${program} "$@"\n`, { mode: 0o755 });
+  const repository = `zkdtest/${testEnsembleName()}`;
+  const env = { PATH: `${folder}:${process.env['PATH']}`, ZKD_IMAGE_REPOSITORY: repository };
+
+  const { stdout, stderr } = await execa(BUILD, ['3.9'], { env });
+  onTestFinished(async () => {
+    await docker('image', 'rm', `${repository}:3.9`);
+  });
+  expect(stderr).toContain('using ZooKeeper 3.9.3 instead');
+  expect(stdout).toBe(`built ${repository}:3.9 (ZooKeeper 3.9.3)`);
+});
