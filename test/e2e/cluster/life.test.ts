@@ -1,11 +1,11 @@
 /** One ensemble through its life: nothing -> up -> looked at -> down -> up with its data -> gone. */
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { BUILT_IMAGE } from '../../support/images.js';
 import { ZKD } from '../../support/machines/machine.js';
 import {
   belongingsOf,
   docker,
-  IMAGE,
   expectFailure,
   expectNothingLeft,
   keep,
@@ -54,7 +54,7 @@ describe('an ensemble of three', () => {
   let cluster: Cluster;
   let image: string;
   beforeAll(async () => {
-    image = (await ensembles.engine.findImage('zookeeper:3.9')) ? 'zookeeper:3.9' : IMAGE;
+    image = (await ensembles.engine.findImage('zookeeper:3.9')) ? 'zookeeper:3.9' : BUILT_IMAGE;
   });
 
   it('comes up from nothing with one command, and says where it is', async () => {
@@ -72,7 +72,7 @@ describe('an ensemble of three', () => {
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(new RegExp(`^${name}: up, leader is member [123]\nconnect: (127\\.0\\.0\\.1:\\d+,?){3}$`));
     const warning = /Warning: image zookeeper:3.9 is not available.*using zkd\/zookeeper:3.9 instead/;
-    expect(warning.test(stderr), stderr).toBe(image === IMAGE);
+    expect(warning.test(stderr), stderr).toBe(image === BUILT_IMAGE);
     expect(stderr).toMatch(new RegExp(`next: zkd cluster status ${name}$`));
     expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
   });

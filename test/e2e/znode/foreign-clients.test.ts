@@ -30,7 +30,8 @@ const ACLS: Readonly<Record<string, readonly string[]>> = {
 const asStored = (acl: readonly string[]): readonly string[] =>
   acl.map((entry) => entry.replace('auth:', `digest:${HASH}`));
 
-const text = { empty: Buffer.alloc(0), unicode: Buffer.from('übergröße 日本 🦌'), long: Buffer.alloc(10_000, 'zkd ') };
+/** Short enough for zkCli.sh, which gets very slow on long lines with JLine 3. */
+const text = { empty: Buffer.alloc(0), unicode: Buffer.from('übergröße 日本 🦌'), long: Buffer.alloc(1000, 'zkd ') };
 const bytes = { binary: Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)), megabyte: randomBytes(1_000_000) };
 
 /** Data and ACLs of all sorts below a root. */

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { openEngine } from '../../../src/engine/index.js';
 import { describeEngineContract } from '../../support/contracts/engine-contract.js';
-import { IMAGE } from '../../support/images.js';
+import { BUILT_IMAGE } from '../../support/images.js';
 import { docker } from '../../support/story.js';
 
 describeEngineContract('DockerEngine', async () => {
@@ -16,7 +16,8 @@ describeEngineContract('DockerEngine', async () => {
   return {
     engine,
     pause: (id) => docker('pause', id),
-    image: IMAGE,
+    // The contract finds the image by zkd's label.
+    image: BUILT_IMAGE,
     freePort: async () => {
       const { server, port } = await hold();
       await new Promise((resolve) => server.close(resolve));

@@ -10,7 +10,9 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { execa, type Options } from 'execa';
 import { afterAll, beforeAll, expect } from 'vitest';
+import { DEFAULT_IMAGE } from '../../../src/cluster/model/settings.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
+import { BUILT_IMAGE } from '../images.js';
 import { CACHE } from './machine.js';
 import { expectJsonFailure, expectNothingLeft, IMAGE } from '../story.js';
 import { startZkdThrough, zkd } from '../zkd.js';
@@ -275,7 +277,8 @@ const copySparse = (from: string, to: string): Promise<unknown> =>
  */
 export async function diskWithImage(): Promise<string> {
   const { stdout: id } = await execa('docker', ['image', 'inspect', '--format', '{{.Id}}', IMAGE]);
-  const ready = join(DISKS, `${id.replace('sha256:', '').slice(0, 16)}.img`);
+  const suffix = IMAGE === BUILT_IMAGE ? '' : `-${encodeURIComponent(IMAGE)}`;
+  const ready = join(DISKS, `${id.replace('sha256:', '').slice(0, 16)}${suffix}.img`);
   if (await stat(ready).catch(() => undefined)) return ready;
   await mkdir(DISKS, { recursive: true });
   const maker = new NamespacedEngine(await newFolder(), true);
@@ -284,6 +287,8 @@ export async function diskWithImage(): Promise<string> {
     await maker.start();
     const image = await execa('docker', ['image', 'save', IMAGE], { encoding: 'buffer', maxBuffer: DISK_BYTES });
     await execa('docker', ['--host', `unix://${maker.socket}`, 'image', 'load'], { input: image.stdout });
+    // Commands without --image fall back only to an image that bin/setup has built. Any other one becomes the default.
+    if (IMAGE !== BUILT_IMAGE) await execa('docker', ['--host', `unix://${maker.socket}`, 'tag', IMAGE, DEFAULT_IMAGE]);
     await maker.shutDown();
     // Whole at once under its name: another worker may look for it, or make one too.
     const part = `${ready}.${process.pid}`;
