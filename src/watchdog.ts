@@ -1,20 +1,24 @@
 /**
  * The watchdog process. It stops the command or container that zkd runs under a lock, either at the deadline or when
  * zkd exits without telling the watchdog that the work is over. It has its own session, reads one message per line from
- * stdin, and writes `ending` to stdout when it stops something.
+ * stdin, and writes one report per line to stdout.
  */
 import { createInterface } from 'node:readline';
 import { judge, nextLookMs, type DeadlineRules } from './runtime/watchdog/deadline.js';
 import { TERMINATING } from './runtime/process/listen-to-signals.js';
-import { thisMoment, type Moment } from './runtime/text/moment.js';
-import { killFamily, signalCommand } from './runtime/process/process-family.js';
-import type { WatchdogMessage, WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
+import { elapsedMs, thisMoment, type Moment } from './runtime/text/moment.js';
+import { ProcessTree } from './runtime/process/process-tree.js';
+import type { WatchdogMessage, WatchdogReport, WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
 
 /**
  * Maximum time between checks. Timers do not advance while the machine is suspended, only the wall clock does, so the
  * deadline is checked at least this often.
  */
 const LONGEST_SLEEP_MS = 200;
+/** How often to list the process tree where the mark does not identify all of its members. */
+const POLL_MS = 1000;
+/** How long to retry after zkd's exit if the processes cannot be listed. */
+const RETRY_MS = 30_000;
 
 interface Target {
   /** Asks the target to end. */
@@ -22,10 +26,16 @@ interface Target {
   kill(): Promise<void>;
 }
 
+function report(message: WatchdogReport): void {
+  process.stdout.write(`${JSON.stringify(message)}\n`);
+}
+
 class Watchdog {
   #target: Target | undefined;
-  /** Process id of the command, once it has started. */
-  #pid: number | undefined;
+  #tree = new ProcessTree();
+  #hasOwnGroup = false;
+  /** When to list the process tree next, by the monotonic clock. */
+  #pollAtMs = 0;
   #guarded: { readonly rules: DeadlineRules; readonly proof: Moment } | undefined;
   /** When to kill the target after it was asked to end, by the monotonic clock. */
   #killAtMs: number | undefined;
@@ -37,10 +47,12 @@ class Watchdog {
     switch (message.kind) {
       case 'guard':
         this.#guarded = { rules: message.rules, proof: message.proof };
+        this.#tree = new ProcessTree(message.target.mark);
+        this.#tree.remember(message.members ?? []);
         this.#target = await this.#load(message.target);
         break;
       case 'started':
-        this.#pid = message.pid;
+        this.#tree.setCommand({ pid: message.pid, hasOwnGroup: this.#hasOwnGroup });
         break;
       case 'proof':
         if (this.#guarded) this.#guarded = { rules: message.rules, proof: message.proof };
@@ -49,7 +61,9 @@ class Watchdog {
         this.#end(message.graceMs);
         break;
       case 'over':
-        this.#target = this.#guarded = this.#killAtMs = this.#pid = undefined;
+        this.#target = undefined;
+        this.#guarded = undefined;
+        this.#killAtMs = undefined;
         break;
     }
     this.#lookSoon();
@@ -66,15 +80,33 @@ class Watchdog {
   async #load(target: WatchedTarget): Promise<Target> {
     if (target.kind === 'container') {
       const { containerTarget } = await import('./watchdog-container.js');
-      return containerTarget(target);
+      return containerTarget(target, this.#tree);
     }
-    const { hasOwnGroup, mark } = target;
+    this.#hasOwnGroup = target.hasOwnGroup;
     return {
-      end: () => {
-        if (this.#pid !== undefined) signalCommand({ pid: this.#pid, hasOwnGroup }, 'SIGTERM');
-      },
-      kill: async () => killFamily({ pid: this.#pid, hasOwnGroup, mark }),
+      end: () => this.#tree.terminate({ timeoutMs: this.#timeToKillMs() / 2 }, () => this.#reportMembers()),
+      kill: async () => this.#tree.kill(),
     };
+  }
+
+  /** Returns the time until the target must be killed. Listing processes blocks this thread, and must end sooner. */
+  #timeToKillMs(): number {
+    if (!this.#guarded) return 0;
+    const { rules, proof } = this.#guarded;
+    const toDeadlineMs = rules.validMs - elapsedMs(proof, thisMoment());
+    return Math.min(toDeadlineMs, (this.#killAtMs ?? Infinity) - performance.now());
+  }
+
+  /** Lists the process tree if that is due, so that members stay known after their parents have ended. */
+  #poll(): void {
+    if (!this.#tree.needsPolling || performance.now() < this.#pollAtMs) return;
+    this.#tree.list({ timeoutMs: this.#timeToKillMs() / 2 });
+    this.#reportMembers();
+    this.#pollAtMs = performance.now() + POLL_MS;
+  }
+
+  #reportMembers(): void {
+    report({ kind: 'members', members: this.#tree.known });
   }
 
   #end(graceMs: number): void {
@@ -84,7 +116,7 @@ class Watchdog {
       return;
     }
     this.#killAtMs = killAtMs;
-    process.stdout.write('ending\n');
+    report({ kind: 'ending' });
     if (graceMs > 0) this.#target?.end(graceMs);
   }
 
@@ -106,8 +138,12 @@ class Watchdog {
     const action = judge(rules, proof, thisMoment());
     if (action !== 'run') this.#end(action === 'kill' ? 0 : rules.graceMs);
     if (this.#killAtMs !== undefined && performance.now() >= this.#killAtMs) {
+      const retryUntilMs = this.#killAtMs + RETRY_MS;
       await this.#target.kill();
-      if (this.#isAlone) process.exit();
+      const isDone = this.#tree.listError === null || performance.now() >= retryUntilMs;
+      if (this.#isAlone && isDone) process.exit();
+    } else {
+      this.#poll();
     }
     const leftMs = Math.min(
       LONGEST_SLEEP_MS,

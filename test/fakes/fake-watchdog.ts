@@ -24,6 +24,10 @@ export class FakeWatchdog implements Watchdog {
     this.#awaited.get(message.kind)?.();
   }
 
+  onMembers(): void {
+    // It lists no processes.
+  }
+
   close(): void {
     this.isClosed = true;
   }

@@ -6,10 +6,12 @@ import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
+import { isAlive } from '../../src/runtime/process/process-end.js';
 import { TERMINATING } from '../../src/runtime/process/listen-to-signals.js';
 import { thisMoment } from '../../src/runtime/text/moment.js';
-import { markedProcesses, withMark } from '../../src/runtime/process/process-family.js';
-import type { WatchdogMessage } from '../../src/runtime/watchdog/watchdog-messages.js';
+import { ProcessTree } from '../../src/runtime/process/process-tree.js';
+import type { WatchdogMessage, WatchdogReport } from '../../src/runtime/watchdog/watchdog-messages.js';
+import { LIKE_MACOS } from '../support/machines/like-macos.js';
 
 const PROGRAM = fileURLToPath(new URL('../../dist/watchdog.js', import.meta.url));
 const LONG = { validMs: 60_000, graceMs: 300 };
@@ -22,33 +24,41 @@ afterEach(() => {
 });
 
 /** A watchdog, spoken to by hand. */
-function watchdog() {
-  const child = spawn(process.execPath, [PROGRAM], { stdio: ['pipe', 'pipe', 'inherit'], detached: true });
+function watchdog(env: NodeJS.ProcessEnv = process.env) {
+  const child = spawn(process.execPath, [PROGRAM], { stdio: ['pipe', 'pipe', 'inherit'], detached: true, env });
   started.push(child);
   const words: string[] = [];
-  createInterface({ input: child.stdout }).on('line', (word) => words.push(word));
+  const reportedPids = new Set<number>();
+  createInterface({ input: child.stdout }).on('line', (line) => {
+    const report = JSON.parse(line) as WatchdogReport;
+    if (report.kind === 'ending') words.push(report.kind);
+    else for (const { pid } of report.members) reportedPids.add(pid);
+  });
   return {
     child,
     words,
+    reportedPids,
     tell: (...messages: readonly WatchdogMessage[]) =>
       void child.stdin.write(messages.map((message) => `${JSON.stringify(message)}\n`).join('')),
   };
 }
 
-/** A shell of a family of its own, once it has said that it runs. */
+/** A shell of a process tree of its own, once it has said that it runs. */
 async function guarded(script: string) {
   const mark = randomUUID();
   const child = spawn('sh', ['-c', script], {
     stdio: ['ignore', 'pipe', 'ignore'],
     detached: true,
-    env: withMark(process.env, mark),
+    env: new ProcessTree(mark).withMark(process.env),
   });
   started.push(child);
-  await once(child.stdout, 'data');
+  const [output] = (await once(child.stdout, 'data')) as [Buffer];
   const end = once(child, 'exit') as Promise<[number | null, NodeJS.Signals | null]>;
   const target = { kind: 'process', hasOwnGroup: true, mark } as const;
-  return { pid: child.pid ?? 0, mark, end, target };
+  return { pid: child.pid ?? 0, mark, end, target, output: output.toString() };
 }
+
+const markedProcesses = (mark: string): number[] => new ProcessTree(mark).list().map(({ pid }) => pid);
 
 const STUBBORN = "trap '' TERM; echo on; while :; do sleep 0.05; done";
 const POLITE = "trap 'exit 9' TERM; echo on; while :; do sleep 0.05; done";
@@ -130,7 +140,22 @@ describe('the watchdog', () => {
     child.stdin.end();
     expect(await command.end).toEqual([null, 'SIGKILL']);
     await once(child, 'exit');
-    expect(markedProcesses(command.mark)).toEqual([]);
+    await expect.poll(() => markedProcesses(command.mark)).toEqual([]);
+  });
+
+  it('kills a process whose parent has ended earlier, on a system that hides its mark', async () => {
+    const command = await guarded(`sh -c 'sleep 60 & echo $$ $!; wait' & ${STUBBORN.replace('echo on; ', '')}`);
+    const [parent = NaN, orphan = NaN] = command.output.split(' ').map(Number);
+    const { tell, child, reportedPids } = watchdog(LIKE_MACOS);
+    tell(
+      { kind: 'guard', target: { ...command.target, hasOwnGroup: false }, rules: LONG, proof: thisMoment() },
+      { kind: 'started', pid: command.pid },
+    );
+    await expect.poll(() => reportedPids.has(orphan)).toBe(true);
+    process.kill(parent, 'SIGKILL');
+    await expect.poll(() => isAlive(parent)).toBe(false);
+    child.stdin.end();
+    await expect.poll(() => isAlive(orphan)).toBe(false);
   });
 
   it('is not ended by the signals that end a terminal', async () => {

@@ -1,5 +1,4 @@
 /** The user's command during one scenario of a drill. */
-import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +7,7 @@ import type { Later } from '../../runtime/async/clean-up.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { within } from '../../runtime/async/within.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import { killFamily, signalCommand, withMark } from '../../runtime/process/process-family.js';
+import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { startChild, type ChildEnd, type ChildStart } from '../../runtime/process/run-child.js';
 import { readClients } from '../faults/clients.js';
 import type { FaultContext } from '../faults/targets.js';
@@ -33,17 +32,21 @@ export async function startTested(
   const before = new Set((await readClients(observed, context)).map(({ session }) => session));
   const folder = await mkdtemp(join(tmpdir(), 'zkd-drill-'));
   later(() => rm(folder, { recursive: true, force: true }));
-  const [healed, mark] = [join(folder, 'healed'), randomUUID()];
-  const variables = withMark({ ...env, ZKD_DRILL_SCENARIO: scenario, ZKD_DRILL_HEALED: healed }, mark);
+  const healed = join(folder, 'healed');
+  const tree = new ProcessTree();
+  const variables = tree.withMark({ ...env, ZKD_DRILL_SCENARIO: scenario, ZKD_DRILL_HEALED: healed });
   const { process: child, end } = startChild({ command, env: variables, isAside: true, hasOwnGroup: true });
   const state: { end?: ChildEnd } = {};
   void end.then((ended) => (state.end = ended));
   later(async () => {
     const { pid } = child;
     if (state.end || pid === undefined) return;
-    signalCommand({ pid, hasOwnGroup: true }, 'SIGTERM');
+    tree.setCommand({ pid, hasOwnGroup: true });
+    tree.terminate();
     await within(GRACE_MS, end);
-    killFamily({ pid, hasOwnGroup: true, mark });
+    tree.kill();
+    if (tree.listError !== null)
+      observer.caution(`${scenario}: processes that the command has started may still be running: ${tree.listError}`);
   });
   const look = async (): Promise<boolean | undefined> =>
     (await readClients(observed, context)).some(({ session }) => !before.has(session)) || (state.end && false);

@@ -2,7 +2,7 @@
 import { readFile, readlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { isUp, type Engine } from '../../engine/index.js';
-import { isAlive, readStat } from '../../runtime/process/process-end.js';
+import { isRunning, readOwnStart } from '../../runtime/process/process-end.js';
 
 export interface ProcessOwner {
   readonly version: number;
@@ -12,6 +12,7 @@ export interface ProcessOwner {
   readonly boot: string;
   readonly namespace: string;
   readonly pid: number;
+  /** In the format of the machine's process table; null if it could not be read. */
   readonly startedAt: string | null;
   /** The container of this engine in which it runs. */
   readonly container: string | null;
@@ -24,15 +25,15 @@ export async function describeSelf(engine: Engine): Promise<ProcessOwner> {
     engine.findOwnContainer(),
     engine.identify(),
   ]);
-  const [host, { pid }] = [hostname(), process];
+  const host = hostname();
   return {
     version: 1,
     host,
     isEngineHost: engine.endpoint.remoteHost === null && name === host,
     boot: boot.trim(),
     namespace,
-    pid,
-    startedAt: readStat(pid)?.startedAt ?? null,
+    pid: process.pid,
+    startedAt: readOwnStart(),
     container: own?.id ?? null,
   };
 }
@@ -42,7 +43,7 @@ export async function isProvenDead(label: string, self: ProcessOwner, engine: En
   const owner = parse(label);
   if (owner?.version !== self.version) return false;
   if (owner.host === self.host && owner.boot === self.boot && owner.namespace === self.namespace)
-    return !isAlive(owner.pid) || (readStat(owner.pid)?.startedAt ?? owner.startedAt) !== owner.startedAt;
+    return !isRunning(owner);
   if (owner.container) return !isUp((await engine.findContainer(owner.container)) ?? { state: 'exited' });
   return [owner, self].every(({ isEngineHost, boot }) => isEngineHost && boot !== '') && owner.boot !== self.boot;
 }

@@ -1,8 +1,9 @@
 /** Runs a command with the keys in its environment, and restarts or signals it when they change. */
 import { messageOf, ZkdError } from '../../errors.js';
-import { findForeignProcesses, watchForForeign, type ForeignProcess } from '../../runtime/process/foreign-processes.js';
+import { selectForeign, watchForForeign, type ForeignProcess } from '../../runtime/process/foreign-processes.js';
 import { passSignals, type PassedSignal } from '../../runtime/process/passed-signals.js';
-import { isGroupAlive, signalCommand } from '../../runtime/process/process-family.js';
+import { isGroupAlive, signalCommand } from '../../runtime/process/process-group.js';
+import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { startChild, type ChildEnd, type StartedChild } from '../../runtime/process/run-child.js';
 import { within } from '../../runtime/async/within.js';
@@ -192,8 +193,10 @@ class Run {
     this.#started = startChild({ ...launchWith(variables, { command, env }), hasOwnGroup });
     const { pid } = this.#started.process;
     this.#stopLooking();
-    if (pid !== undefined)
-      this.#stopLooking = watchForForeign(() => findForeignProcesses({ pid, hasOwnGroup }), this.#listener.onForeign);
+    if (pid === undefined) return this.#started;
+    const tree = new ProcessTree();
+    tree.setCommand({ pid, hasOwnGroup });
+    this.#stopLooking = watchForForeign(() => selectForeign(tree.list()), this.#listener.onForeign);
     return this.#started;
   }
 

@@ -1,15 +1,8 @@
 /** Runs a command in its own process group, or in the foreground of the terminal if there is one. */
-import { randomUUID } from 'node:crypto';
-import { findForeignProcesses, isForeign, type ForeignProcess } from '../../runtime/process/foreign-processes.js';
-import {
-  isGroupAlive,
-  killFamily,
-  listProcesses,
-  listProcessesSince,
-  markedProcesses,
-  signalCommand,
-  withMark,
-} from '../../runtime/process/process-family.js';
+import { isForeign, selectForeign, type ForeignProcess } from '../../runtime/process/foreign-processes.js';
+import { signalCommand } from '../../runtime/process/process-group.js';
+import type { ProcessInfo } from '../../runtime/process/process-info.js';
+import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { startChild } from '../../runtime/process/run-child.js';
 import type { GuardedWork } from './guarded-work.js';
 
@@ -21,32 +14,31 @@ export interface CommandRequest {
   readonly env: NodeJS.ProcessEnv;
   /** False if the command reads from this process's terminal. */
   readonly hasOwnGroup: boolean;
-  /** Marks processes that are ended together. Default: a new mark for this command. */
-  readonly mark?: string;
+  /** The processes that are ended together. Default: a new tree for this command. */
+  readonly tree?: ProcessTree;
 }
 
-export function commandWork({ command, env, hasOwnGroup, mark = randomUUID() }: CommandRequest): GuardedWork {
+export function commandWork({ command, env, hasOwnGroup, tree = new ProcessTree() }: CommandRequest): GuardedWork {
   return {
-    target: { kind: 'process', hasOwnGroup, mark },
+    target: { kind: 'process', hasOwnGroup, mark: tree.mark },
+    tree,
     async start(variables) {
       const startedAt = performance.now();
       const { process: child, end } = startChild({
         command,
-        env: withMark({ ...env, ...variables }, mark),
+        env: tree.withMark({ ...env, ...variables }),
         hasOwnGroup,
       });
       const { pid } = child;
-      /** All processes that the command can have started, among others. */
-      const candidates = (first: number): readonly number[] =>
-        performance.now() - startedAt < SHORT_MS ? listProcessesSince(first) : listProcesses();
-      /**
-       * All foreign processes seen so far: once a parent has ended, its children can no longer be attributed to the
-       * command.
-       */
+      if (pid !== undefined) tree.setCommand({ pid, hasOwnGroup });
+      const listMembers = (): readonly ProcessInfo[] => {
+        if (pid === undefined) return [];
+        return tree.list({ since: performance.now() - startedAt < SHORT_MS ? pid : undefined });
+      };
+      /** All foreign processes seen so far, so that they are still reported if a later listing fails. */
       const seen = new Map<number, ForeignProcess>();
       const foreign = (): readonly ForeignProcess[] => {
-        if (pid !== undefined)
-          for (const one of findForeignProcesses({ pid, hasOwnGroup }, candidates(pid))) seen.set(one.pid, one);
+        for (const one of selectForeign(listMembers())) seen.set(one.pid, one);
         return [...seen.values()].filter(isForeign);
       };
       return {
@@ -59,16 +51,13 @@ export function commandWork({ command, env, hasOwnGroup, mark = randomUUID() }: 
           return pid === undefined || isSentAlready || signalCommand({ pid, hasOwnGroup }, name);
         },
         async kill() {
+          tree.kill();
           // Do not wait for a process that cannot be killed, and do not let it keep this process alive.
-          if (foreign().some((one) => one.pid === pid)) child.unref();
-          killFamily({ pid, hasOwnGroup, mark });
+          const isRunning = child.exitCode === null && child.signalCode === null;
+          if (pid !== undefined && isRunning && !signalCommand({ pid, hasOwnGroup: false }, 0)) child.unref();
         },
         foreign,
-        leavesProcesses: () =>
-          pid !== undefined &&
-          ((hasOwnGroup && isGroupAlive(pid)) ||
-            markedProcesses(mark, candidates(pid)).length > 0 ||
-            foreign().length > 0),
+        leavesProcesses: () => listMembers().length > 0,
       };
     },
   };

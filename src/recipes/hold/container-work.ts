@@ -3,7 +3,7 @@ import { isUp, type ContainerDetails, type Engine } from '../../engine/index.js'
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { containerProcesses, killContainerProcesses } from '../../runtime/process/container-processes.js';
 import { isEnding } from '../../runtime/process/passed-signals.js';
-import { killFamily } from '../../runtime/process/process-family.js';
+import type { ProcessTree } from '../../runtime/process/process-tree.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { findAbandoned, recordTerm, type Election } from './term-record.js';
 import type { ChildEnd } from '../../runtime/process/run-child.js';
@@ -16,6 +16,8 @@ import { pause } from '../../runtime/async/pause.js';
 /** How long to wait for the engine before looking for the container's processes on this machine. */
 const PATIENCE_MS = 500;
 const BETWEEN_LOOKS_MS = 500;
+/** Enough time to send a request to the engine. */
+const REQUEST_MS = 50;
 /** An engine that takes longer to answer counts as ended. */
 const ENGINE_MS = 10_000;
 /** Docker reports the same for containers that ended while it did not run. */
@@ -26,8 +28,8 @@ export interface ContainerRequest {
   readonly container: ContainerDetails;
   /** How the watchdog connects to the engine. */
   readonly engineOptions: (WatchedTarget & { readonly kind: 'container' })['engine'];
-  /** Marks the processes that were started under the same lock and are ended with it. */
-  readonly mark: string;
+  /** The processes that were started under the same lock and are ended with the container. */
+  readonly tree: ProcessTree;
   readonly caution: (text: string) => void;
 }
 
@@ -94,10 +96,11 @@ async function endAbandoned(election: Election, caution: ContainerRequest['cauti
 }
 
 export function containerWork(request: ContainerRequest): GuardedWork {
-  const { engine, container, engineOptions, mark, caution } = request;
+  const { engine, container, engineOptions, tree, caution } = request;
   let record: string | undefined;
   return {
-    target: { kind: 'container', id: container.id, engine: engineOptions, mark },
+    target: { kind: 'container', id: container.id, engine: engineOptions, mark: tree.mark },
+    tree,
     async prepare(session, acquired) {
       const election = { engine, session: async () => session, path: acquired.path, container: container.id };
       await endAbandoned(election, caution);
@@ -150,7 +153,7 @@ const neverStarted = (startError: string): StartedWork => ({
 
 /** `reported`: the exit code from the engine's events, or undefined if their stream ends before the container. */
 function startedContainer(
-  { engine, container, mark }: ContainerRequest,
+  { engine, container, tree }: ContainerRequest,
   reported: Promise<number | undefined>,
   over: AbortController,
 ): StartedWork {
@@ -176,7 +179,7 @@ function startedContainer(
       (isEnding(name) ? engine.stopContainer(id) : engine.killContainer(id, name.slice(3))).catch(() => undefined);
       return true;
     },
-    kill: () => endLed(engine, id, mark),
+    kill: () => endLed(engine, id, tree),
     foreign: () => [],
     leavesProcesses: () => false,
   };
@@ -199,10 +202,12 @@ async function processesEnd(engine: Engine, id: string, signal: AbortSignal): Pr
   return undefined;
 }
 
-/** Kills a led container and all processes with this mark. */
-export async function endLed(engine: Engine, id: string, mark: string): Promise<void> {
+/** Kills a led container and the processes that were started under the same lock. */
+export async function endLed(engine: Engine, id: string, tree: ProcessTree): Promise<void> {
   const ending = endContainer(engine, id);
-  killFamily({ hasOwnGroup: false, mark });
+  // Listing processes blocks this thread, which must send the request to the engine first.
+  await within(REQUEST_MS, ending);
+  tree.kill();
   await ending;
 }
 

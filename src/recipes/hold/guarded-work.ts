@@ -1,5 +1,6 @@
 /** Work that runs while a lock is held: a command on this machine, or a container. */
 import type { ForeignProcess } from '../../runtime/process/foreign-processes.js';
+import type { ProcessTree } from '../../runtime/process/process-tree.js';
 import type { ChildEnd } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -8,6 +9,8 @@ import type { Acquired } from './acquire.js';
 export interface GuardedWork {
   /** What the watchdog ends if zkd cannot. */
   readonly target: WatchedTarget;
+  /** The processes on this machine that are ended if the lock is lost. */
+  readonly tree: ProcessTree;
   /** Called when the lock is certain, before the start. */
   prepare?(session: ZooKeeperSession, acquired: Acquired): Promise<void>;
   /** Undoes that, also if the work was not started. Never rejects. */

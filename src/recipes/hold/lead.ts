@@ -1,5 +1,4 @@
 /** Stands for election, and runs a command or a container in each term. */
-import { randomUUID } from 'node:crypto';
 import { constants } from 'node:os';
 import type { EndpointOptions, Engine } from '../../engine/index.js';
 import { hasCode, messageOf } from '../../errors.js';
@@ -7,7 +6,7 @@ import { Lazy } from '../../runtime/async/lazy.js';
 import { outlast, type OutagePolicy } from '../../runtime/async/outlast.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
-import { killFamily } from '../../runtime/process/process-family.js';
+import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { runChild } from '../../runtime/process/run-child.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { commandWork } from './command-work.js';
@@ -50,7 +49,8 @@ export async function lead(holder: Holder, request: LeadRequest): Promise<Awaite
     const startedAt = performance.now();
     const { grant, end } = await term(holder, request, isFirst);
     // Work that may still be running is not started again. What restarts zkd may have permission to end it.
-    if (request.once || end.left.length > 0 || isAskedToEnd(end, !('engine' in request.led))) return { grant, end };
+    const mayStillRun = end.left.length > 0 || end.listError !== null;
+    if (request.once || mayStillRun || isAskedToEnd(end, !('engine' in request.led))) return { grant, end };
     const isShort = performance.now() - startedAt < SHORTEST_TERM_MS;
     pauseMs = isShort ? Math.min(LONGEST_PAUSE_MS, Math.max(SHORTEST_TERM_MS, 2 * pauseMs)) : 0;
     await systemClock.sleep(pauseMs, holder.interruption());
@@ -63,13 +63,13 @@ async function term(
   request: LeadRequest,
   isFirst: boolean,
 ): Promise<{ readonly grant: LockGrant; readonly end: RunEnd }> {
-  // Processes started by --on-elected have this mark, so that they are ended if the leadership is lost.
-  const mark = randomUUID();
+  // Processes started by --on-elected belong to this tree, so that they are ended if the leadership is lost.
+  const tree = new ProcessTree();
   const { path, led, hasOwnGroup, suspendSignal, onElected, onLost } = request;
-  const workOf = (command: Command): GuardedWork => commandWork({ command, env: holder.env, hasOwnGroup, mark });
+  const workOf = (command: Command): GuardedWork => commandWork({ command, env: holder.env, hasOwnGroup, tree });
   const granted =
     'engine' in led
-      ? { work: await ledContainer(holder, request, led, { mark, isFirst }) }
+      ? { work: await ledContainer(holder, request, led, { tree, isFirst }) }
       : { work: workOf(led), command: led };
   const grant = await takeLock(holder, { ...request, contender: { kind: 'latch' } });
   const what = JSON.stringify('engine' in led ? led.name : led[0]);
@@ -82,7 +82,7 @@ async function term(
     throw error;
   });
   // This is also needed if the leadership was lost before the work was started.
-  if (end.loss !== null) killFamily({ hasOwnGroup: false, mark });
+  if (end.loss !== null) tree.kill();
   const ended = end.wasRevoked ? 'asked to resign' : `${what} has ended with exit code ${end.exitCode}`;
   const why = end.loss === null ? ended : `the leadership was lost (${end.loss})`;
   await letGo(holder, path, why, onLost);
@@ -95,7 +95,11 @@ async function letGo(holder: Holder, path: string, why: string, line: string | u
   holder.closeWatchdogs();
   holder.talk(`No longer the leader of "${path}": ${why}`);
   if (line !== undefined)
-    hook(holder, line, await runChild({ command: ['sh', '-c', line], env: { ...holder.env, ZKD_LOCK_PATH: path } }));
+    hook(
+      holder,
+      line,
+      await runChild({ command: ['/bin/sh', '-c', line], env: { ...holder.env, ZKD_LOCK_PATH: path } }),
+    );
 }
 
 /** Runs --on-elected. Returns how the term ended if it ended meanwhile, else undefined. */
@@ -107,7 +111,7 @@ async function announce(
 ): Promise<RunEnd | undefined> {
   if (line === undefined) return undefined;
   const end = await runWithLock(holder, grant, {
-    work: workOf(['sh', '-c', line]),
+    work: workOf(['/bin/sh', '-c', line]),
     what: '--on-elected',
     goesOn: true,
     onLeft:
@@ -129,7 +133,7 @@ async function ledContainer(
   holder: Holder,
   { path, sessionMs }: LeadRequest,
   { name, engine, engineOptions }: LedContainer,
-  { mark, isFirst }: { readonly mark: string; readonly isFirst: boolean },
+  { tree, isFirst }: { readonly tree: ProcessTree; readonly isFirst: boolean },
 ): Promise<GuardedWork> {
   const { checkLedContainer, awaitNotRunning, containerWork } = await import('./container-work.js');
   // Only an engine that has answered before is waited for.
@@ -162,7 +166,7 @@ async function ledContainer(
     await outlast(policy, () => awaitNotRunning(election, name, wait));
     await holder.sessions.close();
   }
-  return containerWork({ engine, container, engineOptions, mark, caution });
+  return containerWork({ engine, container, engineOptions, tree, caution });
 }
 
 /**

@@ -12,21 +12,23 @@ const WHY: Readonly<Record<NonNullable<RunEnd['loss']>, string>> = {
   unguarded: 'the watchdog process that stops the command in time has ended',
 };
 
+function describeOutcome({ left, listError }: Pick<RunEnd, 'left' | 'listError'>): string {
+  if (left.length > 0) return `zkd has no permission to end ${describeForeign(left)}, which is still running`;
+  if (listError === null) return 'the command was ended';
+  return `the command was ended, but processes that it started may still be running (${listError})`;
+}
+
 /** `command`: how the command ended, if one was started, and which of its processes could not be ended. */
 export function lostError(
   { path, node }: Acquired,
   loss: NonNullable<RunEnd['loss']>,
-  command?: Pick<RunEnd, 'exitCode' | 'left'>,
+  command?: Pick<RunEnd, 'exitCode' | 'left' | 'listError'>,
 ): ZkdError {
   const { left = [] } = command ?? {};
   const commandExitCode = left.length === 0 ? command?.exitCode : undefined;
-  const outcome =
-    left.length === 0
-      ? 'the command was ended'
-      : `zkd has no permission to end ${describeForeign(left)}, which is still running`;
   return new ZkdError(
     'lost',
-    `"${path}" was lost${command ? ` while the command ran, and ${outcome}` : ''}: ${WHY[loss]}`,
+    `"${path}" was lost${command ? ` while the command ran, and ${describeOutcome(command)}` : ''}: ${WHY[loss]}`,
     {
       details: {
         reason: loss,

@@ -53,6 +53,8 @@ interface RanToItsEnd extends ChildEnd {
    * is among them, `exitCode` is meaningless.
    */
   readonly left: readonly ForeignProcess[];
+  /** After the lock was lost: why the processes of the work could not be listed, so that some may still run. */
+  readonly listError: string | null;
   /** Whether processes started by the work are still running. This reads the list of all processes. */
   readonly leavesProcesses: () => boolean;
   readonly heldMs: number;
@@ -136,7 +138,9 @@ async function startAndStay(request: RunWhileHolding, passing: Passing): Promise
   if (typeof holding === 'string') return { ...NOT_STARTED, loss: holding, passedSignal: passing.last };
   try {
     const token = fencingToken(holding.czxid);
-    watchdog.tell({ kind: 'guard', target: work.target, rules: holding.rules, proof: holding.proof });
+    const { target, tree } = work;
+    watchdog.onMembers((members) => tree.remember(members));
+    watchdog.tell({ kind: 'guard', target, members: tree.known, rules: holding.rules, proof: holding.proof });
     await untilLost((signal) => request.prepare(signal).then(() => work.prepare?.(session, acquired)), holding);
     if (!holding.isProven()) return { ...NOT_STARTED, loss: await holding.lost, passedSignal: passing.last };
     const started = await work.start(holderVariables(session, acquired, token));
@@ -174,6 +178,7 @@ const NOT_STARTED = {
   startError: null,
   wasRevoked: false,
   left: [],
+  listError: null,
   leavesProcesses: () => false,
   heldMs: 0,
 } as const;
@@ -195,13 +200,17 @@ async function stay(
   // the loss first.
   if (loss === null && !holding.isProven())
     loss = await Promise.race([holding.lost, Promise.resolve('unproven' as const)]);
-  if (loss === null)
-    return { ...(await started.end), loss, wasRevoked, left: [], leavesProcesses: () => started.leavesProcesses() };
+  if (loss === null) {
+    const leavesProcesses = (): boolean => started.leavesProcesses();
+    return { ...(await started.end), loss, wasRevoked, left: [], listError: null, leavesProcesses };
+  }
   await endInTime(loss, request, holding, started);
   const end = isLeft(started) ? { exitCode: 0, startError: null } : await started.end;
   // This also kills processes that have left the process group.
   await started.kill();
-  return { ...end, loss, wasRevoked, left: started.foreign(), leavesProcesses: () => false };
+  const { listError } = request.work.tree;
+  const left = started.foreign();
+  return { ...end, loss, wasRevoked, left, listError, leavesProcesses: () => false };
 }
 
 function whyLost({ watchdog }: RunWhileHolding, holding: Holding): Promise<Loss> {

@@ -85,5 +85,7 @@ export async function runWithLock(
   // After a lost lock, the session is closed only when the remaining processes have been ended.
   if (!goesOn && end.loss === null) await holder.sessions.close();
   if (end.leavesProcesses()) holder.caution(onLeft);
+  else if (end.loss === null && work.tree.listError !== null)
+    holder.caution(`zkd cannot check whether ${what} has left processes running: ${work.tree.listError}`);
   return end;
 }

@@ -4,11 +4,12 @@
  * could be written by anybody.
  */
 import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { isUp, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
+import { isRunning, readOwnStart } from '../../runtime/process/process-end.js';
+import { signalCommand } from '../../runtime/process/process-group.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
 
@@ -31,6 +32,8 @@ interface Term {
   /** The process of zkd, if that is in no container. */
   readonly host: string;
   readonly pid: string;
+  /** Distinguishes that process from a later one with the same id. Earlier releases did not write it. */
+  readonly 'pid-start': string;
 }
 
 export interface Election {
@@ -65,6 +68,7 @@ export async function recordTerm(of: Election, { node }: Acquired): Promise<stri
     'guard-start': own?.startedAt ?? '',
     host: findOwnContainerId() ? '' : hostname(),
     pid: String(process.pid),
+    'pid-start': readOwnStart() ?? '',
   };
   const name = `zkd.term.${randomUUID()}`;
   const labels = Object.entries<string>({ ...term }).map(([key, value]) => [`${LABEL}.${key}`, value] as const);
@@ -89,13 +93,23 @@ export async function findAbandoned(of: Election): Promise<ContainerDetails[]> {
   return (await Promise.all(found)).flat();
 }
 
+/** Whether the zkd process that recorded the term still runs on this machine. */
+function isLeaderRunning(read: (key: keyof Term) => string): boolean {
+  const pid = Number(read('pid'));
+  // Other numbers stand for process groups.
+  if (!Number.isInteger(pid) || pid < 1) return false;
+  if (read('pid-start') !== '') return isRunning({ pid, startedAt: read('pid-start') });
+  // Without a start time, a process of another user is more likely to have reused the id.
+  return signalCommand({ pid, hasOwnGroup: false }, 0) && isRunning({ pid, startedAt: null });
+}
+
 async function isOver(of: Election, read: (key: keyof Term) => string): Promise<boolean> {
   if (read('guard')) {
     const guard = await of.engine.findContainer(read('guard'));
     if (!guard || !isUp(guard) || guard.startedAt !== read('guard-start')) return true;
     // A zkd that runs stops its container itself. It may lead in the ensemble from whose backup this one was made.
     if (guard.state === 'running') return false;
-  } else if (read('host') === hostname() && existsSync(`/proc/${read('pid')}/exe`)) return false;
+  } else if (read('host') === hostname() && isLeaderRunning(read)) return false;
   const session = await of.session();
   await session.sync('/');
   const isSameElection = read('container') === of.container || read('election') === (await identify(of));

@@ -1,8 +1,10 @@
 /**
- * Finds the local process that listens on a TCP port, from Linux's /proc. Finds none on other systems or without
- * permission.
+ * Finds the local process that listens on a TCP port, from Linux's /proc or else with lsof, which macOS includes. Finds
+ * none without permission.
  */
 import { readdir, readFile, readlink } from 'node:fs/promises';
+import { hasProc } from './process-table.js';
+import { runHelper } from './run-helper.js';
 
 export interface ListeningProcess {
   readonly pid: number;
@@ -10,6 +12,7 @@ export interface ListeningProcess {
 }
 
 const LISTEN = '0A';
+const LSOF_TIMEOUT_MS = 3000;
 
 async function listeningInodes(port: number): Promise<ReadonlySet<string>> {
   const tables = await Promise.all(
@@ -28,7 +31,20 @@ async function listeningInodes(port: number): Promise<ReadonlySet<string>> {
 }
 
 /** Returns the first process that has a listening socket on the port, or undefined. */
-export async function findListeningProcess(port: number): Promise<ListeningProcess | undefined> {
+export function findListeningProcess(port: number): Promise<ListeningProcess | undefined> {
+  return hasProc() ? findInProc(port) : findWithLsof(port);
+}
+
+async function findWithLsof(port: number): Promise<ListeningProcess | undefined> {
+  const env = { PATH: ['/usr/sbin', '/usr/bin', process.env['PATH']].filter(Boolean).join(':') };
+  // With -F, each line is one field, and its first letter says which.
+  const command = ['lsof', '-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fpc'] as const;
+  const { stdout } = await runHelper(command, { timeoutMs: LSOF_TIMEOUT_MS, env });
+  const [, pid, name = ''] = /^p(\d+)\nc(.*)$/m.exec(stdout) ?? [];
+  return pid === undefined ? undefined : { pid: Number(pid), command: name };
+}
+
+async function findInProc(port: number): Promise<ListeningProcess | undefined> {
   const inodes = await listeningInodes(port);
   if (inodes.size === 0) return undefined;
   const pids = (await readdir('/proc').catch(() => [])).filter((name) => /^\d+$/.test(name));

@@ -1,55 +1,52 @@
-/** Waits for the end of a process that is not a child of this one. */
-import { readFileSync } from 'node:fs';
+/** Checks whether a process that is not a child of this one has ended. */
 import { pause } from '../async/pause.js';
+import type { ProcessInfo, ProcessTable } from './process-info.js';
+import { processTable } from './process-table.js';
 
-const BETWEEN_LOOKS_MS = 200;
+const POLL_MS = 200;
 
 /** Resolves when no process with this id runs, or when `signal` aborts. */
 export async function processEnds(pid: number, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted && isAlive(pid)) await pause(BETWEEN_LOOKS_MS, signal);
+  while (!signal.aborted && isAlive(pid)) await pause(POLL_MS, signal);
 }
 
+/** Whether a process with this id runs. A zombie does not: many parents never wait for their children. */
+export const isAlive = (pid: number): boolean => isRunning({ pid, startedAt: null });
+
 /**
- * Returns false also for a zombie: a process that has ended while its parent has not waited for it, as many parents
- * never do.
+ * Whether the process with this id and start time runs; with a null `startedAt`, any process with the id counts. If the
+ * table has no information about an id that is in use, the process counts as running.
  */
-export function isAlive(pid: number): boolean {
+export function isRunning(
+  { pid, startedAt }: { readonly pid: number; readonly startedAt: string | null },
+  table: ProcessTable = processTable(),
+): boolean {
+  if (!isIdInUse(pid)) return false;
+  const found = findOrUnknown(pid, table);
+  // The process may also have ended a moment ago.
+  if (found === undefined) return isIdInUse(pid);
+  return !found.hasEnded && (startedAt === null || startedAt === found.startedAt);
+}
+
+/** Returns the start time of this process for a later {@link isRunning}, or null if it cannot be read. */
+export function readOwnStart(): string | null {
+  return findOrUnknown(process.pid, processTable())?.startedAt ?? null;
+}
+
+/** Whether a process has this id, or a process group if the id is negative. Zombies count. */
+export function isIdInUse(id: number): boolean {
   try {
-    process.kill(pid, 0);
+    process.kill(id, 0);
+    return true;
   } catch (error) {
     // The process exists but belongs to another user.
-    if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
-  return readStat(pid)?.hasEnded !== true;
 }
 
-export interface ProcessStat {
-  /** Name of the program, at most 15 characters. */
-  readonly name: string;
-  readonly hasEnded: boolean;
-  readonly parent: number;
-  readonly group: number;
-  /** In ticks since the machine's start. Distinguishes the process from a later one with the same id. */
-  readonly startedAt: string;
-}
-
-/**
- * Reads what Linux knows of a process (proc(5)). The name may contain any character, including brackets. Returns
- * undefined on other systems, and if there is no such process.
- */
-export function readStat(pid: number): ProcessStat | undefined {
+function findOrUnknown(pid: number, table: ProcessTable): ProcessInfo | undefined {
   try {
-    const text = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const nameEnd = text.lastIndexOf(')');
-    const fields = text.slice(nameEnd + 2).split(' ');
-    const [state = '', parent, group] = fields;
-    return {
-      name: text.slice(text.indexOf('(') + 1, nameEnd),
-      hasEnded: state === 'Z' || state === 'X',
-      parent: Number(parent),
-      group: Number(group),
-      startedAt: fields[19] ?? '',
-    };
+    return table.find(pid);
   } catch {
     return undefined;
   }

@@ -1,6 +1,6 @@
 /** Runs a user's command that gets the signals of this process. */
 import { passSignals } from './passed-signals.js';
-import { signalCommand } from './process-family.js';
+import { signalCommand } from './process-group.js';
 import { startChild, type ChildEnd, type ChildStart } from './run-child.js';
 
 /** The third signal within seconds kills it. Without a group of its own, it gets Ctrl-C from the terminal. */

@@ -1,13 +1,17 @@
 /** Starts the watchdog process of src/watchdog.ts and talks to it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { ZkdError } from '../../errors.js';
 import { keptFromChildren } from '../process/kept-from-children.js';
-import { FAMILY_VARIABLE } from '../process/process-family.js';
-import type { WatchdogMessage } from './watchdog-messages.js';
+import { MARK_VARIABLE, type ProcessIdentity } from '../process/process-info.js';
+import { INDEPENDENT } from '../process/process-tree.js';
+import type { WatchdogMessage, WatchdogReport } from './watchdog-messages.js';
 
 const PROGRAM = fileURLToPath(new URL('../../watchdog.js', import.meta.url));
+
+type MembersListener = (members: readonly ProcessIdentity[]) => void;
 
 export interface Watchdog {
   /** Resolves when the watchdog asks the guarded work to end. */
@@ -15,18 +19,20 @@ export interface Watchdog {
   /** Resolves when the watchdog has ended or could not be started. Guarded work must not continue without it. */
   readonly gone: Promise<void>;
   tell(message: WatchdogMessage): void;
+  /** Sets the listener for the members of the process tree that the watchdog finds. It replaces an earlier one. */
+  onMembers(listener: MembersListener): void;
   /** Ends the watchdog. It first ends the work it still guards. */
   close(): void;
 }
 
 /**
  * Starts a process that outlives this one. It has its own session, so that it survives when the processes of a terminal
- * or job are ended. It has no family mark, so that no other watchdog kills it.
+ * or job are ended. It belongs to no process tree, so that no other watchdog kills it.
  */
 export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
   const child = spawn(process.execPath, [PROGRAM], {
     stdio: ['pipe', 'pipe', 'ignore', ...keptFromChildren()],
-    env: { ...env, [FAMILY_VARIABLE]: undefined },
+    env: { ...env, [MARK_VARIABLE]: INDEPENDENT },
     cwd: '/',
     detached: true,
   });
@@ -36,8 +42,14 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
     () => undefined,
   );
   if (!stdin || !stdout) throw new ZkdError('failure', 'The watchdog has no pipes');
-  // The watchdog writes nothing else to its stdout.
-  const ending = new Promise<void>((resolve) => stdout.once('data', () => resolve()));
+  let onMembers: MembersListener | undefined;
+  const ending = new Promise<void>((resolve) => {
+    createInterface({ input: stdout }).on('line', (line) => {
+      const report = parseReport(line);
+      if (report?.kind === 'ending') resolve();
+      if (report?.kind === 'members') onMembers?.(report.members);
+    });
+  });
   // `gone` reports the end of the watchdog.
   stdin.on('error', () => undefined);
   child.unref();
@@ -46,6 +58,18 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
     ending,
     gone,
     tell: (message) => void stdin.write(`${JSON.stringify(message)}\n`),
+    onMembers(listener) {
+      onMembers = listener;
+    },
     close: () => void stdin.end(),
   };
+}
+
+/** Returns undefined for an incomplete line, which a killed watchdog can leave. */
+function parseReport(line: string): WatchdogReport | undefined {
+  try {
+    return JSON.parse(line) as WatchdogReport;
+  } catch {
+    return undefined;
+  }
 }

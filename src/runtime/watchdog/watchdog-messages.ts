@@ -1,4 +1,5 @@
-/** The messages that zkd sends to its watchdog. */
+/** The messages between zkd and its watchdog. */
+import type { ProcessIdentity } from '../process/process-info.js';
 import type { DeadlineRules } from './deadline.js';
 import type { Moment } from '../text/moment.js';
 
@@ -10,13 +11,20 @@ interface EngineOptions {
 }
 
 export type WatchedTarget =
-  /** A command that is about to be started, with the mark of its process family. */
+  /** A command that is about to be started, with the mark of its process tree. */
   | { readonly kind: 'process'; readonly hasOwnGroup: boolean; readonly mark: string }
   /** A container on the engine that these options select, with the mark of the processes that are ended with it. */
   | { readonly kind: 'container'; readonly id: string; readonly engine: EngineOptions; readonly mark: string };
 
 export type WatchdogMessage =
-  | { readonly kind: 'guard'; readonly target: WatchedTarget; readonly rules: DeadlineRules; readonly proof: Moment }
+  /** `members`: processes of the target's tree that are already running. */
+  | {
+      readonly kind: 'guard';
+      readonly target: WatchedTarget;
+      readonly members?: readonly ProcessIdentity[];
+      readonly rules: DeadlineRules;
+      readonly proof: Moment;
+    }
   /** The command has started with this process id. */
   | { readonly kind: 'started'; readonly pid: number }
   /** `rules`: the deadline rules from now on; they may have changed. */
@@ -25,3 +33,10 @@ export type WatchdogMessage =
   | { readonly kind: 'end'; readonly graceMs: number }
   /** The work has ended. */
   | { readonly kind: 'over' };
+
+/** What the watchdog reports to zkd. */
+export type WatchdogReport =
+  /** The watchdog is about to end the work. */
+  | { readonly kind: 'ending' }
+  /** The current members of the process tree. zkd may not be able to find them once their parents have ended. */
+  | { readonly kind: 'members'; readonly members: readonly ProcessIdentity[] };

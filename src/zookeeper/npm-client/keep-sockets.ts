@@ -15,7 +15,7 @@ const FIRST = 3;
  * Returns `/dev/null` for each socket that a child would inherit. A child with a copy of the socket would keep the
  * connection open after its loss. The event loop of this process would then still get its events, under a number that
  * already belongs to another socket, and no session of this process could reconnect. Returns an empty list without
- * `/proc`.
+ * `/proc`: on macOS, Node closes all other descriptors when it starts a child.
  */
 export function keepSockets(): Kept {
   const inherited = openDescriptors().filter(isInheritedSocket);

@@ -60,6 +60,7 @@ const NO_PROCESS = 2 ** 30;
 
 it.each<[string, Partial<ProcessOwner> | undefined, string[]]>([
   ['has ended', { pid: NO_PROCESS }, []],
+  ['runs, and has stored no start time', { startedAt: null }, ['zk']],
   ['was in a container that is gone', { namespace: 'other', container: 'f'.repeat(64) }, []],
   ['runs', {}, ['zk']],
   ['is on another machine', { pid: NO_PROCESS, boot: 'other', isEngineHost: false }, ['zk']],

@@ -1,9 +1,9 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { isAlive } from '../../../src/runtime/process/process-end.js';
+import { isAlive, readOwnStart } from '../../../src/runtime/process/process-end.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { createLockWorld, enqueue, type LockWorld } from '../../support/worlds/lock-world.js';
@@ -30,6 +30,8 @@ beforeEach(async () => {
 
 const run = (argv: readonly string[], options?: RunOptions) => world.run('leader:run', [PATH, ...argv], options);
 const readResult = async () => JSON.parse(await readFile(result, 'utf8')) as unknown;
+
+const THIS_PROCESS = { host: hostname(), pid: String(process.pid) };
 
 describe('leader run', () => {
   it('runs one term with --once, its lines around it, and ends as the command does', async () => {
@@ -183,6 +185,9 @@ describe('leader run --container', () => {
     ['of another path', { path: '/other', guard: 'gone' }, 'running'],
     ['that was started again since', { after: '2020-01-01T00:00:00.000Z' }, 'running'],
     ['whose znode exists', { node: PATH }, 'running'],
+    ['whose zkd process still runs', { ...THIS_PROCESS, 'pid-start': readOwnStart() ?? '' }, 'running'],
+    ['whose zkd process of an earlier release still runs', THIS_PROCESS, 'running'],
+    ['whose process id has been reused', { ...THIS_PROCESS, 'pid-start': 'earlier' }, 'exited'],
     ['whose zkd still runs', { guard: 'left', 'guard-start': 'now' }, 'running'],
   ])('finds the container of an earlier term %s', async (_, differing, state) => {
     const { engine, znodes } = world;

@@ -4,6 +4,7 @@
  */
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
+import { LIKE_MACOS } from '../../support/machines/like-macos.js';
 import { isRoot } from '../../support/machines/machine.js';
 import { docker, succeed, useEnsembles } from '../../support/story.js';
 import { startContainerWithZkd, type ZkdContainer } from '../../support/machines/zkd-container.js';
@@ -24,26 +25,32 @@ beforeAll(async () => {
 const kill = (signal: string, pid = ''): Promise<string> =>
   docker('exec', job.name, 'sh', '-c', `kill -${signal} ${pid}`);
 
+const WITHOUT_PROC = ['env', `NODE_OPTIONS=${LIKE_MACOS.NODE_OPTIONS}`];
+
 it.each([
-  ['lock run', ['lock', 'run', '/foreign/lock', '--']],
-  ['leader run', ['leader', 'run', '/foreign/leader', '--']],
-  ['config exec', ['config', 'exec', 'foreign', '--']],
-])('%s tells soon that it cannot end them, and does not hang, nor claim that it has ended them', async (_, args) => {
-  const shell = ['sh', '-c', '"$@" & echo "zkd is $!" >&2; wait $!; echo "exit code $?" >&2; read end', 'sh'];
-  const command = [...shell, ...job.program, ...args, ...SUDO, 'sleep', '600'];
-  const running = execa('docker', ['exec', '--interactive', '--user', USER, job.name, ...command], { reject: false });
-  let said = '';
-  running.stderr.on('data', (text: Buffer) => (said += text.toString()));
-  await expect.poll(() => said).toContain('start zkd as root');
-  for (let count = 1; count <= 3; count += 1) {
-    await kill('TERM', /zkd is (\d+)/.exec(said)?.[1]);
-    await expect.poll(() => said.split('SIGTERM cannot be passed on').length).toBeGreaterThan(count);
-  }
-  await expect.poll(() => said).toContain('exit code 143');
-  expect(said).toContain('Error: SIGTERM was received 3 times: zkd exits, and the command keeps running');
-  const pid = /no permission to signal process (\d+) \("sleep" as root\)/.exec(said)?.[1];
-  expect(await docker('exec', job.name, 'cat', `/proc/${pid}/stat`)).toContain('(sleep) S');
-  await kill('KILL', pid);
-  running.stdin.end();
-  await running;
-});
+  ['lock run', [], ['lock', 'run', '/foreign/lock', '--']],
+  ['lock run without /proc', WITHOUT_PROC, ['lock', 'run', '/foreign/no-proc', '--']],
+  ['leader run', [], ['leader', 'run', '/foreign/leader', '--']],
+  ['config exec', [], ['config', 'exec', 'foreign', '--']],
+])(
+  '%s tells soon that it cannot end them, and does not hang, nor claim that it has ended them',
+  async (_, env, args) => {
+    const shell = ['sh', '-c', '"$@" & echo "zkd is $!" >&2; wait $!; echo "exit code $?" >&2; read end', 'sh'];
+    const command = [...shell, ...env, ...job.program, ...args, ...SUDO, 'sleep', '600'];
+    const running = execa('docker', ['exec', '--interactive', '--user', USER, job.name, ...command], { reject: false });
+    let said = '';
+    running.stderr.on('data', (text: Buffer) => (said += text.toString()));
+    await expect.poll(() => said).toContain('start zkd as root');
+    for (let count = 1; count <= 3; count += 1) {
+      await kill('TERM', /zkd is (\d+)/.exec(said)?.[1]);
+      await expect.poll(() => said.split('SIGTERM cannot be passed on').length).toBeGreaterThan(count);
+    }
+    await expect.poll(() => said).toContain('exit code 143');
+    expect(said).toContain('Error: SIGTERM was received 3 times: zkd exits, and the command keeps running');
+    const pid = /no permission to signal process (\d+) \("sleep" as root\)/.exec(said)?.[1];
+    expect(await docker('exec', job.name, 'cat', `/proc/${pid}/stat`)).toContain('(sleep) S');
+    await kill('KILL', pid);
+    running.stdin.end();
+    await running;
+  },
+);

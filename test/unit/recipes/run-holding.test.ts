@@ -4,6 +4,7 @@ import { fencingToken, runWhileHolding, type RunWhileHolding } from '../../../sr
 import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
 import { REVOKED } from '../../../src/recipes/inspect/contender.js';
 import { describeForeign, type ForeignProcess } from '../../../src/runtime/process/foreign-processes.js';
+import { ProcessTree } from '../../../src/runtime/process/process-tree.js';
 import type { ChildEnd } from '../../../src/runtime/process/run-child.js';
 import type { WatchdogMessage } from '../../../src/runtime/watchdog/watchdog-messages.js';
 import { Contention, LOCK, settled } from '../../support/worlds/fake-contention.js';
@@ -70,10 +71,12 @@ async function running(
       ending: new Promise((resolve) => (warn = resolve)),
       gone: new Promise((resolve) => (vanish = resolve)),
       tell: ({ kind }) => void messages.push(kind),
+      onMembers: () => undefined,
       close: () => undefined,
     },
     work: {
       target: { kind: 'process', hasOwnGroup: true, mark: 'm' },
+      tree: new ProcessTree('m'),
       async start(given) {
         variables = given;
         return started;

@@ -1,0 +1,64 @@
+/** Reads the process table from Linux's `/proc` (proc(5)). */
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { MARK_VARIABLE, type ProcessInfo, type ProcessTable } from './process-info.js';
+
+export const procTable: ProcessTable = {
+  hidesEnvironments: false,
+  list({ since } = {}) {
+    const all = readdirSync('/proc').map(Number).filter(Number.isInteger);
+    const pids = since === undefined ? all : startedSince(since, all);
+    return pids.flatMap((pid) => readProcess(pid) ?? []);
+  },
+  find: readProcess,
+};
+
+/** Selects the ids from `first` to the newest one. Linux assigns ascending ids, and starts again after the highest. */
+function startedSince(first: number, pids: readonly number[]): readonly number[] {
+  const last = Number(readText('/proc/loadavg')?.split(' ')[4]);
+  if (!Number.isInteger(last)) return pids;
+  if (first <= last) return pids.filter((pid) => first <= pid && pid <= last);
+  return pids.filter((pid) => first <= pid || pid <= last);
+}
+
+function readProcess(pid: number): ProcessInfo | undefined {
+  const text = readText(`/proc/${pid}/stat`);
+  if (text === undefined) return undefined;
+  // The name may contain any character, including brackets.
+  const nameEnd = text.lastIndexOf(')');
+  const fields = text.slice(nameEnd + 2).split(' ');
+  const [state, parent, group] = fields;
+  return {
+    pid,
+    name: text.slice(text.indexOf('(') + 1, nameEnd),
+    hasEnded: state === 'Z' || state === 'X',
+    parent: Number(parent),
+    group: Number(group),
+    startedAt: fields[19] ?? '',
+    readUid: () => readUid(pid),
+    readMarks: () => readMarks(pid),
+  };
+}
+
+function readUid(pid: number): number | undefined {
+  try {
+    return statSync(`/proc/${pid}`).uid;
+  } catch {
+    return undefined;
+  }
+}
+
+function readMarks(pid: number): string[] {
+  const prefix = `${MARK_VARIABLE}=`;
+  const environment = readText(`/proc/${pid}/environ`)?.split('\0') ?? [];
+  const variable = environment.find((entry) => entry.startsWith(prefix));
+  return variable?.slice(prefix.length).split(' ') ?? [];
+}
+
+/** Returns undefined if the process has ended or belongs to another user. */
+function readText(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return undefined;
+  }
+}
