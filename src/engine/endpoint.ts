@@ -24,6 +24,8 @@ export interface EndpointOptions {
 export interface Machine {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly home: string;
+  /** Default: the system that zkd runs on. */
+  readonly platform?: NodeJS.Platform;
   /** Returns the text of a file, or undefined if it does not exist. May throw if it is unreadable. */
   readFile(path: string): string | undefined;
   exists(path: string): boolean;
@@ -59,6 +61,7 @@ export interface EngineConnection {
 
 const DEFAULT_SOCKET = '/var/run/docker.sock';
 const PODMAN_SOCKET = '/run/podman/podman.sock';
+const WINDOWS_PIPE = '//./pipe/docker_engine';
 
 /**
  * Selects the engine. Throws a ZkdError `usage` for an unknown context, an unreadable docker configuration or a
@@ -78,7 +81,8 @@ export function resolveEndpoint(options: EndpointOptions, machine: Machine): Eng
 }
 
 function fromDefaultSocket(machine: Machine): EngineConnection {
-  const { env, home } = machine;
+  const { env, home, platform = process.platform } = machine;
+  if (platform === 'win32') return unixConnection(WINDOWS_PIPE, 'default pipe', `npipe://${WINDOWS_PIPE}`);
   const rootless = [
     ...(env['XDG_RUNTIME_DIR'] ? [join(env['XDG_RUNTIME_DIR'], 'docker.sock')] : []),
     join(home, '.docker/run/docker.sock'),

@@ -2,6 +2,10 @@
 import net from 'node:net';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 
+function refuseConnection(this: net.Socket): net.Socket {
+  return this.destroy(Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' }));
+}
+
 /**
  * Replaces listening for a whole file, also for what it prepares before its tests; answers the set of taken ports,
  * emptied before each test.
@@ -10,6 +14,7 @@ export function useFakeHostPorts(): Set<number> {
   const taken = new Set<number>();
   // oxlint-disable-next-line typescript/unbound-method -- put back as it was
   const listen = net.Server.prototype.listen;
+  let connect: net.Socket['connect'];
   beforeEach(() => taken.clear());
   beforeAll(() => {
     net.Server.prototype.listen = function (this: net.Server, ...args: unknown[]) {
@@ -21,9 +26,14 @@ export function useFakeHostPorts(): Set<number> {
       });
       return this;
     } as typeof listen;
+    // oxlint-disable-next-line typescript/unbound-method -- put back as it was
+    connect = net.Socket.prototype.connect;
+    // On other systems, the port probe also tries to connect.
+    if (process.platform !== 'linux') net.Socket.prototype.connect = refuseConnection;
   });
   afterAll(() => {
     net.Server.prototype.listen = listen;
+    net.Socket.prototype.connect = connect;
   });
   return taken;
 }

@@ -53,6 +53,8 @@ export type TlsFlagValues = { readonly [Name in `${Prefix}-${Part}`]?: string | 
 export const hasTls = (flags: TlsFlagValues, prefix: Prefix): boolean =>
   PARTS.some((part) => part !== 'passphrase-file' && flags[`${prefix}-${part}`] !== undefined);
 
+const SYSTEM_CAS = process.platform === 'darwin' ? '/etc/ssl/cert.pem' : '/etc/ssl/certs/ca-certificates.crt';
+
 /** Returns undefined for a connection without TLS. */
 export async function readTls(
   flags: TlsFlagValues,
@@ -66,7 +68,7 @@ export async function readTls(
       'usage',
       `TLS needs --${prefix}-ca, with the authorities that sign the certificates of the servers`,
       {
-        suggestions: [`--${prefix}-ca /etc/ssl/certs/ca-certificates.crt, for those that this system trusts`],
+        suggestions: [`--${prefix}-ca ${SYSTEM_CAS}, for those that this system trusts`],
       },
     );
   }

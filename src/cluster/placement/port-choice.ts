@@ -3,13 +3,13 @@
  * change at every restart.
  */
 import { createHash } from 'node:crypto';
-import { createServer } from 'node:net';
 import { isUp, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { memberIds, membershipOf, type MemberSource, type Ports } from '../model/members.js';
 import { LABEL } from '../model/names.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { explainPortTaken } from './port-owner.js';
+import { canListen, isPortFree } from './port-probe.js';
 import { sharesHostNetwork } from '../observe/reach.js';
 import type { Settings } from '../model/settings.js';
 
@@ -79,7 +79,7 @@ async function portCheck(
   // If the engine runs elsewhere, ports of this machine or of zkd's own container do not matter. The engine reports
   // conflicts when a container starts.
   const isLocal = sharesHostNetwork({ endpoint: engine.endpoint, ownContainer });
-  return async (port) => !taken.has(port) && (!isLocal || (await canListen(bind, port)));
+  return async (port) => !taken.has(port) && (!isLocal || (await isPortFree(bind, port)));
 }
 
 /**
@@ -190,23 +190,4 @@ export async function portsOfUnstarted(
 export async function checkBindAddress(engine: Engine, bind: string): Promise<void> {
   const ownContainer = await engine.findOwnContainer();
   if (sharesHostNetwork({ endpoint: engine.endpoint, ownContainer })) await canListen(bind, 0);
-}
-
-/**
- * Whether a process can listen on this port now. Rejects with `usage` if the address does not belong to this machine.
- */
-function canListen(host: string, port: number): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EADDRNOTAVAIL') return resolve(error.code !== 'EADDRINUSE' && error.code !== 'EACCES');
-      reject(
-        new ZkdError('usage', `Bind address ${host} is not an address of this machine`, {
-          cause: error,
-          suggestions: ['--bind 127.0.0.1'],
-        }),
-      );
-    });
-    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(true)));
-  });
 }

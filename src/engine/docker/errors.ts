@@ -7,6 +7,7 @@ import { ZkdError, messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { EngineErrorReason } from '../../reasons.js';
 import type { EngineEndpoint } from '../engine.js';
+import { suggestEngineStart, suggestPortLookup, suggestSocketAccess } from './host-commands.js';
 
 /** The engine's refusal of a request. Internal to the adapter: {@link toZkdError} translates it. */
 export class EngineRefusal extends Error {
@@ -26,6 +27,8 @@ export interface Attempt {
   readonly endpoint: EngineEndpoint;
   /** The reason for every refusal of this operation, except if the disk is full or the engine is unreachable. */
   readonly reason?: EngineErrorReason;
+  /** The system that suggested commands are for. Default: this one. */
+  readonly platform?: NodeJS.Platform;
 }
 
 const EXIT_CODES: Readonly<Record<EngineErrorReason, ExitCodeName>> = {
@@ -137,7 +140,8 @@ export function takenPort(words: string): { address?: string; port?: number } {
   return { ...(address === '' ? {} : { address }), port: Number(found[2]) };
 }
 
-function refusal(error: EngineRefusal, { what, endpoint, reason: wanted }: Attempt): ZkdError {
+function refusal(error: EngineRefusal, attempt: Attempt): ZkdError {
+  const { what, reason: wanted } = attempt;
   const found = reasonOf(error.words);
   const reason = wanted !== undefined && found !== 'disk-full' && found !== 'unreachable' ? wanted : found;
   const details: Record<string, unknown> = { reason, engine: error.words };
@@ -151,7 +155,7 @@ function refusal(error: EngineRefusal, { what, endpoint, reason: wanted }: Attem
   return new ZkdError(EXIT_CODES[reason], withShortIds(message), {
     cause: error,
     details,
-    suggestions: suggestions(reason, details, endpoint),
+    suggestions: suggestions(reason, details, attempt),
   });
 }
 
@@ -160,7 +164,8 @@ function withShortIds(text: string): string {
   return text.replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1');
 }
 
-function connectionError(error: unknown, { what, endpoint }: Attempt): ZkdError {
+function connectionError(error: unknown, attempt: Attempt): ZkdError {
+  const { what, endpoint } = attempt;
   const code = errorCode(error);
   const denied = code === 'EACCES' || code === 'EPERM';
   const reason: EngineErrorReason = denied ? 'permission-denied' : 'unreachable';
@@ -179,7 +184,7 @@ function connectionError(error: unknown, { what, endpoint }: Attempt): ZkdError 
   return new ZkdError(EXIT_CODES[reason], message, {
     cause: error,
     details,
-    suggestions: suggestions(reason, details, endpoint),
+    suggestions: suggestions(reason, details, attempt),
   });
 }
 
@@ -220,13 +225,13 @@ function sshLogin(url: string): string {
 function suggestions(
   reason: EngineErrorReason,
   details: Readonly<Record<string, unknown>>,
-  endpoint: EngineEndpoint,
+  { endpoint, platform = process.platform }: Attempt,
 ): string[] {
   switch (reason) {
     case 'unreachable':
       if (endpoint.kind === 'unix')
         return [
-          'sudo systemctl start docker',
+          suggestEngineStart(endpoint.url, platform),
           'docker context ls',
           'Name another engine with --docker-host or --context',
         ];
@@ -237,10 +242,10 @@ function suggestions(
         'Name another engine with --docker-host or --context',
       ];
     case 'permission-denied':
-      return endpoint.kind === 'unix' ? ['sudo usermod -aG docker "$USER"', 'newgrp docker'] : ['docker context ls'];
+      return endpoint.kind === 'unix' ? suggestSocketAccess(platform) : ['docker context ls'];
     case 'port-taken':
       return typeof details['port'] === 'number'
-        ? [`docker ps --filter publish=${details['port']}`, `ss -ltnp "sport = :${details['port']}"`]
+        ? [`docker ps --filter publish=${details['port']}`, suggestPortLookup(details['port'], platform)]
         : [];
     case 'subnet-taken':
       return ['docker network ls'];

@@ -191,10 +191,45 @@ describe('a connection that fails', () => {
     ).toContain('ssh is not installed');
   });
 
+  it.each<[NodeJS.Platform, string, string]>([
+    ['darwin', '/Users/ann/.docker/run/docker.sock', 'open -a Docker'],
+    ['darwin', '/Users/ann/.colima/default/docker.sock', 'colima start'],
+    ['darwin', '/Users/ann/.config/colima/work/docker.sock', 'colima start --profile work'],
+    ['darwin', '/Users/ann/.orbstack/run/docker.sock', 'orb start'],
+    ['darwin', '/Users/ann/.rd/docker.sock', 'rdctl start'],
+    ['darwin', '/var/folders/x/T/podman/podman-machine-default-api.sock', 'podman machine start'],
+    ['darwin', '/Users/ann/.local/share/containers/podman/machine/podman.sock', 'podman machine start'],
+    [
+      'darwin',
+      '/var/run/docker.sock',
+      'Start your container engine: "open -a Docker", "colima start", "orb start" or "podman machine start"',
+    ],
+    ['win32', '//./pipe/docker_engine', 'Start your container engine, for example Docker Desktop'],
+    ['linux', '/home/ann/.docker/desktop/docker.sock', 'systemctl --user start docker-desktop'],
+    ['linux', '/run/user/1000/docker.sock', 'systemctl --user start docker'],
+    ['linux', '/run/user/1000/podman/podman.sock', 'systemctl --user start podman.socket'],
+    ['linux', '/run/podman/podman.sock', 'sudo systemctl start podman.socket'],
+  ])('on %s suggests how to start the engine at %s', (platform, socket, suggestion) => {
+    const cause = Object.assign(new Error('x'), { code: 'ENOENT' });
+    const stopped: EngineEndpoint = { ...endpoint, kind: 'unix', url: `unix://${socket}` };
+    expect(toZkdError(cause, { ...attempt, platform, endpoint: stopped }).suggestions[0]).toBe(suggestion);
+  });
+
+  it('suggests no Linux commands on macOS', () => {
+    const onMac = { ...attempt, platform: 'darwin' } as const;
+    const denied = toZkdError(Object.assign(new Error('x'), { code: 'EACCES' }), onMac);
+    expect(denied.suggestions[0]).toBe('Run zkd as the user who started the container engine');
+    const taken = toZkdError(
+      new EngineRefusal(500, 'Bind for 127.0.0.1:2181 failed: port is already allocated'),
+      onMac,
+    );
+    expect(taken.suggestions).toContain('lsof -nP -iTCP:2181 -sTCP:LISTEN');
+  });
+
   it('suggests what fits the kind of engine', () => {
     const cause = Object.assign(new Error('x'), { code: 'ECONNREFUSED' });
     const of = (kind: EngineEndpoint['kind'], url: string): string =>
-      toZkdError(cause, { ...attempt, endpoint: { ...endpoint, kind, url } }).suggestions[0] ?? '';
+      toZkdError(cause, { ...attempt, platform: 'linux', endpoint: { ...endpoint, kind, url } }).suggestions[0] ?? '';
     expect(of('unix', 'unix:///x')).toContain('systemctl start docker');
     expect(of('tcp', 'tcp://far:2376')).toContain('DOCKER_TLS_VERIFY');
     expect(of('ssh', 'ssh://ann@far')).toBe('ssh ann@far docker version');

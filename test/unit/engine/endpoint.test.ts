@@ -8,15 +8,22 @@ const HOME = '/home/ann';
 const SYSTEM_SOCKET = '/var/run/docker.sock';
 
 interface Given extends EndpointOptions {
+  readonly platform?: NodeJS.Platform;
   readonly env?: Record<string, string>;
   readonly files?: Record<string, string>;
 }
 
-function resolve({ env = {}, files = { [SYSTEM_SOCKET]: '' }, ...options }: Given = {}): EngineConnection {
+function resolve({
+  platform = 'linux',
+  env = {},
+  files = { [SYSTEM_SOCKET]: '' },
+  ...options
+}: Given = {}): EngineConnection {
   const paths = Object.keys(files);
   return resolveEndpoint(options, {
     env,
     home: HOME,
+    platform,
     readFile: (path) => files[path],
     exists: (path) => paths.includes(path),
     list: (folder) => [
@@ -241,4 +248,8 @@ describe('a docker configuration that cannot be used', () => {
       );
     }
   });
+});
+
+it("the default engine on Windows is Docker's named pipe", () => {
+  expect(resolve({ platform: 'win32' }).transport).toEqual({ kind: 'unix', socketPath: '//./pipe/docker_engine' });
 });
