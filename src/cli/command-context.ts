@@ -18,6 +18,7 @@ export type Input = TerminalFacts['stdin'] &
 
 export interface CommandContext {
   readonly env: NodeJS.ProcessEnv;
+  readonly platform: NodeJS.Platform;
   readonly stdin: Input;
   readonly stdout: Output;
   readonly stderr: Output;
@@ -41,6 +42,7 @@ export function contextOf(config: object): CommandContext {
   const replaced = (config as { options?: { [CONTEXT]?: Partial<CommandContext> } }).options?.[CONTEXT];
   return {
     env: process.env,
+    platform: process.platform,
     stdin: process.stdin,
     stdout: process.stdout,
     stderr: process.stderr,

@@ -27,6 +27,8 @@ export interface RunWorld {
 export interface RunOptions {
   /** Variables beside a clean environment. */
   readonly env?: Readonly<Record<string, string>>;
+  /** The system that the command believes it runs on. Default: this one. */
+  readonly platform?: NodeJS.Platform;
   /** Which streams are terminals; none where absent. Live drawing is off under `CI`, which these runs have. */
   readonly tty?: boolean;
   /** The width that the streams report; 120 where absent. */
@@ -154,6 +156,7 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
   const opened: ZooKeeperSession[] = [];
   const context: Partial<CommandContext> = {
     env: process.env,
+    platform: options.platform ?? process.platform,
     stdin: inputOf(options),
     stdout: stdout.stream,
     stderr: stderr.stream,

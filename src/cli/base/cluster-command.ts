@@ -6,6 +6,7 @@ import type { ChildStart } from '../../runtime/process/run-child.js';
 import { ZkdCommand } from './base-command.js';
 import { clusterFlag } from '../flags/cluster.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
+import { refuseOnWindows } from '../native-windows.js';
 import { askChoice } from '../terminal/prompt.js';
 
 interface Named {
@@ -45,6 +46,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     if (!this.isChildTyped) return undefined;
     const [file, ...rest] = this.childArgv;
     if (!file) throw new ZkdError('usage', 'No command given: put it after "--"');
+    refuseOnWindows(this.context.platform, 'A command after "--"', 'process-tree');
     // A list that is drawn again would erase the command's output.
     this.terminal = { ...this.terminal, animated: false };
     const { dockerHost, context } = engineChoice(flags, this.argv);

@@ -1,6 +1,7 @@
 /**
  * The base class of commands that queue in ZooKeeper, run a command while they hold a lock, and end with its exit code.
  */
+import { ZkdError } from '../../errors.js';
 import {
   lockFacts,
   lostError,
@@ -10,12 +11,14 @@ import {
   type LockGrant,
   type RunEnd,
 } from '../../recipes/index.js';
+import { findTableError } from '../../runtime/process/process-table.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import { type ChildResult } from '../child-report.js';
 import type { Failure } from '../failure.js';
 import type { EngineFlagValues } from '../flags/engine.js';
 import { waitMsOf, type HoldFlagValues } from '../flags/hold.js';
 import type { SessionFlagValues } from '../flags/session.js';
+import { refuseOnWindows } from '../native-windows.js';
 import { SessionCommand } from './session-command.js';
 
 /** The document of `--result`. */
@@ -52,6 +55,22 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
       caution: (text) => this.caution(text),
       complain: (text) => this.complain(text),
     };
+  }
+
+  /** Throws `refused` if zkd could not stop the processes of its work after a lost lock. */
+  protected checkCanStopWork(what: string, { runsCommand }: { readonly runsCommand: boolean }): void {
+    refuseOnWindows(this.context.platform, what, 'process-tree');
+    const error = runsCommand ? findTableError() : null;
+    if (error === null) return;
+    const cause = `zkd cannot list processes (there is no /proc, and ${error})`;
+    // Only a command that does not read from a terminal has its own process group.
+    if (this.context.stdin.isTTY === true) {
+      throw new ZkdError('refused', `${cause}, so it could not stop the processes that the command starts`, {
+        suggestions: ['Add </dev/null to the same command, so that zkd can stop its process group'],
+        details: { override: null },
+      });
+    }
+    this.caution(`${cause}, so it can stop only the command's process group`);
   }
 
   protected acquireLock(flags: Flags, path: string, contender: ContenderKind): Promise<LockGrant> {

@@ -13,6 +13,7 @@ import {
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { idleYesFlag } from '../../cli/flags/confirm.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
+import { warnIfUnprotected } from '../../cli/native-windows.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
@@ -97,6 +98,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
         ? await removeOldest(dir, name, keep, basename(file))
         : [];
     const result = { file, sizeBytes, backup, removed, tookMs: Math.round(performance.now() - startedAt) };
+    if (file !== null) warnIfUnprotected(this.context.platform, file, (text) => this.caution(text));
     this.#show(result);
     return result;
   }

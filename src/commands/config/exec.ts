@@ -14,6 +14,7 @@ import {
   type Configuration,
   type OnChange,
 } from '../../configuration/index.js';
+import { refuseOnWindows } from '../../cli/native-windows.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
@@ -102,6 +103,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
       });
     }
     await this.report.open(flags.result);
+    refuseOnWindows(this.context.platform, '"zkd config exec"', 'process-tree');
     this.report.facts = { prefix };
     const over = new AbortController();
     const signal = AbortSignal.any([this.interruption(), over.signal]);

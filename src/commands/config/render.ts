@@ -17,6 +17,7 @@ import {
   TEMPLATE_FILE,
   type Sources,
 } from '../../configuration/index.js';
+import { refuseOnWindows, warnIfUnprotected } from '../../cli/native-windows.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
@@ -76,6 +77,7 @@ With --watch the command continues until Ctrl-C (exit code 130), also after a lo
     if (watch && out === undefined) throw new ZkdError('usage', '--watch needs a file: give it with --out');
     const loose = out === undefined ? OF_A_FILE.find((name) => this.isTyped(name)) : undefined;
     if (loose !== undefined) throw new ZkdError('usage', `--${loose} needs a file: give it with --out`);
+    if (out !== undefined) this.#checkPlatform(out, flags);
     const template = asUtf8(await readInput(args.template, this.context.stdin, TEMPLATE_FILE));
     const { env } = this.context;
     const signal = this.interruption();
@@ -100,6 +102,15 @@ With --watch the command continues until Ctrl-C (exit code 130), also after a lo
       followSources({ open: this.sessionsThroughOutages(flags), signal, onConnection }, following),
       write,
     );
+  }
+
+  #checkPlatform(out: string, flags: Partial<Record<'check' | 'exec' | 'signal', unknown>>): void {
+    const { platform } = this.context;
+    if (flags.check !== undefined) refuseOnWindows(platform, '--check', 'shell');
+    if (flags.exec !== undefined) refuseOnWindows(platform, '--exec', 'shell');
+    // Node would end the process instead.
+    if (flags.signal !== undefined) refuseOnWindows(platform, '--signal', 'signals');
+    warnIfUnprotected(platform, out, (text) => this.caution(text));
   }
 
   #once(rendered: Rendered): Rendered {

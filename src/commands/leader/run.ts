@@ -78,6 +78,8 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
       );
     }
     await this.report.open(flags.result);
+    const runsCommand = file !== undefined || flags['on-elected'] !== undefined;
+    this.checkCanStopWork('"zkd leader run"', { runsCommand });
     const command = file === undefined ? undefined : ([file, ...rest] as const);
     const { grant, end } = await lead(this.holder(flags), {
       path: args.path,

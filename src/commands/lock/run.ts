@@ -73,6 +73,7 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
       });
     }
     await this.report.open(flags.result);
+    this.checkCanStopWork('"zkd lock run"', { runsCommand: true });
     const grant = await this.acquireLock(flags, args.path, contenderOf(flags));
     const command = [file, ...rest] as const;
     const work = commandWork({ command, env: this.context.env, hasOwnGroup: this.context.stdin.isTTY !== true });

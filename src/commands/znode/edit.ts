@@ -1,26 +1,37 @@
 import { idleYesFlag } from '../../cli/flags/confirm.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { refuseOnWindows } from '../../cli/native-windows.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { runChild } from '../../runtime/process/run-child.js';
 import { editNode, type EditResult } from '../../znodes/index.js';
 
 export default class ZnodeEdit extends SessionCommand<EditResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override exits: readonly ExitCodeName[] = [
+    'not-found',
+    'conflict',
+    'zookeeper-unavailable',
+    'denied',
+    'refused',
+  ];
   static override summary = "Edit a znode's data in an editor.";
   static override description = `Opens the data in the editor that VISUAL or EDITOR names, or else in vi, and writes what you save. The data has to be text, and only you can read the temporary file.
 Nothing is written if you change nothing, or if the editor fails. Nothing is written either if somebody else has changed the node in the meantime (exit code 4). If your text cannot be written, it stays in a file that the error names.
 If the last line had no line end and the editor adds one, that line end is not written.`;
   static override examples = [
     { description: 'Choose the editor', command: 'VISUAL=nano <%= config.bin %> znode edit /app/config' },
-    { description: 'In a script', command: "EDITOR='sed -i s/blue/green/' <%= config.bin %> znode edit /app/config" },
+    {
+      description: 'In a script',
+      command: "EDITOR='perl -pi -e s/blue/green/' <%= config.bin %> znode edit /app/config",
+    },
   ];
   static override args = pathArgument;
   static override flags = idleYesFlag;
 
   async run(): Promise<EditResult> {
     const { args, flags } = await this.parse(ZnodeEdit);
-    const { env } = this.context;
+    const { env, platform } = this.context;
+    refuseOnWindows(platform, '"zkd znode edit"', 'shell');
     // An empty variable counts as unset. As in other programs, the value may contain arguments.
     const editor = env['VISUAL'] || env['EDITOR'] || 'vi';
     const result = await editNode(args.path, {

@@ -5,6 +5,7 @@ import { idleYesFlag } from '../../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { addUsers, parseUserName, type AddedUser, type UserChange } from '../../../cluster/index.js';
+import { warnIfUnprotected } from '../../../cli/native-windows.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { parseLifetimeMs } from '../../../runtime/text/quantities.js';
 
@@ -50,6 +51,8 @@ The members restart one by one, and stopped ones are started. Sessions live on. 
     const [names, validMs] = [args.name.map(parseUserName), parseLifetimeMs(flags.valid, 'Validity')];
     const cluster = await this.clusterName({ args: {}, flags });
     const result = await addUsers({ cluster, names, out, validMs, renew, timeoutMs }, await this.acting(flags));
+    for (const { folder } of result.users)
+      warnIfUnprotected(this.context.platform, folder, (text) => this.caution(text));
     this.print(
       result.users.map(({ name, folder, expiresAt }) => `${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`),
     );

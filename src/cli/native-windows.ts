@@ -1,0 +1,23 @@
+/** What does not work on Windows outside of WSL2. */
+import { ZkdError } from '../errors.js';
+
+const REASONS = {
+  'process-tree': 'zkd cannot stop a command and the processes that it starts there',
+  shell: 'it needs a POSIX shell',
+  signals: 'Windows has no signals',
+} as const;
+
+/** Throws `refused` on native Windows. `what` names the command or flag, and `needs` what Windows does not have. */
+export function refuseOnWindows(platform: NodeJS.Platform, what: string, needs: keyof typeof REASONS): void {
+  if (platform !== 'win32') return;
+  throw new ZkdError('refused', `${what} is not supported on native Windows: ${REASONS[needs]}`, {
+    suggestions: ['Install zkd in WSL2, and run the command there'],
+    details: { platform, override: null },
+  });
+}
+
+/** Warns on native Windows, where mode 0600 has no effect, that other users may be able to read a private file. */
+export function warnIfUnprotected(platform: NodeJS.Platform, path: string, warn: (text: string) => void): void {
+  if (platform !== 'win32') return;
+  warn(`zkd cannot restrict access to "${path}" on native Windows: keep it in a folder that only you can read`);
+}
