@@ -152,7 +152,9 @@ function settingsOf({ settings, cluster }: EnsembleFacts, name: string): GivenSe
   const taken = Object.fromEntries(Object.entries(settings).filter(([key]) => !left.includes(key)));
   // Applications that look for the other ensemble must not write into this one.
   if (name !== cluster) return { ...taken, clientPort: 'auto' };
-  return typeof settings.clientPort === 'number' ? { ...taken, clientPort: settings.clientPort } : taken;
+  // Backups of earlier releases have no aliases.
+  const { clientPort, alias } = { ...DEFAULT_SETTINGS, ...settings };
+  return { ...taken, ...(typeof clientPort === 'number' && { clientPort }), ...(alias.length > 0 && { alias }) };
 }
 
 /** Older releases may not be able to read the data. Does nothing if one of the versions is unknown. */

@@ -141,6 +141,8 @@ export interface ContainerDetails extends ContainerSummary {
   readonly restartPolicy: string;
   readonly env: Readonly<Record<string, string>>;
   readonly hostname: string;
+  /** Additional DNS names by the name of the network. The engine may add names of its own. */
+  readonly networkAliases: Readonly<Record<string, readonly string[]>>;
   readonly user: string;
   readonly memoryBytes: number;
   readonly tty: boolean;

@@ -38,7 +38,7 @@ describe('a setting', () => {
     });
   });
 
-  it('can be given by its variable alone, every one of them', async () => {
+  it('can be given by its variable alone, except for the alias', async () => {
     await world.engine.createNetwork({ name: 'shared' });
     world.engine.addImage('other:1', { env: { ZOO_CONF_DIR: '/conf' } });
     const env = {
@@ -48,6 +48,7 @@ describe('a setting', () => {
       ZKD_CLIENT_PORT: '12181',
       ZKD_BIND: '0.0.0.0',
       ZKD_NETWORK: 'shared',
+      ZKD_ALIAS: 'ignored',
       ZKD_HEAP: '128m',
       ZKD_MEMORY: '400m',
       ZKD_CPUS: '0.5',
@@ -72,6 +73,7 @@ describe('a setting', () => {
       clientPort: 12_181,
       bind: '0.0.0.0',
       network: 'shared',
+      alias: [],
       subnet: null,
       heapBytes: 128 * 1024 ** 2,
       memoryBytes: 400 * 1024 ** 2,

@@ -44,7 +44,7 @@ export interface FakeContainer {
   readonly createdAt: string;
   readonly log: port.LogLine[];
   /** By name; `network` is known once attached. */
-  readonly networks: Map<string, { network: string | undefined; address: string }>;
+  readonly networks: Map<string, { network: string | undefined; address: string; aliases: readonly string[] }>;
   state: port.ContainerState;
   ports: port.PortBinding[];
   exitCode: number;
@@ -692,6 +692,7 @@ export class FakeEngine implements port.Engine {
         container.networks.set(network.name, {
           network: network.id,
           address: isAlive(container) ? this.#newAddress() : '',
+          aliases: aliases ?? [],
         });
         this.#emitNetwork('connect', network, container);
       },
@@ -802,7 +803,9 @@ export class FakeEngine implements port.Engine {
       volumes: new Map(volumes.map(([{ target }, { name }]) => [target, name])),
       createdAt: this.#now(),
       log: [],
-      networks: new Map([[this.#networkName(spec.network), { network: undefined, address: '' }]]),
+      networks: new Map([
+        [this.#networkName(spec.network), { network: undefined, address: '', aliases: spec.networkAliases ?? [] }],
+      ]),
       state: 'created',
       ports: [],
       exitCode: 0,
@@ -898,7 +901,7 @@ export class FakeEngine implements port.Engine {
       // Once attached, the engine remembers the id: another network of the same name is not the same.
       const network = this.#network(attachment.network ?? container.spec.network ?? name);
       container.networks.delete(name);
-      container.networks.set(network.name, { network: network.id, address: this.#newAddress() });
+      container.networks.set(network.name, { ...attachment, network: network.id, address: this.#newAddress() });
     }
   }
 
@@ -1062,6 +1065,7 @@ export class FakeEngine implements port.Engine {
       tty: false,
       lastHealthCheck: container.lastHealthCheck,
       hasOwnProcesses: true,
+      networkAliases: Object.fromEntries([...container.networks].map(([name, { aliases }]) => [name, aliases])),
       command: spec.command ?? image.command ?? [],
       wantedPorts: [...(spec.ports ?? [])],
     };

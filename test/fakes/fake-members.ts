@@ -188,6 +188,9 @@ export class FakeMembers {
       const host = this.#engine.hosts?.find(({ id }) => id === spec.place?.host);
       if (spec.place && (!host || host.obstacle === 'down' || ![host.address, host.name].includes(address.host)))
         return false;
+      if (!spec.place && address.host === spec.name)
+        return ports.some(({ containerPort }) => containerPort === address.port);
+      if (!spec.place && address.host.startsWith('zkd-')) return false;
       return ports.some(({ hostPort }) => hostPort === address.port);
     };
     return [...this.#servers.values()].find(({ container }) => container.state === UP && isAt(container));
@@ -248,6 +251,11 @@ export class FakeMembers {
       zooCfg.includes('secureClientPort='),
       servers.get(Number(myid))?.includes(';') ?? true,
     ];
+    const staticPort = /^(?:secureC|c)lientPort=(\d+)$/m.exec(zooCfg)?.[1];
+    const listedPort = /;(?:.*:)?(\d+)$/.exec(servers.get(Number(myid)) ?? '')?.[1];
+    const port = listedPort ?? staticPort;
+    const isReachable = port === undefined || container.spec.ports?.[0]?.containerPort === Number(port);
+    const hasPlainPort = isReachable && !isTlsOnly && (hasClientPart || staticPort !== undefined);
     if (isTlsOnly && hasClientPart) {
       this.#engine.log(container.id, 'java.net.BindException: Address already in use');
       this.#engine.exit(container.id, 1);
@@ -256,8 +264,8 @@ export class FakeMembers {
     const certificate = container.files.get('/conf/member.pem')?.content;
     const server = {
       takes: {
-        plain: hasClientPart,
-        tls: isTlsOnly || (hasClientPart && zooCfg.includes('client.portUnification=true')),
+        plain: hasPlainPort,
+        tls: (isTlsOnly && isReachable) || (hasPlainPort && zooCfg.includes('client.portUnification=true')),
       },
       expiresAt: certificate && new Date(new X509Certificate(certificate).validTo),
       container,

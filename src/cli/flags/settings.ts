@@ -14,8 +14,9 @@ import {
 import { repeated } from './repeated.js';
 
 function flagOf(key: keyof Settings): object {
-  const { flag, help, isRepeated, parse } = SETTINGS[key];
-  const common = { env: `ZKD_${flag.toUpperCase().replaceAll('-', '_')}`, helpGroup: 'ENSEMBLE' };
+  const { flag, help, isRepeated, hasNoVariable, parse } = SETTINGS[key];
+  const env = `ZKD_${flag.toUpperCase().replaceAll('-', '_')}`;
+  const common = { ...(!hasNoVariable && { env }), helpGroup: 'ENSEMBLE' };
   if (help.value === undefined) return boolean({ ...common, summary: help.summary, allowNo: true });
   const option = {
     ...common,

@@ -11,8 +11,8 @@ export interface ServerChange {
   /** The version of the list, in hex. The servers refuse if it has changed since. */
   readonly version?: string | null;
   /**
-   * Set if only TLS is spoken: the list of that version. Servers without a client part can be added only with all
-   * others.
+   * Set if the list has no client parts: the list of that version. Servers without a client part can be added only
+   * together with all others.
    */
   readonly listed?: ReadonlyMap<number, string> | undefined;
 }

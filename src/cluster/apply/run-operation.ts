@@ -2,10 +2,10 @@
 import type { ContainerSpec } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import type { Secrets } from '../member/secrets.js';
-import type { WantedMember } from '../model/members.js';
+import { omitsClientParts } from '../model/alias.js';
+import { internalPortOf, networkNames, type WantedMember } from '../model/members.js';
 import { LABEL } from '../model/names.js';
-import { furtherLabels } from '../model/record.js';
-import { isTlsOnly } from '../model/security.js';
+import { furtherLabels, readRecord } from '../model/record.js';
 import { isNeverStarted, type ObservedMember } from '../observe/observe.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyContext, DataWaits, Shared } from './apply-context.js';
@@ -69,7 +69,7 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
     case 'reconnect-member': {
       const { member } = operation;
       await engine.stopContainer(idOf(member), { timeoutMs: 10_000 });
-      await engine.connectNetwork(operation.network, idOf(member), [member.container]);
+      await engine.connectNetwork(operation.network, idOf(member), networkNames(member, plan.record.settings));
       await configure(idOf(member), member, false, context, secrets);
       return startMember(idOf(member), member, context);
     }
@@ -180,7 +180,8 @@ async function roll(operation: RollingOperation, context: ApplyContext, shared: 
     async lookAhead() {
       isReady = await ahead.isReady(operation);
     },
-    prepare: () => (isTlsOnly(record) ? dropClientParts : announcePort)(member, old, serverListOf(context, shared)),
+    prepare: () =>
+      (omitsClientParts(record) ? dropClientParts : announcePort)(member, old, serverListOf(context, shared)),
     async configure(id: string) {
       await Promise.all([
         isReady || configure(id, member, isRecreated(operation, record), context, secrets),
@@ -219,12 +220,16 @@ async function configure(
   containerId: string,
   member: WantedMember,
   isNew: boolean,
-  { placement, plan, observer }: ApplyContext,
+  { placement, plan, observed, observer }: ApplyContext,
   secrets: Secrets,
 ): Promise<void> {
   const { members, record } = plan;
-
-  const edited = await placement.configure({ containerId, member, members, record, secrets, isNew });
+  const present = observed.members.get(member.id)?.container;
+  const own = present?.id === containerId ? readRecord(present.labels) : undefined;
+  // A container publishes the port that it was created with, also while a change of the settings is unfinished.
+  const internalPort = own ? internalPortOf(own, member.id) : member.internalPort;
+  const request = { containerId, member: { ...member, internalPort }, members, record, secrets, isNew };
+  const edited = await placement.configure(request);
   if (edited.length > 0)
     observer.caution(`the configuration of member ${member.id} was edited (${edited.join(', ')}); it is left as it is`);
 }

@@ -4,9 +4,9 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { zkCliArguments } from '../member/client-settings.js';
 import type { Secrets } from '../member/secrets.js';
-import { nameMembers, serverName, type WantedMember } from '../model/members.js';
+import { omitsClientParts } from '../model/alias.js';
+import { internalPortOf, nameMembers, serverName, type WantedMember } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
-import { isTlsOnly } from '../model/security.js';
 import { findLeader } from '../observe/leader.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { MemberView } from '../observe/member-view.js';
@@ -39,7 +39,8 @@ async function askMember(
   settle = (answer: Promise<Refusal | undefined>): Promise<Refusal | undefined> => answer,
 ): Promise<Refusal | undefined> {
   const container = containers.get(other.id) ?? other.container;
-  const port = readRecord((await engine.findContainer(container))?.labels ?? {})?.ports[other.id] ?? other.port;
+  const own = readRecord((await engine.findContainer(container))?.labels ?? {});
+  const port = own ? internalPortOf(own, other.id) : other.internalPort;
   const args = zkCliArguments(`${serverName(other)}:${port}`, record);
   const ask = async (): Promise<Refusal | undefined> =>
     settle(reconfigure(placement, { container, args, credential: await secrets.credential(), change }));
@@ -70,21 +71,22 @@ export async function announcePort(
 }
 
 /**
- * Removes the plain ports from the list, before the first member restarts with TLS only. Running servers keep theirs.
- * After that a member's port is in its own configuration alone.
+ * Removes the client addresses from the list, before the first member restarts with TLS only or with an alias. Running
+ * servers keep their ports. After that a member's port is in its own configuration alone.
  */
 export async function dropClientParts(
   member: WantedMember,
   old: ObservedMember,
   context: ServerListContext,
 ): Promise<void> {
-  if (isTlsOnly(readRecord(old.container.labels))) return;
+  const own = readRecord(old.container.labels);
+  if (own && omitsClientParts(own)) return;
   const { members } = (await context.rollingSteps.awaitAll()).ensemble;
   const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
   if (!listed || ![...listed.values()].some((line) => line.includes(';'))) return;
   const refusal = await askMember(member, { action: 'add', members: [], listed, version }, context);
   if (refusal)
-    throw new ZkdError('failure', `The servers do not give up their plain ports: ${refusal.why}`, {
+    throw new ZkdError('failure', `The client addresses cannot be removed from the server list: ${refusal.why}`, {
       suggestions: [`zkd cluster up ${context.record.cluster}`],
       details: { member: member.id },
     });
@@ -169,7 +171,7 @@ async function changeAll(
     const asked = serving[attempt % serving.length]?.id;
     const other = context.members.find(({ id }) => id === asked);
     const listed = serving.find(({ health }) => health.serversVersion === version)?.health.servers ?? undefined;
-    const isWhole = isTlsOnly(context.record);
+    const isWhole = omitsClientParts(context.record);
     const refusal =
       other && (listed || !isWhole)
         ? await askMember(

@@ -1,14 +1,14 @@
 /** Starts a member's container. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason } from '../../errors.js';
-import type { WantedMember } from '../model/members.js';
+import { networkNames, type WantedMember } from '../model/members.js';
 import type { ApplyContext } from './apply-context.js';
 
 const AMBIGUOUS_RETRIES = 10;
 
 export async function startMember(
   id: string,
-  { port, container }: WantedMember,
+  member: WantedMember,
   { engine, plan, observed, placement, signal }: ApplyContext,
 ): Promise<void> {
   let isReconnected = false;
@@ -22,9 +22,9 @@ export async function startMember(
       else if (hasReason(error, 'no-such-network') && !isReconnected) {
         // The network was removed while the container was stopped, and the engine still refers to the old id.
         isReconnected = true;
-        await engine.connectNetwork(plan.network, id, [container]);
+        await engine.connectNetwork(plan.network, id, networkNames(member, plan.record.settings));
       } else if (hasReason(error, 'port-taken'))
-        throw await placement.explainPort(plan.record.settings.bind, port, {
+        throw await placement.explainPort(plan.record.settings.bind, member.port, {
           cause: error,
           existing: observed.record && plan.record,
         });

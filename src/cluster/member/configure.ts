@@ -6,9 +6,9 @@
 import { posix } from 'node:path';
 import type { Engine, FileEntry } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { omitsClientParts } from '../model/alias.js';
 import { withoutClientPart, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { isTlsOnly } from '../model/security.js';
 import {
   confFiles,
   dataFiles,
@@ -120,13 +120,13 @@ async function lookAt(
     /** The user may edit `java.security`, which earlier releases did not write. */
     dueFiles: [
       ...files.filter(({ path }) => path !== JAVA_SECURITY || !folder.has(path)),
-      ...(isTlsOnly(record) ? listsWithoutClientParts(folder) : []),
+      ...(omitsClientParts(record) ? listsWithoutClientParts(folder) : []),
     ],
     hasBooted: parseProperties(zooCfg ?? '').has('dynamicConfigFile'),
   };
 }
 
-/** A member that was away when the servers dropped them would try to open a plain port, and end. */
+/** Removes client parts that a member still has because it was down when the servers dropped them. It would not start. */
 const listsWithoutClientParts = (folder: ReadonlyMap<string, Buffer>): FileEntry[] =>
   [...folder]
     .filter(([path, lines]) => path.startsWith(`${ZOO_CFG}.dynamic`) && lines.includes(';'))

@@ -1,10 +1,10 @@
 /** Describes the container of a member (for the reasons see docs/adr/0002 and 0003). Pure. */
 import type { ContainerSpec } from '../../engine/index.js';
+import { omitsClientParts } from '../model/alias.js';
 import { javaProperties } from '../model/further-settings.js';
-import { serverLines, type WantedMember } from '../model/members.js';
+import { networkNames, serverLines, type WantedMember } from '../model/members.js';
 import { VOLUME_KINDS, volumeName, volumeTarget } from '../model/names.js';
 import { memberLabels, volumeLabels, type EnsembleRecord } from '../model/record.js';
-import { isTlsOnly } from '../model/security.js';
 import { MEMORY_BESIDE_HEAP, type Settings } from '../model/settings.js';
 import { JAVA_SECURITY, ZOOKEEPER_UID } from './files.js';
 
@@ -66,7 +66,7 @@ export function memberContainer(
       // The entrypoint reads these only if /conf/zoo.cfg or /data/myid is missing. They are a safety net, and other
       // tools recognise members by them.
       ZOO_MY_ID: String(member.id),
-      ZOO_SERVERS: serverLines(members, isTlsOnly(record)).join(' '),
+      ZOO_SERVERS: serverLines(members, omitsClientParts(record)).join(' '),
       ZK_SERVER_HEAP: String(heapMib),
       SERVER_JVMFLAGS: javaOptions(settings, heapMib),
       // JMX is off, but the local management agent can be started at any time: jcmd 1 ManagementAgent.start_local.
@@ -74,8 +74,8 @@ export function memberContainer(
     },
     labels: memberLabels(record, member),
     network,
-    networkAliases: [member.container],
-    ports: [{ containerPort: member.port, hostAddress: settings.bind, hostPort: member.port }],
+    networkAliases: networkNames(member, settings),
+    ports: [{ containerPort: member.internalPort, hostAddress: settings.bind, hostPort: member.port }],
     mounts: VOLUME_KINDS.map((kind) => ({
       target: volumeTarget(kind),
       labels: volumeLabels(record, member, kind),

@@ -46,6 +46,7 @@ export async function confFiles(
     ...(host ? [host.name, host.address] : []),
     ...security.engineNames,
     ...settings.tlsName,
+    ...settings.alias,
   ];
   const names = new Set([container, 'localhost', '127.0.0.1', ...dialled.filter((name) => name !== '0.0.0.0')]);
   const { issueMember } = await import('./certificates.js');

@@ -5,10 +5,11 @@
  * `dynamicConfigFile`. So zkd manages only the static keys, and compares parsed keys instead of the file's text.
  */
 import { createHash } from 'node:crypto';
+import { hasAlias, omitsClientParts } from '../model/alias.js';
 import { TLS_FILE } from '../model/keys.js';
 import { isStandalone, serverLines, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import type { TlsStep } from '../model/security.js';
+import { isTlsOnly, type Security } from '../model/security.js';
 import { digestAlgorithm, isJavaProperty } from '../model/server-settings.js';
 import type { Settings } from '../model/settings.js';
 
@@ -17,8 +18,10 @@ import type { Settings } from '../model/settings.js';
  * server.
  */
 export const CHEAP_WORDS = ['srvr', 'mntr', 'conf', 'cons', 'dump'] as const;
+/** Other tools need these: health checks and Solr send `ruok` or `stat`, and kazoo reads the version with `envi`. */
+const COMMON_WORDS = ['ruok', 'stat', 'envi'];
 /** `wchc` lists watches, and zkd uses it only on request. */
-const WHITELISTED_WORDS = [...CHEAP_WORDS, 'wchc'];
+const WHITELISTED_WORDS = [...CHEAP_WORDS, 'wchc', ...COMMON_WORDS];
 const DIGEST_KEY = 'DigestAuthenticationProvider.superDigest';
 const WORDS_KEY = '4lw.commands.whitelist';
 
@@ -32,7 +35,7 @@ export function superDigest(credential: string, algorithm = 'sha1'): string {
   return `${user}:${createHash(algorithm).update(credential).digest('base64')}`;
 }
 
-/** The words that zkd needs and those that the user allows as well. */
+/** Returns the words that every member allows, and those that the user has added. */
 function whitelist(given = ''): string {
   const words = given.split(',').map((word) => word.trim());
   return words.includes('*') ? '*' : [...new Set([...WHITELISTED_WORDS, ...words.filter(Boolean)])].join(',');
@@ -47,16 +50,17 @@ export const superCredential = (random: Buffer): string => `super:${random.toStr
  */
 export const serverSettings = (
   { settings, membership, security }: EnsembleRecord,
-  { port }: WantedMember,
+  { internalPort }: WantedMember,
 ): ServerSettings => ({
   ...settings,
   ...(membership && { growable: true }),
-  ...(security && { tls: { step: security.step, port } }),
+  internalPort,
+  ...(security && { security }),
 });
 
-type ServerSettings = Settings & { readonly tls?: { readonly step: TlsStep; readonly port: number } };
+type ServerSettings = Settings & { readonly internalPort: number; readonly security?: Security };
 
-const tlsSettings = ({ step, port }: NonNullable<ServerSettings['tls']>): Readonly<Record<string, string>> => ({
+const tlsSettings = ({ step }: Security, port: number): Readonly<Record<string, string>> => ({
   serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
   // Without it, TLS clients are dropped during a conversion.
   'authProvider.x509': 'org.apache.zookeeper.server.auth.X509AuthenticationProvider',
@@ -98,7 +102,9 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     ['admin.enableServer', 'false'],
     [WORDS_KEY, whitelist(settings.set[WORDS_KEY])],
     [DIGEST_KEY, superDigest(credential, digestAlgorithm(settings.set))],
-    ...Object.entries(settings.tls ? tlsSettings(settings.tls) : {}),
+    // Without an alias, the plain port is in the member's line of the server list.
+    ...(hasAlias(settings) && !isTlsOnly(settings) ? [['clientPort', String(settings.internalPort)] as const] : []),
+    ...Object.entries(settings.security ? tlsSettings(settings.security, settings.internalPort) : {}),
     ...Object.entries(settings.set).filter(([key]) => key !== WORDS_KEY && !isJavaProperty(key)),
   ]);
 }
@@ -116,7 +122,8 @@ export const formatSettings = (settings: ServerSettings): string =>
 /** Formats zoo.cfg for the first start. */
 export function formatZooCfg(settings: ServerSettings, members: readonly WantedMember[], credential: string): string {
   const lines = [...staticSettings(settings, credential)].map(formatProperty);
-  return `${[...lines, ...serverLines(members, settings.tls?.step === 'only')].join('\n')}\n`;
+  const servers = serverLines(members, omitsClientParts({ settings, security: settings.security }));
+  return `${[...lines, ...servers].join('\n')}\n`;
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Derives the members of an ensemble from its record: ids, roles, names, ports, addresses. Pure. */
+import { ALIAS_PORT, hasAlias } from './alias.js';
 import { containerName } from './names.js';
 import type { Settings } from './settings.js';
 
@@ -23,8 +24,10 @@ export type Hosts = Readonly<Record<number, MemberHost>>;
 export interface WantedMember extends MemberEntry {
   /** Name of the member's container, also its host name and its address on the ensemble's network. */
   readonly container: string;
-  /** The client port, the same inside and outside (docs/adr/0003). */
+  /** The published client port. */
   readonly port: number;
+  /** The client port inside its container: the published one (docs/adr/0003), unless the ensemble has an alias. */
+  readonly internalPort: number;
   /** Set on a swarm only. Then its name is that of the member on the ensemble's network. */
   readonly host?: MemberHost;
 }
@@ -46,7 +49,7 @@ export interface Membership {
 /** The parts of a record that determine its members. */
 export interface MemberSource {
   readonly cluster: string;
-  readonly settings: Pick<Settings, 'size' | 'observers'>;
+  readonly settings: Pick<Settings, 'size' | 'observers' | 'alias'>;
   readonly ports: Ports;
   readonly hosts?: Hosts;
   readonly membership?: Membership;
@@ -65,13 +68,27 @@ export function membershipOf({ settings, membership }: Pick<MemberSource, 'setti
 export const memberIds = (record: Pick<MemberSource, 'settings' | 'membership'>): number[] =>
   membershipOf(record).members.map(({ id }) => id);
 
-export const wantedMember = (
-  { cluster, ports, hosts }: Pick<MemberSource, 'cluster' | 'ports' | 'hosts'>,
-  { id, role }: MemberEntry,
-): WantedMember => {
-  const host = hosts?.[id];
-  return { id, role, container: containerName(cluster, id), port: ports[id] ?? 0, ...(host && { host }) };
+/** Returns the port on which a member accepts clients inside its container. */
+export const internalPortOf = ({ settings, ports }: Pick<MemberSource, 'settings' | 'ports'>, id: number): number =>
+  hasAlias(settings) ? ALIAS_PORT : (ports[id] ?? 0);
+
+export const wantedMember = (record: MemberSource, { id, role }: MemberEntry): WantedMember => {
+  const host = record.hosts?.[id];
+  return {
+    id,
+    role,
+    container: containerName(record.cluster, id),
+    port: record.ports[id] ?? 0,
+    internalPort: internalPortOf(record, id),
+    ...(host && { host }),
+  };
 };
+
+/** Returns the DNS names of a member on the ensemble's network. */
+export const networkNames = ({ container }: WantedMember, { alias }: Pick<Settings, 'alias'>): string[] => [
+  container,
+  ...alias,
+];
 
 export const wantedMembers = (record: MemberSource): WantedMember[] =>
   membershipOf(record).members.map((entry) => wantedMember(record, entry));
@@ -88,12 +105,12 @@ export const ELECTION_PORT = 3888;
 /**
  * Formats the `server.N=` lines of an ensemble. They contain each member's name, never 0.0.0.0, because ZooKeeper sends
  * them to every server and client. On a swarm this is the name of its host, so that they are right on the ensemble's
- * network and outside; there a server listens on all its addresses. A client part would open a plain port.
+ * network and outside; there a server listens on all its addresses.
  */
-export function serverLines(members: readonly WantedMember[], isTlsOnly = false): string[] {
+export function serverLines(members: readonly WantedMember[], omitsClientPart = false): string[] {
   return members.map(({ id, role, container, port, host }) => {
     const client = host ? port : `${container}:${port}`;
-    return `server.${id}=${host?.name ?? container}:${QUORUM_PORT}:${ELECTION_PORT}:${role}${isTlsOnly ? '' : `;${client}`}`;
+    return `server.${id}=${host?.name ?? container}:${QUORUM_PORT}:${ELECTION_PORT}:${role}${omitsClientPart ? '' : `;${client}`}`;
   });
 }
 

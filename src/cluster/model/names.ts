@@ -12,6 +12,8 @@ export const RESIZED_SCHEMA = '2';
  * Version of a secure ensemble. An older zkd would take its members for silent ones, and replace them by plain ones.
  */
 export const SECURE_SCHEMA = '4';
+/** Version of an ensemble with an alias, secure or not. An older zkd would configure the wrong client ports. */
+export const ALIAS_SCHEMA = '5';
 
 export const LABEL = {
   schema: 'zkd.schema',

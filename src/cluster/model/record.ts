@@ -5,8 +5,9 @@
 import type { Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { newerFormat, unknownLabels } from '../../runtime/stored-format.js';
+import { hasAlias } from './alias.js';
 import type { Hosts, Membership, Ports, WantedMember } from './members.js';
-import { LABEL, RESIZED_SCHEMA, SCHEMA, SECURE_SCHEMA, type VolumeKind } from './names.js';
+import { ALIAS_SCHEMA, LABEL, RESIZED_SCHEMA, SCHEMA, SECURE_SCHEMA, type VolumeKind } from './names.js';
 import type { Security } from './security.js';
 import { DEFAULT_SETTINGS, type GivenSettings, type Settings } from './settings.js';
 
@@ -40,8 +41,21 @@ export interface EnsembleRecord {
   readonly owner?: string | undefined;
 }
 
-const schemaOf = ({ membership, security }: EnsembleRecord): string =>
-  security ? SECURE_SCHEMA : membership ? RESIZED_SCHEMA : SCHEMA;
+/** Returns the lowest format version that can describe the ensemble, so that older releases can still manage it. */
+function schemaOf({ settings, membership, security }: EnsembleRecord): string {
+  if (hasAlias(settings)) return ALIAS_SCHEMA;
+  if (security) return SECURE_SCHEMA;
+  return membership ? RESIZED_SCHEMA : SCHEMA;
+}
+
+const hasSecurity = (labels: Labels): boolean =>
+  labels[LABEL.schema] === SECURE_SCHEMA || (labels[LABEL.schema] === ALIAS_SCHEMA && LABEL.tls in labels);
+
+function readSettings(labels: Labels): Settings {
+  const settings = { ...DEFAULT_SETTINGS, ...(JSON.parse(labels[LABEL.settings] ?? '') as Settings) };
+  // An older zkd copies the aliases of a backup into the settings, where they have no effect.
+  return labels[LABEL.schema] === ALIAS_SCHEMA ? settings : { ...settings, alias: [] };
+}
 
 const securityLabels = ({ users, ...tls }: Security): Labels => ({
   [LABEL.tls]: JSON.stringify(tls),
@@ -107,7 +121,7 @@ export function latestRecord(labels: readonly Labels[]): EnsembleRecord | undefi
     );
 }
 
-const KNOWN_SCHEMAS: readonly string[] = [SCHEMA, RESIZED_SCHEMA, SECURE_SCHEMA];
+const KNOWN_SCHEMAS: readonly string[] = [SCHEMA, RESIZED_SCHEMA, SECURE_SCHEMA, ALIAS_SCHEMA];
 
 /** Whether this zkd can read labels of this format version. */
 export const isKnownSchema = (labels: Labels): boolean =>
@@ -119,9 +133,9 @@ export const isKnownSchema = (labels: Labels): boolean =>
 export function checkSchema(labels: Labels): void {
   const schema = labels[LABEL.schema];
   if (isKnownSchema(labels)) return;
-  const what = `Ensemble "${labels[LABEL.cluster]}" has labels of format ${schema ?? 'unknown'}, and this version of zkd reads format ${SECURE_SCHEMA}`;
-  const details = { schema: schema ?? null, known: SECURE_SCHEMA };
-  const newer = newerFormat(`${what}: it`, { version: schema, known: SECURE_SCHEMA }, details);
+  const what = `Ensemble "${labels[LABEL.cluster]}" has labels of format ${schema ?? 'unknown'}, and this version of zkd reads format ${ALIAS_SCHEMA}`;
+  const details = { schema: schema ?? null, known: ALIAS_SCHEMA };
+  const newer = newerFormat(`${what}: it`, { version: schema, known: ALIAS_SCHEMA }, details);
   throw (
     newer ??
     new ZkdError('refused', what, { suggestions: ['Use the version of zkd that created the ensemble'], details })
@@ -170,13 +184,13 @@ export function readRecord(labels: Labels): EnsembleRecord | undefined {
     return {
       cluster,
       ensemble,
-      settings: { ...DEFAULT_SETTINGS, ...(JSON.parse(labels[LABEL.settings] ?? '') as Settings) },
+      settings: readSettings(labels),
       ports: JSON.parse(labels[LABEL.ports] ?? '') as Ports,
       image: JSON.parse(labels[LABEL.image] ?? '') as ImageChoice,
       revision: Number(labels[LABEL.revision] ?? '1'),
       ...(hosts === undefined ? {} : { hosts: JSON.parse(hosts) as Hosts }),
       ...(membership === undefined ? {} : { membership: JSON.parse(membership) as Membership }),
-      ...(labels[LABEL.schema] === SECURE_SCHEMA && { security: readSecurity(labels) }),
+      ...(hasSecurity(labels) && { security: readSecurity(labels) }),
       ...(owner && { owner }),
     };
   } catch {

@@ -74,17 +74,31 @@ export const ZOO_SETTINGS: ValueKind<Readonly<Record<string, string>>> = {
       .join(' ') || 'none',
 };
 
-/** With commas, or one on each line. */
-export const HOST_NAMES: ValueKind<readonly string[]> = {
-  ...kindOf('TLS name', 'host names or IP addresses, or none', (input) => {
+/** Describes a sorted list of names, given with commas or one on each line. `none` is the empty list. */
+function nameList(what: string, allowed: string, isValid: (name: string) => boolean): ValueKind<readonly string[]> {
+  const read = (input: string): string[] | undefined => {
     const names = input
       .toLowerCase()
       .split(/[,\n]/)
       .map((name) => name.trim())
       .filter((name) => name !== '' && name !== 'none');
-    return names.every((name) => isIP(name) !== 0 || /^(\*\.)?\w[\w.-]{0,252}$/.test(name))
-      ? [...new Set(names)].sort()
-      : undefined;
-  }),
-  format: (names) => names.join() || 'none',
-};
+    return names.every(isValid) ? [...new Set(names)].sort() : undefined;
+  };
+  return { ...kindOf(what, allowed, read), format: (names) => names.join() || 'none' };
+}
+
+export const HOST_NAMES = nameList(
+  'TLS name',
+  'host names or IP addresses, or none',
+  (name) => isIP(name) !== 0 || /^(\*\.)?\w[\w.-]{0,252}$/.test(name),
+);
+
+const DNS_NAME = /^(?=.{1,253}$)\w([\w-]{0,61}\w)?(\.\w([\w-]{0,61}\w)?)*$/;
+/** Matches names that never reach the engine's DNS server, and the names of members, which must stay unique. */
+const RESERVED_NAME = /^([\d.]+|localhost|zkd-.+-\d+)$/;
+
+export const ALIASES = nameList(
+  'Alias',
+  'a DNS name such as zookeeper, without a port; localhost and the names of members are reserved',
+  (name) => DNS_NAME.test(name) && !RESERVED_NAME.test(name),
+);

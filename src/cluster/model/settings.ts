@@ -7,6 +7,7 @@ import { ZkdError } from '../../errors.js';
 import { formatBytes, parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { parseJavaOptions, refuseTlsSettings } from './further-settings.js';
 import {
+  ALIASES,
   HOST_NAMES,
   kindOf,
   NETWORK,
@@ -24,6 +25,8 @@ export interface Setting<T> extends ValueKind<T> {
   readonly flag: string;
   /** The flag can be given several times: `parse` gets one value on each line. */
   readonly isRepeated?: true;
+  /** The flag reads no variable. Only flags that were released with one do. */
+  readonly hasNoVariable?: true;
   /** For a new ensemble, and for one that was stored without this setting. */
   readonly default: NoInfer<T>;
   /** A flag without `value` is a switch. */
@@ -100,6 +103,17 @@ const ROWS = {
     default: null,
     help: { value: 'NAME', summary: 'Existing network to use; zkd never removes it.', default: 'a new network' },
     onChange: 'refuse',
+    isRestored: false,
+  }),
+  /** DNS names that all members share on their network. */
+  alias: row({
+    flag: 'alias',
+    ...ALIASES,
+    isRepeated: true,
+    hasNoVariable: true,
+    default: [],
+    help: { value: 'NAME', summary: 'Let containers on the network connect to NAME:2181. Can be repeated.' },
+    onChange: 'replace',
     isRestored: false,
   }),
   subnet: row<string | null>({
@@ -280,6 +294,11 @@ export function checkSettings(settings: Settings): void {
     throw new ZkdError(
       'usage',
       '--ephemeral cannot be given with --swarm: a swarm makes a new container at each start',
+    );
+  if (settings.swarm && settings.alias.length > 0)
+    throw new ZkdError(
+      'usage',
+      '--alias cannot be used with --swarm: there, clients reach the members by the names of their hosts',
     );
   if (!settings.swarm && settings.spread !== null)
     throw new ZkdError('usage', '--spread can be given only with --swarm');

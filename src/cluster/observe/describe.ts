@@ -3,16 +3,16 @@ import { isIPv6 } from 'node:net';
 import type { EngineEndpoint } from '../../engine/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { epochUnder, lagBehind, type MemberHealth } from './health.js';
-import type { Role } from '../model/members.js';
+import { internalPortOf, type Role } from '../model/members.js';
 import { containerName, networkName } from '../model/names.js';
 import type { ObservedEnsemble, ObservedMember } from './observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { findLeader } from './leader.js';
 import type { MemberView } from './member-view.js';
 import { judge, type MemberCause, type MemberVerdict } from './readiness.js';
-import { hostOf, publishedBy, reachOf, type Vantage } from './reach.js';
+import { hostOf, portOf, publishedBy, reachOf, type Vantage } from './reach.js';
 import { securityOf, type SecurityState } from './security.js';
-import { membersOf, recordInUse, type EnsembleView } from './view.js';
+import { membersOf, recordInUse, recordOfMember, type EnsembleView } from './view.js';
 
 export interface Member {
   readonly id: number;
@@ -66,10 +66,10 @@ export function externalAddress(vantage: Vantage, record: EnsembleRecord, id: nu
   const container = containerName(record.cluster, id);
   const reach = reachOf(vantage, publishedBy(record.cluster, record.settings));
   const host = hostOf(reach, { container, ...(record.hosts?.[id] && { host: record.hosts[id] }) });
-  return `${isIPv6(host) ? `[${host}]` : host}:${record.ports[id]}`;
+  return `${isIPv6(host) ? `[${host}]` : host}:${portOf(reach, record, id)}`;
 }
 export const internalAddress = (record: EnsembleRecord, id: number): string =>
-  `${record.hosts?.[id]?.name ?? containerName(record.cluster, id)}:${record.ports[id]}`;
+  `${record.hosts?.[id]?.name ?? containerName(record.cluster, id)}:${internalPortOf(record, id)}`;
 
 /** The managers of a swarm may have lost a host whose server still answers. */
 function stateOf(observed: ObservedMember | undefined, health: MemberHealth | undefined): string {
@@ -89,6 +89,7 @@ function describeMember(
   error: string | null,
   verdict?: MemberVerdict,
 ): Member {
+  const own = recordOfMember(record, observed);
   return {
     id,
     container: containerName(record.cluster, id),
@@ -96,8 +97,8 @@ function describeMember(
     role,
     state: stateOf(observed, health),
     restarts: observed?.details?.restarts ?? 0,
-    address: externalAddress(vantage, record, id),
-    internalAddress: internalAddress(record, id),
+    address: externalAddress(vantage, own, id),
+    internalAddress: internalAddress(own, id),
     ...describeServer(health, leader, verdict),
     error,
   };
@@ -174,12 +175,14 @@ export function describeAddresses(
   const record = recordInUse(observed);
   if (!record) throw new TypeError(`Ensemble "${observed.name}" has no record to describe`);
   const ids = membersOf({ ...observed, record }).map(({ id }) => id);
+  const vantage = { endpoint, ownContainer: observed.ownContainer };
+  const recordOf = (id: number): EnsembleRecord => recordOfMember(record, observed.members.get(id));
   return {
     name: record.cluster,
     size: record.settings.size,
     image: record.image.used,
     network: record.settings.network ?? networkName(record.cluster),
-    connect: ids.map((id) => externalAddress({ endpoint, ownContainer: observed.ownContainer }, record, id)).join(','),
-    internalConnect: ids.map((id) => internalAddress(record, id)).join(','),
+    connect: ids.map((id) => externalAddress(vantage, recordOf(id), id)).join(','),
+    internalConnect: ids.map((id) => internalAddress(recordOf(id), id)).join(','),
   };
 }

@@ -7,6 +7,7 @@ import { resolveHost } from '../../runtime/resolve-host.js';
 import { within } from '../../runtime/async/within.js';
 import { inShellQuotes } from '../../runtime/text/encode-text.js';
 import { parseConnectString, type TlsOptions } from '../../zookeeper/index.js';
+import { hasAlias } from '../model/alias.js';
 import { speaksTls } from '../model/security.js';
 import { describeAddresses, externalAddress } from './describe.js';
 import { wantedMembers, type WantedMember } from '../model/members.js';
@@ -21,7 +22,7 @@ export interface Environment {
   readonly ZKD_CONNECT: string;
   readonly ZKD_CLUSTER: string;
   readonly ZOOKEEPER_INTERNAL_CONNECT: string;
-  /** A line for /etc/hosts that makes the members' names resolvable on this machine. Empty if they already are. */
+  /** A line for /etc/hosts that makes the members' names resolvable on this machine. Empty if no client needs it. */
   readonly HOSTS_ENTRY: string;
   /** Only for a secure ensemble: its name. It spares zkd an attempt without TLS. */
   readonly ZKD_TLS_CLUSTER?: string;
@@ -50,11 +51,13 @@ async function addressesFor(engine: Engine, observed: ObservedEnsemble): Promise
     const all = { ZKD_CLUSTER: name, ZOOKEEPER_INTERNAL_CONNECT: internalConnect, HOSTS_ENTRY: '' };
     return { ZKD_CONNECT: known.every(Boolean) ? internalConnect : connect, ...all };
   }
+  // With an alias the members' names belong to port 2181. On the host, that may be the port of another ensemble.
+  const needsHostsEntry = reach.kind !== 'internal' && !hasAlias(record.settings);
   return {
     ZKD_CONNECT: reach.kind === 'internal' ? connect : await ownAddresses(engine, observed, record),
     ZKD_CLUSTER: name,
     ZOOKEEPER_INTERNAL_CONNECT: internalConnect,
-    HOSTS_ENTRY: reach.kind === 'internal' ? '' : `${await ipOf(reach.host)} ${hosts.join(' ')}`,
+    HOSTS_ENTRY: needsHostsEntry ? `${await ipOf(reach.host)} ${hosts.join(' ')}` : '',
   };
 }
 

@@ -7,7 +7,7 @@
  */
 import type { ContainerDetails, EngineEndpoint } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import type { WantedMember } from '../model/members.js';
+import { internalPortOf, type MemberSource, type WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
 
@@ -92,6 +92,10 @@ export function reachOf(vantage: Vantage, { network, bind, isOnSwarm = false }: 
 /** The host part of a member's address: the one zkd uses, or the one for others if zkd cannot reach it. */
 export const hostOf = (reach: Reach, { container, host }: Pick<WantedMember, 'container' | 'host'>): string =>
   reach.kind === 'internal' ? (host?.name ?? container) : (host?.address ?? reach.host);
+
+/** Returns the port that belongs to the host of {@link hostOf}. */
+export const portOf = (reach: Reach, record: MemberSource, id: number): number =>
+  reach.kind === 'internal' ? internalPortOf(record, id) : (record.ports[id] ?? 0);
 
 /**
  * Explains why a member cannot be reached, and names a command that changes this if there is one; null if it can be

@@ -8,8 +8,8 @@ import { speaksTls } from '../model/security.js';
 import { notAsked, probeMember } from './health.js';
 import { networkName } from '../model/names.js';
 import { keysOf } from './keys.js';
-import type { ObservedEnsemble } from './observe.js';
-import { hostOf, outOfReach, publishedBy, reachOf, unreachable, type Reach } from './reach.js';
+import type { ObservedEnsemble, ObservedMember } from './observe.js';
+import { hostOf, outOfReach, portOf, publishedBy, reachOf, unreachable, type Reach } from './reach.js';
 import type { MemberView } from './member-view.js';
 import { portsInUse, readRecord, type EnsembleRecord } from '../model/record.js';
 import { membershipOf, wantedMember, wantedMembers, type MemberEntry, type WantedMember } from '../model/members.js';
@@ -55,7 +55,7 @@ export async function addressOf(
   const record = readRecord(observed.members.get(id)?.container.labels ?? {}) ?? observed.record;
   const reach = reachFrom(engine, { ...observed, record });
   if (reach.kind === 'none') return undefined;
-  const address = { host: hostOf(reach, member), port: record?.ports[id] ?? member.port };
+  const address = { host: hostOf(reach, member), port: record ? portOf(reach, record, id) : member.port };
   // Without keys the handshake fails, which is then the member's cause.
   return speaksTls(observed.record) ? { ...address, tls: (await keysOf(engine, observed))?.tls ?? {} } : address;
 }
@@ -75,6 +75,15 @@ export const recordInUse = ({ record, members }: ObservedEnsemble): EnsembleReco
       Array.from(members.values(), ({ container }) => container),
     ),
   };
+
+/**
+ * Returns the record that determines a member's addresses now. A member listens on the port of the aliases only after
+ * its container has been replaced.
+ */
+export function recordOfMember(inUse: EnsembleRecord, member: ObservedMember | undefined): EnsembleRecord {
+  const own = member && readRecord(member.container.labels);
+  return own ? { ...inUse, settings: { ...inUse.settings, alias: own.settings.alias } } : inUse;
+}
 
 /** Returns the members the ensemble should have according to its record. */
 export function membersOf(observed: ObservedEnsemble): WantedMember[] {

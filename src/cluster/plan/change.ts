@@ -5,9 +5,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ZkdError } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
+import { hasAlias } from '../model/alias.js';
 import type { SettingDifference } from '../model/differences.js';
 import { ignoredByFirstRelease, isOfFirstRelease } from '../model/ignored-settings.js';
-import { membershipOf, type WantedMember } from '../model/members.js';
+import { internalPortOf, membershipOf, type WantedMember } from '../model/members.js';
 import type { Security } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { readRecord, type EnsembleRecord, type ImageChoice } from '../model/record.js';
@@ -104,6 +105,10 @@ export function changesOf(own: EnsembleRecord, wanted: EnsembleRecord, id: numbe
   return [...image, ...port, ...changes, ...sets, ...securityChanges(own, wanted)];
 }
 
+/** Returns whether a member's new settings need a change of the server list, which only a quorum can commit. */
+export const changesServerList = (from: EnsembleRecord, to: EnsembleRecord, id: number): boolean =>
+  hasAlias(from.settings) !== hasAlias(to.settings) || internalPortOf(from, id) !== internalPortOf(to, id);
+
 /** A member whose container was created with other settings. */
 export interface Outdated {
   readonly member: WantedMember;
@@ -140,7 +145,7 @@ export function outdatedMembers(
     if (!there || there.container.state === 'created') return [];
     const own = readRecord(there.container.labels);
     const changes = [...(own ? changesOf(own, record, member.id) : []), ...(isOld(member) ? ignored : [])];
-    const isMoved = members.length > 1 && own?.ports[member.id] !== record.ports[member.id];
+    const isMoved = members.length > 1 && (!own || changesServerList(own, record, member.id));
     if (changes.length > 0) return [{ member, changes, isMoved }];
     const reason = tls?.restarts.get(member.id);
     return reason ? [{ member, changes: [reason], isMoved, keepsContainer: true }] : [];
@@ -149,10 +154,11 @@ export function outdatedMembers(
 
 /**
  * Returns the flags that undo a change, for the error message of a roll that stopped. Empty if the image or security
- * was changed too.
+ * was changed too, or if the ensemble gets its first alias.
  */
 export function flagsBack(found: readonly SettingDifference[]): string {
   if (found.some(({ setting }) => [SETTINGS.image.flag, SETTINGS.secure.flag].includes(setting))) return '';
+  if (found.some(({ setting, is }) => setting === SETTINGS.alias.flag && is === 'none')) return '';
   return found
     .map(({ setting, is }) => {
       const [flag = '', key] = setting.split(' ');

@@ -3,8 +3,9 @@
  * Pure.
  */
 import { ZkdError } from '../../errors.js';
-import type { Outdated } from './change.js';
+import { changesServerList, type Outdated } from './change.js';
 import type { ClusterHealth } from './plan-roll.js';
+import { hasAlias } from '../model/alias.js';
 import { quorumOf, type WantedMember } from '../model/members.js';
 import { networkName, VOLUME_KINDS, volumeName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
@@ -45,14 +46,16 @@ export function refusePortChange(
   members: readonly WantedMember[],
   observed: ObservedEnsemble,
 ): void {
-  const isMoved = ({ id }: WantedMember): boolean =>
-    observed.record !== undefined && observed.record.ports[id] !== record.ports[id];
-  if (members.length === 1 || !members.some(isMoved)) return;
+  const before = observed.record;
+  if (!before || members.length === 1 || !members.some(({ id }) => changesServerList(before, record, id))) return;
   const down = members.filter(({ id }) => observed.members.get(id)?.container.state !== 'running').map(({ id }) => id);
   if (down.length === 0) return;
+  const change = hasAlias(record.settings)
+    ? `Ensemble "${name}" can get its first alias`
+    : `The ports of ensemble "${name}" can be changed`;
   throw new ZkdError(
     'refused',
-    `The ports of ensemble "${name}" can be changed only while all its members run: member${down.length > 1 ? 's' : ''} ${down.join(', ')} ${down.length > 1 ? 'do' : 'does'} not`,
+    `${change} only while all its members run: member${down.length > 1 ? 's' : ''} ${down.join(', ')} ${down.length > 1 ? 'do' : 'does'} not`,
     {
       suggestions: [`zkd cluster up ${name}`, `zkd cluster status ${name}`],
       details: { cluster: name, notRunning: down },

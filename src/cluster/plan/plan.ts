@@ -2,12 +2,14 @@
  * Compares the requested ensemble with the observed one and plans the changes. Pure: uses no engine, clock or random
  * numbers. The plan can be formatted as text, which `--dry-run` prints and tests check.
  */
+import type { NetworkSummary } from '../../engine/index.js';
 import { changedRecord, changeWarnings, imageDifference, outdatedMembers, refuseFixed } from './change.js';
 import { differences, type SettingDifference } from '../model/differences.js';
 import { firstPort, membershipOf, quorumOf, wantedMember, wantedMembers, type Places } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { formatOperation, type Operation, type OperationPlan } from './operations.js';
+import { aliasQuestions, refuseAliasRemoval } from './plan-alias.js';
 import { planOperations } from './plan-operations.js';
 import { existsAlready, refuseEphemeralLoss, refusePortChange, refuseConflicts } from './plan-guards.js';
 import { outageQuestions, type ClusterHealth } from './plan-roll.js';
@@ -55,6 +57,9 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
     ? changedRecord(observed.record, found, { given, ...request.creation, security: request.tls?.security })
     : newRecord(request);
   const members = wantedMembers(record);
+  // No client depends on the ports of an ensemble that was never started.
+  const started = isNeverStarted(observed) ? undefined : observed.record;
+  refuseAliasRemoval(started, record);
   refuseConflicts(name, record, members, observed);
   const network = record.settings.network ?? networkName(name);
   const outdated = outdatedMembers(record, members, observed, request);
@@ -78,12 +83,14 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
     differences: found,
     questions: [
       ...(request.tls?.questions ?? []),
+      ...aliasQuestions(started, record),
       ...(isCreation ? (request.consent ?? []) : []),
       ...(outdated.length > 0 ? [...(request.upgrade ?? []), ...outageQuestions(members, outdated, health)] : []),
     ],
     warnings: [
       ...(observed.record ? changeWarnings(observed.record, record) : sizeWarnings(record.settings.size)),
       ...plainWarnings(observed.record, record),
+      ...(isCreation ? composeWarnings(name, observed.foreignNetwork) : []),
     ],
   };
 }
@@ -150,6 +157,15 @@ function newRecord({ name, given, creation, tls }: PlanRequest): EnsembleRecord 
     ...(tls && { security: tls.security }),
     ...(creation.hosts && { hosts: creation.hosts }),
   };
+}
+
+/** Warns that the members will keep compose from removing a network that it has created. */
+function composeWarnings(name: string, network: NetworkSummary | undefined): string[] {
+  const project = network?.labels['com.docker.compose.project'];
+  if (!network || project === undefined) return [];
+  return [
+    `network ${network.name} belongs to the compose project ${project}, so "docker compose down" cannot remove it until you run "zkd cluster down ${name}". To avoid that, leave out --network, and declare ${networkName(name)} as an external network of the project`,
+  ];
 }
 
 /** Warns of an even number of voting members. */

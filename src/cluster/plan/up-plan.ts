@@ -5,6 +5,7 @@ import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
 import { mayMove } from '../placement/one-engine.js';
 import { makePlan } from './make-plan.js';
 import type { Operation } from './operations.js';
+import { checkAliasConflicts } from './plan-alias.js';
 import { laterSteps } from './plan-security.js';
 import { formatPlan, sizeWarnings, type Plan } from './plan.js';
 import { prepareResize, type Resize } from './prepare-resize.js';
@@ -62,6 +63,7 @@ async function planMembers(request: UpRequest, observed: ObservedEnsemble, conte
   // Lost hosts are replaced one by one, so the others are not waited for.
   const skipped = request.replaceHost ? away : [];
   const plan = without(away, await makePlan(request, observed, context));
+  await checkAliasConflicts(plan, observed, context);
   const resize = record && (await prepareResize(request, observed, plan.record, context));
   const isMovable = mayMove(observed) && typeof request.given.clientPort !== 'number';
   const awaited = request.wait ? except(skipped, memberIds(plan.record)) : undefined;

@@ -26,7 +26,9 @@ import {
 } from './ports.js';
 
 type Nullable<T> = T | null | undefined;
-type Networks = Nullable<Record<string, { NetworkID?: string; IPAddress?: string; Gateway?: string }>>;
+type Networks = Nullable<
+  Record<string, { NetworkID?: string; IPAddress?: string; Gateway?: string; Aliases?: Nullable<readonly string[]> }>
+>;
 type Mounts = Nullable<readonly { Type?: string; Name?: string | undefined; Destination: string }[]>;
 
 /** An entry of `GET /containers/json`. */
@@ -190,6 +192,7 @@ export function details(inspected: InspectedContainer): ContainerDetails {
     health: status === 'running' ? containerHealth(state.Health?.Status) : null,
     env: Object.fromEntries((config.Env ?? []).map(variable)),
     hostname: config.Hostname ?? '',
+    networkAliases: aliasesByNetwork(net.Networks),
     user: config.User ?? '',
     memoryBytes: host.Memory ?? 0,
     tty: config.Tty ?? false,
@@ -201,6 +204,9 @@ export function details(inspected: InspectedContainer): ContainerDetails {
     wantedPorts: bindings(host.PortBindings),
   };
 }
+
+const aliasesByNetwork = (attached: Networks): ContainerDetails['networkAliases'] =>
+  Object.fromEntries(Object.entries(attached ?? {}).map(([name, { Aliases }]) => [name, Aliases ?? []]));
 
 const containerHealth = (word: string | undefined): ContainerHealth | null =>
   word === 'healthy' || word === 'unhealthy' || word === 'starting' ? word : null;

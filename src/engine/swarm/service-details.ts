@@ -97,6 +97,7 @@ export function serviceDetails(
     stopSignal: 'SIGTERM',
     lastHealthCheck: null,
     hasOwnProcesses: true,
+    networkAliases: {},
     command: container.Args ?? [],
     wantedPorts: ports,
   };

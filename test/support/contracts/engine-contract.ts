@@ -204,6 +204,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         for (const given of [name, networkId]) {
           const id = await create({ network: given, networkAliases: ['member'] });
           expect((await found(id)).networks).toEqual([{ name, id: '', address: '' }]);
+          expect((await found(id)).networkAliases[name]).toContain('member');
         }
       });
 
@@ -1007,6 +1008,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         await engine.connectNetwork(other, id, ['alias']);
         await engine.connectNetwork(other, id, ['alias']);
         expect((await found(id)).networks).toHaveLength(2);
+        expect(Object.values((await found(id)).networkAliases).flat()).toContain('alias');
         expect((await engine.listAttachments(other)).map(({ containerId }) => containerId)).toEqual([id]);
         await engine.disconnectNetwork(other, id);
         await engine.disconnectNetwork(other, id);

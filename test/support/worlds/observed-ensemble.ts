@@ -57,6 +57,7 @@ export function observedMember(
     stopSignal: 'SIGTERM',
     lastHealthCheck: null,
     hasOwnProcesses: true,
+    networkAliases: {},
     networks: [
       {
         name: record.settings.network ?? networkName(record.cluster),

@@ -15,10 +15,10 @@ it('a restart leaves members at the ports that they publish, and up finishes the
       [1, 2, 3].map(async (id) => (await world.engine.findContainer(`zkd-zk-${id}`))?.ports[0]?.containerPort),
     );
   const reconfigured: string[] = [];
-  world.engine.onExec = (_, { command, stdin = '' }) => {
-    if (command[0] !== 'zkCli.sh') return {};
-    reconfigured.push(/server\.\d+/.exec(String(stdin))?.[0] ?? '');
-    return { stdout: Buffer.from(`${String(stdin)}\nCommitted new configuration`) };
+  const { onExec } = world.engine;
+  world.engine.onExec = (container, options) => {
+    reconfigured.push(...(/server\.\d+/.exec(String(options.stdin)) ?? []));
+    return onExec(container, options);
   };
   const abort = new AbortController();
   const original = world.engine.renameContainer.bind(world.engine);

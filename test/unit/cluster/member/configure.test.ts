@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { configureMember } from '../../../../src/cluster/member/configure.js';
 import { memberContainer } from '../../../../src/cluster/member/container-spec.js';
 import { credentialFrom } from '../../../../src/cluster/member/secrets.js';
-import { formatZooCfg } from '../../../../src/cluster/member/zoo-cfg.js';
+import { formatZooCfg, serverSettings } from '../../../../src/cluster/member/zoo-cfg.js';
 import { FakeEngine } from '../../../fakes/fake-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { sampleMembers, sampleRecord } from '../../../support/worlds/sample-ensemble.js';
@@ -29,7 +29,7 @@ async function memberOf(size: number) {
   return {
     put: (path: string, content: string) => files.put({ path, content, mode: 0o644, uid: 1000, gid: 1000 }),
     read: (path: string) => files.get(path)?.content?.toString(),
-    wanted: formatZooCfg(record.settings, members, CREDENTIAL),
+    wanted: formatZooCfg(serverSettings(record, member), members, CREDENTIAL),
     configure: (isNew = false) =>
       configureMember(engine, {
         containerId,

@@ -31,7 +31,10 @@ it('shows the credential neither in the arguments of programs nor in the output'
     container: 'm1',
     args: ['-server', 'host1:2181'],
     credential: 'super:hidden',
-    change: { action: 'remove', members: [{ id: 3, role: 'participant', container: 'm3', port: 2181 }] },
+    change: {
+      action: 'remove',
+      members: [{ id: 3, role: 'participant', container: 'm3', port: 2181, internalPort: 2181 }],
+    },
   });
   expect(output).toContain('reconfig -remove 3');
   expect(output).not.toContain('hidden');

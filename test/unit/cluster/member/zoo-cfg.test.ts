@@ -14,9 +14,11 @@ import { sampleMembers, sampleRecord } from '../../../support/worlds/sample-ense
 
 const CREDENTIAL = 'super:secret';
 
+const settingsOf = (given: GivenSettings) => ({ ...sampleRecord(given).settings, internalPort: 2181 });
+
 const zooCfg = (given: GivenSettings = {}): string => {
   const record = sampleRecord(given);
-  return formatZooCfg(record.settings, sampleMembers(record), CREDENTIAL);
+  return formatZooCfg(settingsOf(given), sampleMembers(record), CREDENTIAL);
 };
 
 describe('zoo.cfg', () => {
@@ -33,7 +35,7 @@ standaloneEnabled=false
 db.autocreate=false
 reconfigEnabled=true
 admin.enableServer=false
-4lw.commands.whitelist=srvr,mntr,conf,cons,dump,wchc
+4lw.commands.whitelist=srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi
 DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=
 maxSessionTimeout=60000
 server.1=zkd-zk-1:2888:3888:participant;zkd-zk-1:2181
@@ -100,7 +102,7 @@ describe('parsing properties', () => {
     );
     fc.assert(
       fc.property(set, (given) => {
-        const { settings } = sampleRecord({ set: given });
+        const settings = settingsOf({ set: given });
         const parsed = parseProperties(formatZooCfg(settings, [], CREDENTIAL));
         expect(Object.fromEntries(parsed)).toEqual(Object.fromEntries(staticSettings(settings, CREDENTIAL)));
       }),
@@ -112,7 +114,7 @@ describe('parsing properties', () => {
 });
 
 describe('checking what a member has', () => {
-  const { settings } = sampleRecord({ set: { snapCount: '1000' } });
+  const settings = settingsOf({ set: { snapCount: '1000' } });
   const wanted = { id: 2, settings, credential: CREDENTIAL };
   const asWritten = zooCfg({ set: { snapCount: '1000' } });
   /** As ZooKeeper leaves it after its first boot: no server lines, another order, escapes. */

@@ -7,7 +7,7 @@ import { wantedMembers } from '../../../../src/cluster/model/members.js';
 import { settingWarning } from '../../../../src/cluster/model/server-settings.js';
 import { DEFAULT_SETTINGS, SETTINGS, type Settings } from '../../../../src/cluster/model/settings.js';
 
-const zooCfg = (set: Settings['set']) => staticSettings({ ...DEFAULT_SETTINGS, set }, 'super:word');
+const zooCfg = (set: Settings['set']) => staticSettings({ ...DEFAULT_SETTINGS, set, internalPort: 2181 }, 'super:word');
 
 function javaFlags(given: Partial<Settings>): string {
   const settings = { ...DEFAULT_SETTINGS, size: 1, ...given };
@@ -63,8 +63,8 @@ describe('Java options', () => {
 
 it('further four-letter words are added to those that zkd needs', () => {
   const key = '4lw.commands.whitelist';
-  expect(zooCfg({}).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc');
-  expect(zooCfg({ [key]: 'ruok, mntr' }).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok');
+  expect(zooCfg({}).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi');
+  expect(zooCfg({ [key]: 'isro, mntr' }).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi,isro');
   expect(zooCfg({ [key]: '*' }).get(key)).toBe('*');
 });
 

@@ -23,6 +23,7 @@ describe('settings at creation', () => {
       clientPort: 'auto',
       bind: '127.0.0.1',
       network: null,
+      alias: [],
       subnet: null,
       heapBytes: 256 * MEBIBYTE,
       memoryBytes: null,

@@ -1,0 +1,20 @@
+/**
+ * Defines what an alias changes in an ensemble (docs/adr/0030). An alias is a DNS name that all members share on their
+ * network. A client uses one port with it, so all members listen on the same port in their containers. Pure.
+ */
+import { isTlsOnly, type Security } from './security.js';
+import type { Settings } from './settings.js';
+
+/** The client port inside the containers of an ensemble that has an alias. */
+export const ALIAS_PORT = 2181;
+
+export const hasAlias = ({ alias }: Pick<Settings, 'alias'>): boolean => alias.length > 0;
+
+/**
+ * Returns whether the server list leaves out the members' client addresses. With TLS, they would open a plain port.
+ * With an alias, they would lead Curator on the host to a port that is valid only inside the network.
+ */
+export const omitsClientParts = (record: {
+  readonly settings: Pick<Settings, 'alias'>;
+  readonly security?: Security | undefined;
+}): boolean => isTlsOnly(record) || hasAlias(record.settings);
