@@ -10,6 +10,7 @@ export {
   readInside,
   type Environment,
 } from './observe/environment.js';
+export { inspectEnsemble, type ClusterSettings } from './actions/inspect.js';
 export { execTarget, servingTarget, type ExecTarget } from './actions/exec.js';
 export { exportEnsemble, type ExportRequest, type ExportResult } from './logs/export.js';
 export { chooseImage, type PullPolicy } from './plan/image-choice.js';

@@ -131,6 +131,7 @@ async function scenariosOf(text: string, { engine, znodes }: LockWorld): Promise
     'cluster:ls': { argv: [] },
     'cluster:ps': { argv: ['zk'] },
     'cluster:status': { argv: ['zk'] },
+    'cluster:inspect': { argv: ['zk'] },
     'cluster:env': { argv: ['zk'] },
     'cluster:logs': { argv: ['zk'] },
     'cluster:exec': { argv: ['zk', '--member', '1', '--', 'true'] },

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { hasAlias, omitsClientParts } from '../model/alias.js';
 import { TLS_FILE } from '../model/keys.js';
-import { isStandalone, serverLines, type WantedMember } from '../model/members.js';
+import { isStandalone, serverLines, wantedMembers, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isTlsOnly, type Security } from '../model/security.js';
 import { digestAlgorithm, isJavaProperty } from '../model/server-settings.js';
@@ -107,6 +107,13 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     ...Object.entries(settings.security ? tlsSettings(settings.security, settings.internalPort) : {}),
     ...Object.entries(settings.set).filter(([key]) => key !== WORDS_KEY && !isJavaProperty(key)),
   ]);
+}
+
+/** Returns the static settings that all members share, without the digest. */
+export function zooCfgSettings(record: EnsembleRecord): Record<string, string> {
+  const [member] = wantedMembers(record);
+  const all = member ? staticSettings(serverSettings(record, member), '') : [];
+  return Object.fromEntries([...all].filter(([key]) => key !== DIGEST_KEY && key !== 'secureClientPort'));
 }
 
 // Escape backslashes: ZooKeeper drops a single one, and at the end of a line it would join the next line.

@@ -1,0 +1,49 @@
+/** `inspect`: describes the settings of an ensemble, also as a file that `up --file` accepts. */
+import type { Engine } from '../../engine/index.js';
+import { zooCfgSettings } from '../member/zoo-cfg.js';
+import { formatSpecFile } from '../model/format-spec-file.js';
+import { firstPort, membershipOf, nameMembers, wantedMembers } from '../model/members.js';
+import type { EnsembleRecord } from '../model/record.js';
+import type { Settings } from '../model/settings.js';
+import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
+import { outdatedMembers } from '../plan/change.js';
+
+export interface ClusterSettings {
+  readonly name: string;
+  readonly settings: Settings;
+  /** What zkd writes into zoo.cfg for these settings, without the super user's digest and the members' addresses. */
+  readonly zooCfg: Readonly<Record<string, string>>;
+}
+
+export interface Inspection {
+  readonly document: ClusterSettings;
+  /** The settings as YAML. Applying them to the same ensemble changes nothing. */
+  readonly file: string;
+  readonly warnings: readonly string[];
+}
+
+/** Reads the stored settings, so it works while the ensemble is down. Rejects with `not-found` if there are none. */
+export async function inspectEnsemble(engine: Engine, name: string): Promise<Inspection> {
+  const observed = await observe(engine, name);
+  const { record } = observed;
+  if (!record) throw noSuchEnsemble(name);
+  const settings = { ...record.settings, image: record.image.used, clientPort: firstPort(record) ?? 'auto' } as const;
+  const document = { name, settings, zooCfg: zooCfgSettings(record) };
+  const { text, rejected } = await formatSpecFile(document);
+  const warnings = [
+    ...rejected.map((field) => `"${field}" is commented out, because a file cannot contain its value`),
+    ...unfinishedChanges(record, observed),
+    ...(record.security?.goal === 'both' ? [PLAIN_CLIENTS] : []),
+  ];
+  return { document, file: text, warnings };
+}
+
+const PLAIN_CLIENTS = 'the ensemble still accepts plain clients; to keep that, use this file with --allow-plain';
+
+function unfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): string[] {
+  const { joining, leaving } = membershipOf(record);
+  const outdated = outdatedMembers(record, wantedMembers(record), observed).map(({ member }) => member);
+  const ids = [...outdated, ...joining, ...leaving].map(({ id }) => id);
+  if (ids.length === 0) return [];
+  return [`a change of ${nameMembers(ids)} is not finished; "zkd cluster up ${record.cluster}" finishes it`];
+}

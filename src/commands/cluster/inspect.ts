@@ -1,0 +1,25 @@
+import { ClusterCommand } from '../../cli/base/cluster-command.js';
+import { clusterArgument } from '../../cli/flags/cluster.js';
+import { inspectEnsemble, type ClusterSettings } from '../../cluster/index.js';
+import type { ExitCodeName } from '../../exit-codes.js';
+
+export default class ClusterInspect extends ClusterCommand<ClusterSettings> {
+  static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
+  static override summary = 'Print the settings of an ensemble as a file for "cluster up --file".';
+  static override description = `Prints every setting, including defaults, as YAML. Comments list what else zkd writes into zoo.cfg. The output contains no secrets.
+Reads the settings from the container engine, so it also works while the ensemble is down. It does not show edits that were made by hand in a member.`;
+  static override examples = [
+    { description: 'Print the settings as YAML', command: '<%= config.bin %> cluster inspect zk' },
+    { description: 'Print them as JSON, for scripts', command: '<%= config.bin %> cluster inspect zk --json' },
+  ];
+  static override args = clusterArgument;
+
+  async run(): Promise<ClusterSettings> {
+    const parsed = await this.parse(ClusterInspect);
+    const name = await this.clusterName(parsed);
+    const { document, file, warnings } = await inspectEnsemble(await this.engine(parsed.flags), name);
+    this.print(file.trimEnd().split('\n'));
+    for (const warning of warnings) this.caution(warning);
+    return document;
+  }
+}
