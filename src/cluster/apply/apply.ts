@@ -3,15 +3,20 @@
  * removed after a failure.
  */
 import { hasReason, ZkdError } from '../../errors.js';
+import { Lazy } from '../../runtime/async/lazy.js';
 import { placementOf } from '../placement/placement-of.js';
 import type { ApplyContext, ApplyRequest } from './apply-context.js';
 import { anotherIsChanging, isTakenOver } from './name-reservation.js';
+import { checkImageConf } from './check-image-conf.js';
 import { createNetwork } from './create-network.js';
 import { runOperation } from './run-operation.js';
 import { formatOperation, type Operation } from '../plan/operations.js';
 import { ReadAhead } from './read-ahead.js';
 import { refuseOutdated } from './save-record.js';
 import { summarizeOperation } from './summarize-operation.js';
+
+/** The operations that give a new container its files. */
+const CONFIGURING: readonly Operation['kind'][] = ['configure-member', 'roll-member'];
 
 /**
  * Runs the plan. After the first failure no further operation starts; running ones are awaited, then the first error is
@@ -28,6 +33,7 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
   const containers = new Map(kept.map(([id, { container }]) => [id, container.id]));
   const secrets = placement.secrets(plan.record, () => [...containers].sort(([a], [b]) => a - b).map(([, id]) => id));
   let network: Promise<void> | undefined;
+  const imageCheck = new Lazy<void>();
   let data: Promise<void> | undefined;
   const shared = {
     containers,
@@ -55,6 +61,7 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
       signal.throwIfAborted();
       context.observer.start(step, summarizeOperation(operation, context));
       if (context.resizeWaits && operation.kind !== 'record-change') await refuseOutdated(engine, plan.record);
+      if (CONFIGURING.includes(operation.kind)) await imageCheck.get(() => checkImageConf(context));
       await runOperation(operation, context, shared);
       context.observer.end(step, 'done');
     } catch (error) {

@@ -223,11 +223,12 @@ async function configure(
   { placement, plan, observed, observer }: ApplyContext,
   secrets: Secrets,
 ): Promise<void> {
-  const { members, record } = plan;
+  const { members } = plan;
   const present = observed.members.get(member.id)?.container;
   const own = present?.id === containerId ? readRecord(present.labels) : undefined;
-  // A container publishes the port that it was created with, also while a change of the settings is unfinished.
+  // A container has the port and the image that it was created with, also while a change of the settings is unfinished.
   const internalPort = own ? internalPortOf(own, member.id) : member.internalPort;
+  const record = { ...plan.record, image: own?.image ?? plan.record.image };
   const request = { containerId, member: { ...member, internalPort }, members, record, secrets, isNew };
   const edited = await placement.configure(request);
   if (edited.length > 0)

@@ -63,8 +63,11 @@ class Timeline {
   }
 
   warn(): void {
-    for (const [member, { isUnderstood }] of this.#readers)
+    for (const [member, { isUnderstood, hasInfo }] of this.#readers) {
       if (!isUnderstood) this.#output.caution(`the log of member ${member} has no line in ZooKeeper's usual layout`);
+      else if (!hasInfo)
+        this.#output.caution(`the log of member ${member} has no INFO lines, so its log level may hide elections`);
+    }
   }
 
   #begin(member: number, time: string): ZabReader {

@@ -30,6 +30,8 @@ type Rule = readonly [RegExp, (found: readonly string[], thread: string) => ZabS
 export class ZabReader {
   /** Whether any line had the layout that this reader knows. */
   isUnderstood = false;
+  /** Whether any line had the level INFO, at which a server logs its elections. */
+  hasInfo = false;
   readonly #id: number;
   /** The learners of a leader, by the thread that serves each. */
   readonly #learners = new Map<string, string>();
@@ -110,6 +112,7 @@ export class ZabReader {
     const [head, thread = ''] = HEAD.exec(line) ?? [];
     if (head === undefined) return undefined;
     this.isUnderstood = true;
+    this.hasInfo ||= head.includes('] - INFO ');
     const message = line.slice(head.length);
     for (const [pattern, tell] of this.#rules) {
       const found = pattern.exec(message);

@@ -19,6 +19,8 @@ import {
   ZOO_CFG,
   zooCfgFiles,
 } from './files.js';
+import { hasImageConf, imageConfFiles } from './image-conf.js';
+import { readImageConf, type ConfContents } from './read-image-conf.js';
 import { type Secrets } from './secrets.js';
 import { checkConfiguration, formatZooCfg, parseProperties, serverSettings, updateZooCfg } from './zoo-cfg.js';
 import { MYID } from '../model/names.js';
@@ -57,7 +59,7 @@ export async function configureMember(engine: Engine, request: ConfigureRequest)
     return found.edited;
   }
   // The member has never run: its configuration is missing, incomplete, or has another zkd's credential.
-  await engine.writeFiles(containerId, await memberFiles(member, members, record, request.secrets));
+  await writeMemberFiles(engine, request);
   // zoo.cfg is written last: if it is complete, all other files are too.
   const written = await engine.findFile(containerId, ZOO_CFG);
   if (!written && !(await engine.findContainer(containerId))) {
@@ -71,6 +73,20 @@ export async function configureMember(engine: Engine, request: ConfigureRequest)
     });
   }
   return [];
+}
+
+/** Writes all files of a first start, and replaces those that the member has. */
+export async function writeMemberFiles(engine: Engine, request: Omit<ConfigureRequest, 'isNew'>): Promise<void> {
+  const { containerId, member, members, record, secrets } = request;
+  const ofImage = imageConfFiles((await readImageConf(engine, record)) ?? new Map(), new Map(), record);
+  await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, ofImage));
+}
+
+/** Returns the files that a member needs because it runs another image than before. */
+async function dueImageConf(engine: Engine, present: ConfContents, record: EnsembleRecord): Promise<FileEntry[]> {
+  if (hasImageConf(present, record)) return [];
+  const ofImage = await readImageConf(engine, record);
+  return ofImage ? imageConfFiles(ofImage, present, record) : [];
 }
 
 /**
@@ -119,6 +135,7 @@ async function lookAt(
     updateFiles: zooCfgFiles(update.text, wanted),
     /** The user may edit `java.security`, which earlier releases did not write. */
     dueFiles: [
+      ...(await dueImageConf(engine, folder, record)),
       ...files.filter(({ path }) => path !== JAVA_SECURITY || !folder.has(path)),
       ...(omitsClientParts(record) ? listsWithoutClientParts(folder) : []),
     ],

@@ -66,32 +66,7 @@ export const zooCfgFiles = (text: string, wanted: string): FileEntry[] => [
   { path: ZOO_CFG, content: text, mode: 0o600, ...OWNER },
 ];
 
-/** Logback configuration (ZooKeeper 3.8 and later): logs to stdout at INFO level, like the official image. */
-const LOGBACK_XML = `<configuration>
-  <appender name="CONSOLE" class="ch.qos.logback.core.ConsoleAppender">
-    <encoder>
-      <pattern>%d{ISO8601} [myid:%X{myid}] - %-5p [%t:%C{1}@%L] - %m%n</pattern>
-    </encoder>
-    <filter class="ch.qos.logback.classic.filter.ThresholdFilter">
-      <level>INFO</level>
-    </filter>
-  </appender>
-  <root level="INFO">
-    <appender-ref ref="CONSOLE" />
-  </root>
-</configuration>
-`;
-
-/** The same for Log4j 1 (before 3.8). */
-const LOG4J_PROPERTIES = `zookeeper.root.logger=INFO, CONSOLE
-log4j.rootLogger=INFO, CONSOLE
-log4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender
-log4j.appender.CONSOLE.Threshold=INFO
-log4j.appender.CONSOLE.layout=org.apache.log4j.PatternLayout
-log4j.appender.CONSOLE.layout.ConversionPattern=%d{ISO8601} [myid:%X{myid}] - %-5p [%t:%C{1}@%L] - %m%n
-`;
-
-const directory = (path: string): FileEntry => ({ path, mode: 0o755, ...OWNER });
+export const directory = (path: string): FileEntry => ({ path, mode: 0o755, ...OWNER });
 
 /** The files a member needs on its data volumes. The directories are listed so that they belong to ZooKeeper's user. */
 export function dataFiles(member: WantedMember): FileEntry[] {
@@ -109,6 +84,7 @@ export async function memberFiles(
   members: readonly WantedMember[],
   record: EnsembleRecord,
   secrets: Secrets,
+  ofImage: readonly FileEntry[],
 ): Promise<FileEntry[]> {
   const [credential, own] = await Promise.all([secrets.credential(), confFiles(member, record, secrets)]);
   const zooCfg = formatZooCfg(serverSettings(record, member), members, credential);
@@ -116,8 +92,7 @@ export async function memberFiles(
     directory('/conf'),
     ...dataFiles(member),
     { path: CREDENTIAL_FILE, content: `${credential}\n`, mode: 0o600, ...OWNER },
-    { path: '/conf/logback.xml', content: LOGBACK_XML, mode: 0o644, ...OWNER },
-    { path: '/conf/log4j.properties', content: LOG4J_PROPERTIES, mode: 0o644, ...OWNER },
+    ...ofImage,
     ...own,
     // Written last: if zoo.cfg exists, all other files do too.
     ...zooCfgFiles(zooCfg, zooCfg),

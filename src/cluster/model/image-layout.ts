@@ -12,6 +12,19 @@ const OTHERS: readonly (readonly [variable: string, vendor: string])[] = [
   ['CONFLUENT_VERSION', 'Confluent'],
 ];
 
+/** Variables of the official image that have no effect in a member, with the flag to use instead. */
+const IGNORED_VARIABLES: Readonly<Record<string, string>> = {
+  SERVER_JVMFLAGS: '--java-options',
+  ZOO_CFG_EXTRA: '--set',
+  ZOO_4LW_COMMANDS_WHITELIST: '--set 4lw.commands.whitelist=WORDS',
+};
+
+/** Returns a warning for each variable that the author of an image has set, and that members do not use. */
+export const ignoredVariables = (reference: string, { env = {} }: ImageSummary): string[] =>
+  Object.entries(IGNORED_VARIABLES)
+    .filter(([variable]) => env[variable])
+    .map(([variable, flag]) => `${variable} of image ${reference} has no effect in a member; use ${flag} instead`);
+
 /**
  * Returns a warning if nothing in the image's settings mentions ZooKeeper, or null. Throws `usage` for an image that is
  * known to have another layout.

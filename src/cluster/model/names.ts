@@ -109,6 +109,9 @@ export const INITIALIZE = '/datalog/initialize';
 export const DATA_KINDS = ['data', 'datalog'] as const satisfies readonly VolumeKind[];
 /** Name of a temporary container through which zkd reads or copies the files of members. */
 export const filesName = (cluster: string): string => `zkd-${cluster}-files`;
+/** Name of a temporary container through which zkd reads the files of an image. */
+export const imageReaderName = (cluster: string, imageId: string): string =>
+  `zkd-${cluster}.image-${imageId.replaceAll(/^sha256:|\W/g, '').slice(0, 12)}`;
 /** On a volume with the former files of a member: the name of its ensemble. */
 export const OLD_FILES_LABEL = 'zkd.old-files';
 /** The side container that cuts a member off. No ensemble has a dot in its name. */

@@ -1,8 +1,7 @@
 /** Members as containers of one engine, each with a port of its own. zkd writes their files itself. */
 import type { Engine } from '../../engine/index.js';
-import { configureMember, isConfigured } from '../member/configure.js';
+import { configureMember, isConfigured, writeMemberFiles } from '../member/configure.js';
 import { memberContainer } from '../member/container-spec.js';
-import { memberFiles } from '../member/files.js';
 import { CREDENTIAL_FILE, credentialFrom, keysFrom } from '../member/secrets.js';
 import { firstPort, memberIds, serversKnownTo } from '../model/members.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
@@ -17,6 +16,7 @@ export const mayMove = (observed: ObservedEnsemble): boolean =>
 
 export const onOneEngine = (engine: Engine): Placement => ({
   spansHosts: false,
+  updatesImageConf: true,
   credentialFile: CREDENTIAL_FILE,
   settings: (given) => given,
   image: async (choice) => choice,
@@ -47,8 +47,8 @@ export const onOneEngine = (engine: Engine): Placement => ({
   }),
   configure: (request) => configureMember(engine, request),
   isConfigured: (request) => isConfigured(engine, request),
-  writeFiles: async ({ containerId, member, members, record, secrets }) =>
-    engine.writeFiles(containerId, await memberFiles(member, serversKnownTo(member, members), record, secrets)),
+  writeFiles: (request) =>
+    writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }),
 
   forgetServers: (request) => onOneEngine(engine).writeFiles(request),
   runAdmin: ({ container, args, credential, line }) =>

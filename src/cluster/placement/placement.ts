@@ -46,6 +46,8 @@ export interface AdminCommand {
 export interface Placement {
   /** Whether the ensemble's network and its saved record have to be known on several hosts. */
   readonly spansHosts: boolean;
+  /** Whether members get the files in /conf of a later image, and not only of their first one. */
+  readonly updatesImageConf: boolean;
   /** The file in a member whose first line is the super user's credential. */
   readonly credentialFile: string;
 

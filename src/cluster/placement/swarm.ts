@@ -17,6 +17,8 @@ printf '%s\\n' "addauth digest $credential" "$1" quit | zkCli.sh "\${@:2}" 2>&1 
 
 export const onSwarm = (engine: Engine): Placement => ({
   spansHosts: true,
+  // The engine of a member's host copies the image's /conf when it creates the volume.
+  updatesImageConf: false,
   credentialFile: SECRET_PATH,
   settings: settingsOnSwarm,
   image: (choice) => imageForHosts(engine, choice),

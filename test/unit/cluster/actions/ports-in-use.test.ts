@@ -18,7 +18,7 @@ it('a restart leaves members at the ports that they publish, and up finishes the
   const { onExec } = world.engine;
   world.engine.onExec = (container, options) => {
     reconfigured.push(...(/server\.\d+/.exec(String(options.stdin)) ?? []));
-    return onExec(container, options);
+    return onExec?.(container, options) ?? {};
   };
   const abort = new AbortController();
   const original = world.engine.renameContainer.bind(world.engine);

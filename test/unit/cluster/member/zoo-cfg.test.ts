@@ -166,7 +166,13 @@ describe('the files of a member', async () => {
   const members = sampleMembers(record);
   const [member] = members;
   const files = member
-    ? await memberFiles(member, members, record, { credential: async () => CREDENTIAL, keys: async () => undefined })
+    ? await memberFiles(
+        member,
+        members,
+        record,
+        { credential: async () => CREDENTIAL, keys: async () => undefined },
+        [],
+      )
     : [];
 
   it('end with zoo.cfg, so that where it is, the others are', () => {
@@ -177,8 +183,6 @@ describe('the files of a member', async () => {
       '/datalog/initialize',
       '/data/myid',
       '/conf/zkd-super',
-      '/conf/logback.xml',
-      '/conf/log4j.properties',
       '/conf/java.security',
       '/conf/zoo.cfg.zkd',
       '/conf/zoo.cfg',

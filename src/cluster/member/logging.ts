@@ -1,0 +1,106 @@
+/** Provides the logging configuration of members whose image has none, and checks that of an image. Pure. */
+import { parseProperties } from './zoo-cfg.js';
+
+/** Logback configuration (ZooKeeper 3.8 and later): logs to stdout at INFO level, like the official image. */
+const LOGBACK_XML = `<configuration>
+  <appender name="CONSOLE" class="ch.qos.logback.core.ConsoleAppender">
+    <encoder>
+      <pattern>%d{ISO8601} [myid:%X{myid}] - %-5p [%t:%C{1}@%L] - %m%n</pattern>
+    </encoder>
+    <filter class="ch.qos.logback.classic.filter.ThresholdFilter">
+      <level>INFO</level>
+    </filter>
+  </appender>
+  <root level="INFO">
+    <appender-ref ref="CONSOLE" />
+  </root>
+</configuration>
+`;
+
+/** The same for Log4j 1 (before 3.8). */
+const LOG4J_PROPERTIES = `zookeeper.root.logger=INFO, CONSOLE
+log4j.rootLogger=INFO, CONSOLE
+log4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender
+log4j.appender.CONSOLE.Threshold=INFO
+log4j.appender.CONSOLE.layout=org.apache.log4j.PatternLayout
+log4j.appender.CONSOLE.layout.ConversionPattern=%d{ISO8601} [myid:%X{myid}] - %-5p [%t:%C{1}@%L] - %m%n
+`;
+
+const LOGBACK_FILE = '/conf/logback.xml';
+const LOG4J_FILE = '/conf/log4j.properties';
+
+export const DEFAULT_LOGGING: ReadonlyMap<string, Buffer> = new Map([
+  [LOGBACK_FILE, Buffer.from(LOGBACK_XML)],
+  [LOG4J_FILE, Buffer.from(LOG4J_PROPERTIES)],
+]);
+
+/** The loggers that decide on the lines of an election, the most specific one first. */
+const ELECTION_LOGGERS = [
+  'org.apache.zookeeper.server.quorum',
+  'org.apache.zookeeper.server',
+  'org.apache.zookeeper',
+  'org.apache',
+  'org',
+];
+const ABOVE_INFO = /^(WARN|ERROR|FATAL|OFF)\b/i;
+
+/** What a configuration says about the lines of an election. */
+interface Logging {
+  readonly hasConsole: boolean;
+  /** The level of their logger and the threshold of the console, as far as they are set. */
+  readonly levels: readonly (string | undefined)[];
+  readonly variable: (name: string) => string | undefined;
+}
+
+/**
+ * Returns why a file keeps the INFO lines of an election out of the container's log. Returns undefined if it does not,
+ * or if it is not a logging configuration. Includes and conditions are not evaluated.
+ */
+export function findHiddenLogging(path: string, content: Buffer): string | undefined {
+  if (!DEFAULT_LOGGING.has(path)) return undefined;
+  const text = content.toString('utf8');
+  const { hasConsole, levels, variable } = path === LOGBACK_FILE ? readLogback(text) : readLog4j(text);
+  for (const level of levels) {
+    const resolved = resolveVariables(level ?? '', variable);
+    const name = ABOVE_INFO.exec(resolved)?.[1];
+    if (name !== undefined) return `sets the log level to ${name.toUpperCase()}`;
+  }
+  return hasConsole ? undefined : 'does not log to the console';
+}
+
+const resolveVariables = (value: string, variable: Logging['variable']): string =>
+  value.replaceAll(
+    /\$\{([^}:]+)(?::-([^}]*))?\}/g,
+    (_, name: string, fallback?: string) => variable(name) ?? fallback ?? '',
+  );
+
+function readLogback(xml: string): Logging {
+  const text = xml.replaceAll(/<!--.*?-->/gs, '');
+  const tags = (name: string): string[] => text.match(new RegExp(`<${name}\\b[^>]*>`, 'g')) ?? [];
+  const named = (tag: string, name: string): string | undefined =>
+    tags(tag).find((one) => attributeOf(one, 'name') === name);
+  const loggers = [...ELECTION_LOGGERS.map((name) => named('logger', name)), ...tags('root')];
+  const level = loggers.map((tag) => attributeOf(tag, 'level')).find(Boolean);
+  const consoleAppender = /ConsoleAppender.*?<\/appender>/s.exec(text)?.[0] ?? '';
+  const threshold = /ThresholdFilter.*?<level>\s*(.*?)\s*<\/level>/s.exec(consoleAppender)?.[1];
+  return {
+    hasConsole: text.includes('ConsoleAppender') || tags('include').length > 0,
+    levels: [level, threshold],
+    variable: (name) => attributeOf(named('property', name), 'value'),
+  };
+}
+
+const attributeOf = (tag: string | undefined, name: string): string | undefined =>
+  new RegExp(`\\b${name}\\s*=\\s*["']([^"']*)["']`).exec(tag ?? '')?.[1];
+
+function readLog4j(text: string): Logging {
+  const properties = parseProperties(text);
+  const keys = [...ELECTION_LOGGERS.map((name) => `log4j.logger.${name}`), 'log4j.rootLogger'];
+  const level = keys.map((key) => properties.get(key)).find(Boolean);
+  const consoleKey = [...properties].find(([, value]) => value.endsWith('ConsoleAppender'))?.[0];
+  return {
+    hasConsole: consoleKey !== undefined,
+    levels: [level, properties.get(`${consoleKey}.Threshold`)],
+    variable: (name) => properties.get(name),
+  };
+}
