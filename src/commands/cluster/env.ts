@@ -21,7 +21,7 @@ export default class ClusterEnv extends ClusterCommand<Environment> {
   static override summary = 'Print the addresses of an ensemble as variables.';
   static override description = `ZKD_CONNECT works from where zkd runs. ZOOKEEPER_INTERNAL_CONNECT works in containers on the ensemble's network; if zkd runs in such a container, both are the same.
 If the ensemble cannot be reached from here, the error says why and what to do.
-Apache Curator by default connects to the members by their container names. For Curator, add HOSTS_ENTRY to /etc/hosts, or build the client with ensembleTracker(false).
+Apache Curator by default connects to the members by their container names. For Curator, add HOSTS_ENTRY to /etc/hosts, or build the client with ensembleTracker(false). An ensemble with an --alias needs neither, and its HOSTS_ENTRY is empty.
 --format github appends the variables to the file that GITHUB_ENV names.`;
   static override examples = [
     { description: 'Set the variables in this shell', command: 'eval "$(<%= config.bin %> cluster env zk)"' },

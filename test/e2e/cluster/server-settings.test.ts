@@ -18,13 +18,13 @@ async function ask(address: string, word: string): Promise<string> {
 
 it('a Java property, Java options and a four-letter word reach the server; an unknown name gets a hint', async () => {
   const name = ensembles.name();
-  const given = ['--set', 'jute.maxbuffer=3000000', '--set', '4lw.commands.whitelist=ruok', '--set', 'snapcount=9'];
+  const given = ['--set', 'jute.maxbuffer=3000000', '--set', '4lw.commands.whitelist=isro', '--set', 'snapcount=9'];
   const options = ['--java-options=-Dzkd.test=a -Dzkd.test.other=b'];
   const made = await zkd(['cluster', 'up', name, '--size', '1', ...SMALL, ...given, ...options]);
   expect(made, made.stderr).toMatchObject({ exitCode: 0 });
   expect(made.stderr).toContain('has no setting "snapcount"; did you mean "snapCount"?');
   const { cluster } = await look(name);
-  expect(await ask(cluster.connect, 'ruok')).toBe('imok');
+  expect(await ask(cluster.connect, 'isro')).toBe('rw');
   const command = await docker('exec', `zkd-${name}-1`, 'sh', '-c', "tr '\\0' ' ' </proc/1/cmdline");
   expect(command).toContain('-Djute.maxbuffer=3000000 -Dzkd.test=a -Dzkd.test.other=b');
   const large = await zkd(['znode', 'create', '/large', '-', '--cluster', name], { input: 'x'.repeat(2_000_000) });

@@ -1,0 +1,93 @@
+/** Ensembles with an alias, through their whole life. */
+// @module-tag curator
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, it } from 'vitest';
+import { until, useWriters } from '../support/clients/curator-writer.js';
+import { buildOwnImage } from '../support/own-image.js';
+import { docker, IMAGE, keep, status, succeed, up, useEnsembles } from '../support/story.js';
+import { zkd } from '../support/zkd.js';
+
+const ensembles = useEnsembles();
+const writers = useWriters(ensembles);
+afterEach(() => ensembles.removeAll());
+
+const SMALL = ['--client-port', 'auto', '--heap', '64m'];
+const ALIAS = ['--alias', 'zookeeper'];
+
+/** Reads a znode as another container on the network would. */
+async function expectAliasServes(name: string): Promise<void> {
+  const client = ['zkCli.sh', '-server', 'zookeeper:2181', 'get', '/kept'];
+  expect(await docker('run', '--rm', '--network', `zkd-${name}`, IMAGE, ...client)).toMatch(/^hello$/m);
+  expect((await status(name)).healthy).toBe(true);
+}
+
+it.each([IMAGE, 'zkd/zookeeper:3.8'])(
+  '%s grows, restarts and shrinks while Curator on the host writes',
+  async (image) => {
+    const { cluster } = await up(ensembles.name(), '--image', image, ...SMALL, ...ALIAS);
+    const { name, connect } = cluster;
+    await keep(cluster, '/kept', 'hello');
+    const writer = writers.start({ connect, tracker: 'tracker', root: '/alias' });
+    for (const change of [
+      ['up', name, '--size', '5'],
+      ['restart', name],
+      ['up', name, '--size', '3', '--yes'],
+    ]) {
+      await succeed(['cluster', ...change, '--timeout', '180s']);
+      const acknowledged = writer.acknowledged();
+      await until('it writes on', () => writer.acknowledged() >= acknowledged + 20);
+      await expectAliasServes(name);
+    }
+    expect(writer.connection()).toBe(connect);
+    await writer.end();
+  },
+);
+
+it.each(['--size 3', '--size 1', '--size 1 --growable', '--size 2 --observers 1', '--ephemeral'])(
+  'an ensemble with %s gets an alias and keeps its data and published ports',
+  async (shape) => {
+    const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL, ...shape.split(' '));
+    await keep(cluster, '/kept', 'hello');
+    expect((await up(cluster.name, ...ALIAS, '--yes')).cluster.connect).toBe(cluster.connect);
+    await expectAliasServes(cluster.name);
+    await succeed(['cluster', 'stop', cluster.name]);
+    expect((await zkd(['cluster', 'start', cluster.name, '--timeout', '120s'])).stderr).not.toContain('edited');
+    await expectAliasServes(cluster.name);
+  },
+);
+
+it('an alias survives other ports, a restore and a rescue, and is in the certificates of secure members', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-alias-'));
+  ensembles.later(() => rm(folder, { recursive: true }));
+  const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL, ...ALIAS);
+  const { name } = cluster;
+  await keep(cluster, '/kept', 'hello');
+  await up(name, '--client-port', String(Number(cluster.connect.split(':').at(-1)) + 1));
+  await expectAliasServes(name);
+
+  const backup = join(folder, 'backup.tar.gz');
+  await succeed(['cluster', 'backup', backup, '--cluster', name]);
+  const { saved } = await succeed<{ saved: string }>(['cluster', 'restore', backup, name, '--replace']);
+  await rm(saved);
+  await expectAliasServes(name);
+
+  await succeed(['cluster', 'rm', name, '--member', '2', '--member', '3', '--force', '--volumes']);
+  await succeed(['cluster', 'rescue', name, '--accept-data-loss', '--timeout', '180s']);
+  await expectAliasServes(name);
+
+  await up(name, '--secure', '--yes');
+  const client = ['-server', 'zookeeper:2181', '-client-configuration', '/conf/zkcli.cfg', 'get', '/kept'];
+  expect(await docker('exec', `zkd-${name}-1`, 'zkCli.sh', ...client)).toMatch(/^hello$/m);
+});
+
+it('members get the logback.xml of their next image, and trace says that its level hides elections', async () => {
+  const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL, '--size', '2');
+  const logback = await docker('exec', `zkd-${cluster.name}-1`, 'cat', '/conf/logback.xml');
+  const image = await buildOwnImage(ensembles, { 'logback.xml': logback.replace('level="INFO"', 'level="WARN"') });
+  const changed = await zkd(['cluster', 'up', cluster.name, '--image', image, '--yes', '--timeout', '120s']);
+  expect(changed.exitCode, changed.stderr).toBe(0);
+  expect(changed.stderr).toContain('sets the log level to WARN');
+  expect((await zkd(['cluster', 'trace', cluster.name])).stderr).toContain('has no INFO lines');
+});
