@@ -226,7 +226,7 @@ async function configure(
   const { members } = plan;
   const present = observed.members.get(member.id)?.container;
   const own = present?.id === containerId ? readRecord(present.labels) : undefined;
-  // A container has the port and the image that it was created with, also while a change of the settings is unfinished.
+  // While a change of the settings is unfinished, a container still has its old port and image.
   const internalPort = own ? internalPortOf(own, member.id) : member.internalPort;
   const record = { ...plan.record, image: own?.image ?? plan.record.image };
   const request = { containerId, member: { ...member, internalPort }, members, record, secrets, isNew };

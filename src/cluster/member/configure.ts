@@ -143,7 +143,7 @@ async function lookAt(
   };
 }
 
-/** Removes client parts that a member still has because it was down when the servers dropped them. It would not start. */
+/** Removes the client parts from the lists of a member that was down when the servers dropped them. */
 const listsWithoutClientParts = (folder: ReadonlyMap<string, Buffer>): FileEntry[] =>
   [...folder]
     .filter(([path, lines]) => path.startsWith(`${ZOO_CFG}.dynamic`) && lines.includes(';'))
