@@ -48,7 +48,7 @@ describe('a result for which there is no room', () => {
     'cluster --help',
     '--version',
     '--version --json',
-  ])('%s is exit 1 and one line', async (argv) => {
+  ])('%s is exit 1 and one line', { tags: ['linux'] }, async (argv) => {
     const { exitCode, stderr } = await bash(`${ZKD} ${argv} > /dev/full`);
     expect({ exitCode, stderr }).toEqual({
       exitCode: 1,

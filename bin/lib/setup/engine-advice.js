@@ -30,7 +30,7 @@ const VM_ENGINES = [
     command: 'docker.exe desktop start    # with WSL integration enabled for this distribution',
   },
   { name: 'Colima', socket: /\/\.?colima\//, isInstalled: () => hasProgram('colima'), command: 'colima start' },
-  { name: 'OrbStack', socket: /\/\.orbstack\//, isInstalled: () => hasProgram('orbctl'), command: 'orbctl start' },
+  { name: 'OrbStack', socket: /\/\.orbstack\//, isInstalled: () => hasProgram('orbctl'), command: 'orb start' },
   { name: 'Rancher Desktop', socket: /\/\.rd\//, isInstalled: () => hasProgram('rdctl'), command: 'rdctl start' },
   {
     name: 'the podman machine',

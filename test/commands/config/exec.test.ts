@@ -44,7 +44,7 @@ describe('config exec', () => {
     expect(await result()).toEqual({ prefix: 'app', revision: 0, restarts: 0, source: 'child', code: 42 });
   });
 
-  it('gives it nothing else with --pristine', async () => {
+  it('gives it nothing else with --pristine', { tags: ['linux'] }, async () => {
     await world.run('exec', [
       'app.db',
       '--pristine',

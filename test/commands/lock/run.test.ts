@@ -128,7 +128,7 @@ describe('lock run', () => {
     expect(await run(['--', ssh, 'db1', './migrate'])).toMatchObject({ exitCode: 0, stderr: warning });
   });
 
-  it('says that what it has started runs on, also outside of its process group', async () => {
+  it('says that what it has started runs on, also outside of its process group', { tags: ['linux'] }, async () => {
     const ended = await run([
       '--',
       'sh',

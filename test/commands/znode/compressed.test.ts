@@ -7,7 +7,7 @@ const TEXT = JSON.stringify({ state: 'recovering'.repeat(9) });
 it.each([
   ['gzip', gzipSync(TEXT)],
   ['zlib', deflateSync(TEXT, { level: 1 })],
-])('%s is shown, found, and kept by an edit', async (_, data) => {
+])('%s is shown, found, and kept by an edit', { tags: ['linux'] }, async (_, data) => {
   const world = createZnodeWorld();
   world.znodes.put('/state', { data });
   expect((await world.run('get', ['/state', '--pretty'])).stdout).toContain('  "state": "recovering');

@@ -157,7 +157,7 @@ describe('znode edit', () => {
   }
   const leftOver = async () => (await readdir(folder)).filter((name) => name.startsWith('zkd-edit-'));
 
-  it('writes back what was saved, and leaves no file', async () => {
+  it('writes back what was saved, and leaves no file', { tags: ['linux'] }, async () => {
     const env = await editor('[ "$(stat -c %a "$1")" = 600 ] && sed -i s/blue/green/ "$1"');
     expect(await world.run('edit', ['/app/config'], { env })).toMatchObject({
       stdout: '/app/config: written, version 1, 5 bytes\n',

@@ -116,7 +116,7 @@ itInSoak('that was killed keeps its members from starting, until the same comman
   for (const { address } of cluster.members) expect(await childrenIn(address)).toContain('app');
 });
 
-it('fails on a full disk', async () => {
+it('fails on a full disk', { tags: ['linux'] }, async () => {
   const { cluster } = await ensembles.share(3);
   const args = ['cluster', 'backup', '/dev/full', '--no-verify', '--cluster', cluster.name];
   await expectFailure(args, { exitCode: 1, code: 'failure', says: ['/dev/full', 'no space left on device'] });

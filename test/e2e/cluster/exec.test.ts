@@ -73,7 +73,7 @@ describe('a command in a member', () => {
 });
 
 describe('its streams', () => {
-  it('pass every byte on, both ways, and the end of input', async () => {
+  it('pass every byte on, both ways, and the end of input', { tags: ['linux'] }, async () => {
     const bytes = randomBytes(3 * 1024 * 1024);
     const file = join(folder, 'bytes');
     await writeFile(file, bytes);
@@ -100,7 +100,7 @@ describe('its streams', () => {
     await expect.poll(() => inside('nobody-reads-this')).toBe(0);
   });
 
-  it('fill no memory where they are read slowly', async () => {
+  it('fill no memory where they are read slowly', { tags: ['linux'] }, async () => {
     const child = startZkd(argv('cat', '/dev/zero'), { env: {} });
     child.stdout.pause();
     const read = async (file: string, line: RegExp): Promise<number> =>

@@ -2,6 +2,7 @@
  * Images as people have them: of the official one's layout, which states its release in its PATH only, behind a tag
  * that moves, in a registry that wants a login.
  */
+// @module-tag linux
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

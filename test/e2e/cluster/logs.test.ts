@@ -182,7 +182,7 @@ describe('following', () => {
     await start('--no-wait');
   });
 
-  it('goes through an engine that is away', async () => {
+  it('goes through an engine that is away', { tags: ['linux'] }, async () => {
     let isAway = false;
     const door = await openDoor((socket) => (isAway ? socket.destroy() : toEngine(socket)));
     ensembles.later(async () => door.close());

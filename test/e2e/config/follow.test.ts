@@ -61,7 +61,7 @@ describe('a value of any bytes', () => {
 });
 
 describe('a template that does not come to its end', () => {
-  it('is refused after --timeout, and ends at once by a signal', async () => {
+  it('is refused after --timeout, and ends at once by a signal', { tags: ['linux'] }, async () => {
     await apply(`loop:\n${Array.from({ length: 300 }, (_, index) => `  key-${index}: x\n`).join('')}`);
     const file = await template('loop.hbs', `${'{{#each (ls "loop")}}'.repeat(4)}x${'{{/each}}'.repeat(4)}`);
     const refusal = { exitCode: 2, code: 'usage', says: ['The template takes longer than 4 s'] };

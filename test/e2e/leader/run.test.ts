@@ -31,7 +31,7 @@ const leads = (path: string, { pid }: { readonly pid?: number | undefined }, can
   return expect.poll(() => look().catch(String), { timeout: 60_000, interval: 50 }).toEqual({ pid, candidates });
 };
 
-it('one of the candidates leads, and the next one takes over when it is killed', async () => {
+it('one of the candidates leads, and the next one takes over when it is killed', { tags: ['linux'] }, async () => {
   const log = await makeTermLog(ensembles);
   const one = lead('/killed', log.beat('one'));
   await log.begins('one');

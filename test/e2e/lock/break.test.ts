@@ -1,4 +1,5 @@
 /** `lock break` on a real ensemble: only where it is certain that the holder is gone, or by order. */
+// @module-tag linux
 import { beforeAll, describe, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';

@@ -1,4 +1,5 @@
 /** Several on one lock, each with a term while something goes wrong; two minutes of fifty are in test/soak. */
+// @module-tag linux
 import { expect, it } from 'vitest';
 import { contend } from '../../support/stories/contention.js';
 import { useEnsembles } from '../../support/story.js';

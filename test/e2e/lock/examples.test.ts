@@ -1,4 +1,5 @@
 /** Every example about locks, leaders and sessions in the help works as it stands, on a real ensemble. */
+// @module-tag linux
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';

@@ -2,6 +2,7 @@
  * What a lock promises when things go wrong: the old command is dead before anybody else can have the lock, and
  * somebody has it soon.
  */
+// @module-tag linux
 import { beforeAll, describe, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';

@@ -84,7 +84,7 @@ describe('a command under a lock', () => {
 });
 
 describe('who waits', () => {
-  it('has its turn in the order they came, one at a time', async () => {
+  it('has its turn in the order they came, one at a time', { tags: ['linux'] }, async () => {
     const log = await makeTermLog(ensembles);
     const running = [];
     for (const id of ['first', 'second', 'third']) {
@@ -125,7 +125,7 @@ describe('who waits', () => {
 });
 
 describe('other kinds of locks', () => {
-  it('have readers together, and writers alone', async () => {
+  it('have readers together, and writers alone', { tags: ['linux'] }, async () => {
     const log = await makeTermLog(ensembles);
     const enter = async (mode: string, id: string, count: number) => {
       const running = start('/kinds/rw', '--mode', mode, '--', 'bash', '-c', log.beat(id));
@@ -146,7 +146,7 @@ describe('other kinds of locks', () => {
     expect(terms.slice(2).map(({ id }) => id)).toEqual(['w', 'r3']);
   });
 
-  it('have as many holders as permits', async () => {
+  it('have as many holders as permits', { tags: ['linux'] }, async () => {
     const log = await makeTermLog(ensembles);
     const enter = (id: string) => start('/kinds/semaphore', '--permits', '2', '--', 'bash', '-c', log.beat(id));
     const holders = [enter('one'), enter('two')];

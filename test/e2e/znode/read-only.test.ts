@@ -21,7 +21,7 @@ server.2=localhost:2889:3889
 server.3=localhost:2890:3890
 `;
 
-it('needs --read-only, and says that the data may be old', async () => {
+it('needs --read-only, and says that the data may be old', { tags: ['linux'] }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-read-only-'));
   ensembles.later(() => rm(folder, { recursive: true, force: true }));
   await writeFile(join(folder, 'zoo.cfg'), ZOO_CFG);

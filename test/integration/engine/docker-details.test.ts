@@ -319,7 +319,7 @@ describe('a command inside a real container', () => {
 });
 
 describe('a pull on a real engine', () => {
-  it('brings the image, with signs of life', async () => {
+  it('brings the image, with signs of life', { tags: ['linux'] }, async () => {
     const registry = await openTinyRegistry(labels);
     let signs = 0;
     try {
@@ -332,7 +332,7 @@ describe('a pull on a real engine', () => {
     }
   });
 
-  it('reports the downloaded bytes while the layer is still arriving', async () => {
+  it('reports the downloaded bytes while the layer is still arriving', { tags: ['linux'] }, async () => {
     const reports: PullProgress[] = [];
     const bytes = new EventEmitter();
     const hasBytes = once(bytes, 'reported').then(() => undefined);
@@ -354,7 +354,7 @@ describe('a pull on a real engine', () => {
     }
   });
 
-  it('rejects with an error that comes in the middle of the progress', async () => {
+  it('rejects with an error that comes in the middle of the progress', { tags: ['linux'] }, async () => {
     const registry = await openTinyRegistry(labels, { isBroken: true });
     try {
       const error: unknown = await engine.pullImage(registry.reference).catch((thrown: unknown) => thrown);
@@ -367,7 +367,7 @@ describe('a pull on a real engine', () => {
     }
   });
 
-  it('of an image the registry does not have says so', async () => {
+  it('of an image the registry does not have says so', { tags: ['linux'] }, async () => {
     const registry = await openTinyRegistry(labels);
     const error: unknown = await engine
       .pullImage(registry.reference.replace('tiny:1', 'other:1'))
@@ -377,32 +377,36 @@ describe('a pull on a real engine', () => {
     expect(String(error)).toMatch(/manifest unknown|not found/);
   });
 
-  it('from a registry that wants a login sends what docker login has stored, or says that there is none', async () => {
-    const registry = await openTinyRegistry(labels, { login: 'jane:s3cret' });
-    const [host = ''] = registry.reference.split('/');
-    const folder = await mkdtemp(join(tmpdir(), 'zkd-login-'));
-    vi.stubEnv('DOCKER_CONFIG', folder);
-    const pull = async (login?: string): Promise<unknown> => {
-      const auths = login === undefined ? {} : { [host]: { auth: Buffer.from(login).toString('base64') } };
-      await writeFile(join(folder, 'config.json'), JSON.stringify({ auths }));
-      return engine.pullImage(registry.reference).catch((thrown: unknown) => thrown);
-    };
-    try {
-      expect(await pull()).toMatchObject({
-        message: expect.stringContaining(`zkd has no credentials for ${host}`) as string,
-        suggestions: [`docker login ${host}`],
-        details: { reason: 'image-unavailable' },
-      });
-      expect(String(await pull('jane:wr0ng'))).toContain(`zkd sent the credentials that are stored for ${host}`);
-      expect(await pull('jane:s3cret')).toBeUndefined();
-      expect(await engine.findImage(registry.reference)).toMatchObject({ labels });
-    } finally {
-      vi.unstubAllEnvs();
-      registry.close();
-      spawnSync('docker', ['rmi', registry.reference]);
-      await rm(folder, { recursive: true });
-    }
-  });
+  it(
+    'from a registry that wants a login sends what docker login has stored, or says that there is none',
+    { tags: ['linux'] },
+    async () => {
+      const registry = await openTinyRegistry(labels, { login: 'jane:s3cret' });
+      const [host = ''] = registry.reference.split('/');
+      const folder = await mkdtemp(join(tmpdir(), 'zkd-login-'));
+      vi.stubEnv('DOCKER_CONFIG', folder);
+      const pull = async (login?: string): Promise<unknown> => {
+        const auths = login === undefined ? {} : { [host]: { auth: Buffer.from(login).toString('base64') } };
+        await writeFile(join(folder, 'config.json'), JSON.stringify({ auths }));
+        return engine.pullImage(registry.reference).catch((thrown: unknown) => thrown);
+      };
+      try {
+        expect(await pull()).toMatchObject({
+          message: expect.stringContaining(`zkd has no credentials for ${host}`) as string,
+          suggestions: [`docker login ${host}`],
+          details: { reason: 'image-unavailable' },
+        });
+        expect(String(await pull('jane:wr0ng'))).toContain(`zkd sent the credentials that are stored for ${host}`);
+        expect(await pull('jane:s3cret')).toBeUndefined();
+        expect(await engine.findImage(registry.reference)).toMatchObject({ labels });
+      } finally {
+        vi.unstubAllEnvs();
+        registry.close();
+        spawnSync('docker', ['rmi', registry.reference]);
+        await rm(folder, { recursive: true });
+      }
+    },
+  );
 
   it('from a registry that never answers is given up at the signal', async () => {
     const silent = createServer(() => undefined).listen(0, '127.0.0.1');
