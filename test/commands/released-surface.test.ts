@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { EXIT_CODES } from '../../src/exit-codes.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { findVariableBreaks } from '../released/new-variables.js';
-import { RELEASES } from '../released/releases.js';
+import { LATEST_RELEASE, RELEASES } from '../released/releases.js';
 import { expectNoBreaks } from '../released/surface-breaks.js';
 import { findSurfaceBreaks } from '../released/surface-comparison.js';
 import { describeSurface, readReleasedSurface, variablesIn } from '../released/surface.js';
@@ -27,7 +27,7 @@ it.each(RELEASES)('whatever could be typed in %s can still be typed, and means t
 });
 
 describe('a new flag', () => {
-  const latest = readReleasedSurface(RELEASES.at(-1) ?? '');
+  const latest = readReleasedSurface(LATEST_RELEASE);
 
   it('reads no variable, except that --dry-run reads ZKD_DRY_RUN', () => {
     expect(findVariableBreaks(latest, current)).toEqual([]);

@@ -1,7 +1,7 @@
 // Creates the samples of a released commit: builds it, has it store something of every kind, and records what it
 // stored. Usage, as root: node test/released/capture.mjs vN COMMIT
-// The folder must not exist, because samples are never changed. Needs the images of `bin/setup`.
-import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+// It overwrites nothing, because samples are never changed. Needs the images of `bin/setup`.
+import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import {
@@ -14,34 +14,39 @@ import {
   startContainers,
 } from './capture/data.mjs';
 import { captureOne, captureRestore, captureThree } from './capture/ensembles.mjs';
+import { captureAbandonedRun } from './capture/faults.mjs';
 import {
+  ABANDONED,
   BALANCER,
-  checkout,
+  buildRelease,
   children,
-  commit,
   CONTAINERS,
   docker,
+  formatSamples,
   IMAGE,
   ONE,
   out,
+  releaseFolder,
   replaced,
   RESTORED,
-  root,
+  SECURE,
   start,
   THREE,
   work,
 } from './capture/release.mjs';
+import { captureSecure, LONG_LIFETIMES } from './capture/secure.mjs';
+import { captureRun, captureService, captureTerm, SERVICE_CONTAINERS } from './capture/services.mjs';
 import { captureSwarm } from './capture/swarm.mjs';
 
 try {
-  const archive = await execa('git', ['archive', commit], { cwd: root, encoding: 'buffer', maxBuffer: 2 ** 30 });
-  await execa('tar', ['-x', '-C', checkout], { input: archive.stdout });
-  symlinkSync(join(root, 'node_modules'), join(checkout, 'node_modules'));
-  await execa('npm', ['run', 'build'], { cwd: checkout });
-  mkdirSync(out);
+  if (existsSync(join(releaseFolder, 'ensemble.json'))) throw new Error(`${releaseFolder} has its samples already`);
+  await buildRelease(LONG_LIFETIMES);
   replaced.set(await docker('info', '--format', '{{.ID}}'), '00000000-0000-4000-8000-000000000001');
   replaced.set(await docker('image', 'inspect', '--format', '{{.Id}}', IMAGE), `sha256:${'0'.repeat(64)}`);
-  await captureSwarm();
+  await captureSwarm('swarm.json');
+  await captureSwarm('secure-swarm.json', { isSecure: true });
+  await captureSecure();
+  await captureAbandonedRun();
   await captureThree();
   await captureRestore();
   const { session, credential } = await captureOne();
@@ -52,15 +57,18 @@ try {
   await captureFiles();
   await killApplies(session);
   await captureZnodes(session, credential);
+  await captureService(session);
+  await captureRun();
+  await captureTerm();
   await session.close();
-  await execa('npx', ['oxfmt', '--config', '.config/oxfmt.json', out], { cwd: root });
-} catch (error) {
-  rmSync(out, { recursive: true, force: true });
-  throw error;
+  cpSync(out, releaseFolder, { recursive: true, force: false, errorOnExist: true });
+  await formatSamples();
 } finally {
   for (const child of children) child.kill('SIGKILL');
   await Promise.all(children);
-  await execa('docker', ['rm', '--force', '--volumes', BALANCER, ...CONTAINERS], { reject: false });
-  for (const name of [THREE, ONE, RESTORED]) await start(['cluster', 'down', name, '--volumes']);
+  await execa('docker', ['rm', '--force', '--volumes', BALANCER, ...CONTAINERS, ...SERVICE_CONTAINERS], {
+    reject: false,
+  });
+  for (const name of [THREE, ONE, RESTORED, SECURE, ABANDONED]) await start(['cluster', 'down', name, '--volumes']);
   rmSync(work, { recursive: true, force: true });
 }

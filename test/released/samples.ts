@@ -4,10 +4,14 @@
  * them with its own.
  */
 import { readFileSync } from 'node:fs';
-import { posix } from 'node:path';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join, posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { describeSelf } from '../../src/cluster/observe/process-owner.js';
 import type { Engine, FileEntry, Labels, RestartPolicy } from '../../src/engine/index.js';
 import { joinPath, openSession, parentPath, type AclEntry, type ZooKeeperSession } from '../../src/zookeeper/index.js';
+import { IMAGE } from '../support/images.js';
 
 /** A word in the samples -> its replacement in a test. */
 type Words = Readonly<Record<string, string>>;
@@ -15,6 +19,9 @@ type Words = Readonly<Record<string, string>>;
 /** The super-user credential of the sample ensembles, and that of the owner of their protected znodes. */
 export const SUPER = 'super:not-a-secret';
 export const ALICE = 'alice:not-a-secret';
+
+/** The name of the image in the samples of ensembles. */
+export const SAMPLE_IMAGE = 'zkd/zookeeper:3.9';
 
 export interface SampleFile {
   readonly path: string;
@@ -26,7 +33,7 @@ export interface SampleFile {
   readonly gzip?: string;
 }
 
-interface SampleContainer {
+export interface SampleContainer {
   readonly name: string;
   readonly image: string;
   readonly command: readonly string[];
@@ -43,10 +50,11 @@ interface SampleContainer {
   readonly restart: RestartPolicy;
   readonly memory: number;
   readonly isNeverStarted?: true;
+  readonly isStopped?: true;
   readonly files: readonly SampleFile[];
 }
 
-interface Labelled {
+export interface Labelled {
   readonly name: string;
   readonly labels: Labels;
 }
@@ -64,10 +72,26 @@ export function readSample(file: string, words: Words = {}): string {
   return Object.entries(words).reduce((all, [word, own]) => all.replaceAll(word, own), text);
 }
 
-/** The image that a sample was made with is this engine's now. */
+export const samplePath = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
+
+/** Writes the files of a sample, which maps relative paths to their text, below a folder. */
+export async function recreateFolder(folder: string, sample: string): Promise<void> {
+  for (const [name, text] of Object.entries(JSON.parse(sample) as Record<string, string>)) {
+    await mkdir(dirname(join(folder, name)), { recursive: true });
+    await writeFile(join(folder, name), text, { mode: 0o600 });
+  }
+}
+
+/** Returns the words that replace the image of a sample by the image under test. */
 export async function imageWords(engine: Engine): Promise<Words> {
-  const image = await engine.findImage('zkd/zookeeper:3.9');
-  return { [`sha256:${'0'.repeat(64)}`]: image?.id ?? '' };
+  const image = await engine.findImage(IMAGE);
+  return { [SAMPLE_IMAGE]: IMAGE, [`sha256:${'0'.repeat(64)}`]: image?.id ?? '' };
+}
+
+/** Returns the words that make the owner in a sample a process of this machine that has ended. */
+export async function ownerWords(engine: Engine): Promise<Words> {
+  const { host, boot, namespace } = await describeSelf(engine);
+  return { 'machine.example': host, 'id-of-the-boot': boot, 'id-of-the-namespace': namespace };
 }
 
 /** Recreates the network, the volumes with their content and the running containers of an ensemble. */
@@ -107,7 +131,7 @@ async function start(engine: Engine, sample: SampleContainer): Promise<string> {
     mounts: Object.entries(volumes).map(([target, volume]) => ({ target, volume, noCopy: true })),
   });
   await engine.writeFiles(id, withFolders(files));
-  if (!sample.isNeverStarted) await engine.startContainer(id);
+  if (!sample.isNeverStarted && !sample.isStopped) await engine.startContainer(id);
   return id;
 }
 

@@ -11,7 +11,9 @@ interface Stored {
 
 interface SwarmSample {
   readonly network: Docker.NetworkCreateOptions;
-  readonly secret: Stored;
+  /** The sample of v2 has one secret; later ones have a list. */
+  readonly secret?: Stored;
+  readonly secrets?: readonly Stored[];
   readonly configs: readonly Stored[];
   readonly service: { TaskTemplate: { ContainerSpec: { Image: string; Mounts: Docker.MountSettings[] } } };
   readonly files: readonly SampleFile[];
@@ -27,9 +29,10 @@ export async function recreateOnSwarm(dockerHost: string, file: string): Promise
   const [host] = await engine.swarm.listHosts();
   const words: Record<string, string> = { ...(await imageWords(engine)), 'id-of-the-host': host?.id ?? '' };
   const read = (): SwarmSample => JSON.parse(readSample(file, words)) as SwarmSample;
-  const { network, secret, configs, service, files } = read();
+  const { network, secret, secrets = [], configs, service, files } = read();
   words['id-of-the-network'] = await idOf(docker.createNetwork(network));
-  words[`id-of(${secret.Name})`] = await idOf(docker.createSecret(encoded(secret)));
+  for (const one of secret ? [secret] : secrets)
+    words[`id-of(${one.Name})`] = await idOf(docker.createSecret(encoded(one)));
   for (const config of configs) words[`id-of(${config.Name})`] = await idOf(docker.createConfig(encoded(config)));
 
   const { Image, Mounts } = service.TaskTemplate.ContainerSpec;

@@ -1,12 +1,25 @@
 /**
  * Ensembles created by the releases (samples: test/released): the current zkd adopts, updates and removes them.
  */
-import { fileURLToPath } from 'node:url';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseEnv } from 'node:util';
 import { expect, it } from 'vitest';
-import { RELEASES } from '../../released/releases.js';
-import { imageWords, readSample, recreateEnsemble, SUPER } from '../../released/samples.js';
+import { RELEASES, type Release } from '../../released/releases.js';
+import {
+  imageWords,
+  ownerWords,
+  readSample,
+  recreateEnsemble,
+  recreateFolder,
+  samplePath,
+  SUPER,
+  type Labelled,
+} from '../../released/samples.js';
 import { at } from '../../support/stories/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
+import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import {
   belongingsOf,
   docker,
@@ -23,6 +36,10 @@ import {
 import { zkd } from '../../support/zkd.js';
 
 const ensembles = useEnsembles();
+
+/** The plain ensembles of v3 have the format of v2, so only the soak run repeats their tests. */
+const TESTED: readonly Release[] = isSoak ? RELEASES : ['v1', 'v2'];
+const SINCE_V2 = TESTED.slice(1);
 
 /** Recreates a sample under a new name, with free ports in place of the sample's. */
 async function recreate(
@@ -41,62 +58,54 @@ async function recreate(
 
 const credentialIn = (container: string): Promise<string> => docker('exec', container, 'cat', '/conf/zkd-super');
 
-it.each(RELEASES.slice(0, 2))(
-  'three members of %s are taken over as they are; a lost container gets its data',
-  async (release) => {
-    const { name, ports } = await recreate(`${release}/ensemble.json`, 'oldthree', [28111, 28112, 28113]);
+it.each(TESTED)('three members of %s are taken over as they are; a lost container gets its data', async (release) => {
+  const { name, ports } = await recreate(`${release}/ensemble.json`, 'oldthree', [28111, 28112, 28113]);
 
-    const { clusters } = await succeed<{ clusters: readonly { readonly name: string }[] }>(['cluster', 'ls']);
-    const connect = ports.map((port) => `127.0.0.1:${port}`).join(',');
-    expect(clusters.find((cluster) => cluster.name === name)).toEqual({
-      name,
-      size: 3,
-      running: 3,
-      image: IMAGE,
-      connect,
-      state: 'running',
-    });
-    const { changed, plan, cluster } = await up(name);
-    expect({ changed, plan }).toEqual({ changed: false, plan: [] });
-    expect(await status(name)).toMatchObject({ healthy: true, causes: [], cluster: { connect, size: 3 } });
+  const { clusters } = await succeed<{ clusters: readonly { readonly name: string }[] }>(['cluster', 'ls']);
+  const connect = ports.map((port) => `127.0.0.1:${port}`).join(',');
+  expect(clusters.find((cluster) => cluster.name === name)).toEqual({
+    name,
+    size: 3,
+    running: 3,
+    image: IMAGE,
+    connect,
+    state: 'running',
+  });
+  const { changed, plan, cluster } = await up(name);
+  expect({ changed, plan }).toEqual({ changed: false, plan: [] });
+  expect(await status(name)).toMatchObject({ healthy: true, causes: [], cluster: { connect, size: 3 } });
 
-    await docker('rm', '--force', '--volumes', at(cluster.members, 2).container);
-    expect(await up(name)).toMatchObject({ changed: true });
-    expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
-    for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
-    expect(await credentialIn(at(cluster.members, 2).container)).toBe(SUPER);
+  await docker('rm', '--force', '--volumes', at(cluster.members, 2).container);
+  expect(await up(name)).toMatchObject({ changed: true });
+  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+  for (const member of cluster.members) expect(await readFrom(member, '/kept')).toBe('by three members');
+  expect(await credentialIn(at(cluster.members, 2).container)).toBe(SUPER);
 
-    const { volumes } = await succeed<RemovalDocument>(['cluster', 'down', name, '--volumes']);
-    expect(volumes).toHaveLength(9);
-    await expectNothingLeft(name);
-  },
-);
+  const { volumes } = await succeed<RemovalDocument>(['cluster', 'down', name, '--volumes']);
+  expect(volumes).toHaveLength(9);
+  await expectNothingLeft(name);
+});
 
-it.each(RELEASES.slice(0, 2))(
-  'one that %s has changed keeps settings, data and credential in the next change',
-  async (release) => {
-    const { name, ports } = await recreate(`${release}/changed-ensemble.json`, 'oldone', [28121]);
+it.each(TESTED)('one that %s has changed keeps settings, data and credential in the next change', async (release) => {
+  const { name, ports } = await recreate(`${release}/changed-ensemble.json`, 'oldone', [28121]);
 
-    const { changed, cluster } = await up(name, '--set', 'globalOutstandingLimit=2000', '--yes');
-    expect(changed).toBe(true);
-    const member = at(cluster.members, 0);
-    expect(member.address).toBe(`127.0.0.1:${ports[0]}`);
-    expect(await readFrom(member, '/kept')).toBe('by one member');
-    expect(await credentialIn(member.container)).toBe(SUPER);
-    expect(await docker('inspect', '--format', '{{json .Config.Env}}', member.container)).toContain(
-      'ZK_SERVER_HEAP=72',
-    );
-    const zooCfg = await docker('exec', member.container, 'cat', '/conf/zoo.cfg');
-    expect(zooCfg).toContain('snapCount=20000');
-    expect(zooCfg).toContain('globalOutstandingLimit=2000');
+  const { changed, cluster } = await up(name, '--set', 'globalOutstandingLimit=2000', '--yes');
+  expect(changed).toBe(true);
+  const member = at(cluster.members, 0);
+  expect(member.address).toBe(`127.0.0.1:${ports[0]}`);
+  expect(await readFrom(member, '/kept')).toBe('by one member');
+  expect(await credentialIn(member.container)).toBe(SUPER);
+  expect(await docker('inspect', '--format', '{{json .Config.Env}}', member.container)).toContain('ZK_SERVER_HEAP=72');
+  const zooCfg = await docker('exec', member.container, 'cat', '/conf/zoo.cfg');
+  expect(zooCfg).toContain('snapCount=20000');
+  expect(zooCfg).toContain('globalOutstandingLimit=2000');
 
-    expect(await zkd(['cluster', 'down', name, '--volumes'])).toMatchObject({ exitCode: 0 });
-    await expectNothingLeft(name);
-  },
-);
+  expect(await zkd(['cluster', 'down', name, '--volumes'])).toMatchObject({ exitCode: 0 });
+  await expectNothingLeft(name);
+});
 
-it('one that v2 has resized keeps its members, and a further one gets an id that was never used', async () => {
-  const { name } = await recreate('v2/resized-ensemble.json', 'oldthree', [28111, 28114]);
+it.each(SINCE_V2)('one that %s has resized keeps its members, and a new one gets an unused id', async (release) => {
+  const { name } = await recreate(`${release}/resized-ensemble.json`, 'oldthree', [28111, 28114]);
   const members = [
     { id: 1, mode: 'leader' },
     { id: 4, mode: 'observer' },
@@ -109,11 +118,11 @@ it('one that v2 has resized keeps its members, and a further one gets an id that
   await expectNothingLeft(name);
 });
 
-it('a restore that v2 has left unfinished starts no empty member, and is finished with the backup of v2', async () => {
-  const { name } = await recreate('v2/unfinished-restore.json', 'oldrestored', [28141]);
+it.each(SINCE_V2)('an unfinished restore of %s starts no empty member, and can be finished', async (release) => {
+  const { name } = await recreate(`${release}/unfinished-restore.json`, 'oldrestored', [28141]);
   const refused = await zkd(['cluster', 'up', name]);
   expect(refused).toMatchObject({ exitCode: 12, stderr: expect.stringContaining('restore') as string });
-  const backup = fileURLToPath(new URL('../../released/v2/backup.tar.gz', import.meta.url));
+  const backup = samplePath(`${release}/backup.tar.gz`);
   await succeed(['cluster', 'restore', backup, name, '--size', '1']);
   expect(await readFrom(at((await status(name)).cluster.members, 0), '/kept')).toBe('by three members');
   expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 1));
@@ -128,4 +137,84 @@ it('a Java property that had no effect in v1 restarts nothing, but holds for all
   for (const { container } of cluster.members)
     expect(await docker('exec', container, 'cat', '/proc/1/cmdline')).toContain('-Djute.maxbuffer=20000');
   expect(await up(name)).toMatchObject({ changed: false });
+});
+
+it('a secure ensemble of v3 is adopted, and its users connect until they are removed', async () => {
+  const { name, ports } = await recreate('v3/secure-ensemble.json', 'oldsecure', [28151]);
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+  ensembles.later(() => rm(folder, { recursive: true }));
+  const words = { '/folder-of-the-users': folder, 28151: String(ports[0]) };
+  await recreateFolder(folder, readSample('v3/users.json', words));
+  const readAs = async (user: string, path: string) => {
+    const env = parseEnv(await readFile(join(folder, user, 'zkd.env'), 'utf8')) as Record<string, string>;
+    return zkd(['znode', 'get', path], { env });
+  };
+
+  expect(await up(name)).toMatchObject({ changed: false, cluster: { security: 'secure' } });
+  expect(await status(name)).toMatchObject({ healthy: true, warnings: [] });
+  expect(await succeed(['cluster', 'user', 'ls', '--cluster', name])).toMatchObject({
+    users: [{ name: 'alice' }, { name: 'bob' }],
+  });
+  expect(await readAs('bob', '/kept')).toMatchObject({ exitCode: 0, stdout: 'by a secure member' });
+  expect(await readAs('bob', '/closed')).toMatchObject({ exitCode: 11 });
+
+  // This replaces the member: the current zkd writes its files from the stored keys and labels.
+  await succeed(['cluster', 'user', 'rm', 'bob', '--cluster', name, '--yes']);
+  expect(await readAs('alice', '/closed')).toMatchObject({ exitCode: 0, stdout: 'for alice' });
+  expect(await readAs('bob', '/kept')).toMatchObject({
+    exitCode: 6,
+    stderr: expect.stringContaining('certificate') as string,
+  });
+  await succeed(['cluster', 'down', name, '--volumes']);
+  await expectNothingLeft(name);
+});
+
+it('a backup of a secure ensemble of v3 is restored as a secure ensemble without users', async () => {
+  const name = ensembles.name();
+  const backup = samplePath('v3/secure-backup.tar.gz');
+  await succeed(['cluster', 'restore', backup, name, '--client-port', 'auto', '--image', IMAGE]);
+  expect(await status(name)).toMatchObject({ healthy: true, cluster: { security: 'secure' } });
+  expect(await zkd(['znode', 'get', '/kept', '--cluster', name])).toMatchObject({ stdout: 'by a secure member' });
+  expect(await succeed(['cluster', 'user', 'ls', '--cluster', name])).toEqual({ users: [] });
+  await ensembles.removeAll();
+});
+
+// The short form is in test/commands/released-leftovers.test.ts.
+itInSoak('a partition that v3 has started is reported and healed', async () => {
+  const { name } = await recreate('v3/ensemble.json', 'oldthree', [28111, 28112, 28113]);
+  await up(name);
+  const cut = JSON.parse(readSample('v3/partition.json', { oldthree: name })) as Labelled & { script: string };
+  const others = await Promise.all([1, 2].map((id) => ensembles.engine.findContainer(`zkd-${name}-${id}`)));
+  const addresses = others.map((container) => container?.networks[0]?.address ?? '');
+  const labels = Object.entries(cut.labels).map(([key, value]) => `--label=${key}=${value}`);
+  const options = ['--user=0', '--cap-add=NET_ADMIN', `--network=container:zkd-${name}-3`, '--entrypoint=perl'];
+  await docker(
+    'run',
+    '--detach',
+    '--rm',
+    `--name=${cut.name}`,
+    ...labels,
+    ...options,
+    IMAGE,
+    '-e',
+    cut.script,
+    '300',
+    ...addresses,
+  );
+
+  expect(JSON.stringify(await status(name))).toContain(`zkd cluster heal ${name}`);
+  expect(await succeed(['cluster', 'heal', name])).toMatchObject({ changed: true });
+  expect(await status(name)).toMatchObject({ healthy: true });
+  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
+});
+
+// The short form is in test/commands/released-leftovers.test.ts.
+itInSoak('a drill takes over the claim of a killed drill of v3', async () => {
+  const { name } = await recreate('v3/ensemble.json', 'oldthree', [28111, 28112, 28113]);
+  await up(name);
+  const words = { ...(await ownerWords(ensembles.engine)), oldthree: name };
+  const claim = JSON.parse(readSample('v3/drill.json', words)) as Labelled;
+  await ensembles.engine.createVolume(claim.name, claim.labels);
+  await succeed(['cluster', 'drill', name, '--scenario', 'pause-follower', '--hold', '1s', '--yes']);
+  expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
 });

@@ -1,8 +1,14 @@
-/** An ensemble that a release has created on a swarm. Samples: test/released. */
+/** Released ensembles that need a host of their own: for a swarm, or to keep their name. Samples: test/released. */
 // @module-tag root
-import { expect, it } from 'vitest';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { openEngine } from '../../../src/engine/index.js';
+import { imageWords, readSample, recreateEnsemble, recreateFolder } from '../../released/samples.js';
 import { recreateOnSwarm } from '../../released/swarm-sample.js';
 import { useSwarmHosts } from '../../support/machines/swarm-hosts.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 
 const hosts = useSwarmHosts(['host1']);
 
@@ -12,9 +18,9 @@ async function type(command: string): Promise<string> {
   return all;
 }
 
-it('an ensemble of v2 on a swarm is taken over as it is, changed with its data, and removed', async () => {
+async function adoptOnSwarm(sample: string): Promise<void> {
   await type('docker swarm init --advertise-addr 10.0.0.1');
-  await recreateOnSwarm(hosts.endpoint('host1'), 'v2/swarm.json');
+  await recreateOnSwarm(hosts.endpoint('host1'), sample);
   await type('zkd cluster wait oldswarm');
   expect(JSON.parse(await type('zkd cluster up oldswarm --json --quiet'))).toMatchObject({
     changed: false,
@@ -24,4 +30,32 @@ it('an ensemble of v2 on a swarm is taken over as it is, changed with its data, 
   expect(await type('zkd znode get /kept --cluster oldswarm')).toBe('on a swarm');
   await type('zkd cluster down oldswarm --volumes');
   expect(await type('docker service ls --quiet; docker config ls --quiet; docker secret ls --quiet')).toBe('');
+  await type('docker swarm leave --force');
+}
+
+it('an ensemble of v2 on a swarm is adopted, changed with its data, and removed', () => adoptOnSwarm('v2/swarm.json'));
+
+itInSoak('an ensemble of v3 on a swarm is adopted, changed and removed', () => adoptOnSwarm('v3/swarm.json'));
+
+itInSoak('a secure ensemble of v3 on a swarm is adopted, changed and removed', () =>
+  adoptOnSwarm('v3/secure-swarm.json'),
+);
+
+// Certificates contain the name of the ensemble, which can only be kept on an engine that no other test uses.
+itInSoak('a secure ensemble of v3 gets a new member, and a user keeps the key in the folder of v3', async () => {
+  const engine = await openEngine({ dockerHost: hosts.endpoint('host1') });
+  onTestFinished(() => engine.close());
+  await recreateEnsemble(engine, readSample('v3/secure-ensemble.json', await imageWords(engine)));
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await recreateFolder(folder, readSample('v3/users.json', { '/folder-of-the-users': folder }));
+  const key = await readFile(join(folder, 'alice/user.pem'), 'utf8');
+
+  await type('zkd cluster wait oldsecure');
+  await type('zkd cluster up oldsecure --observers 1 --yes');
+  await type(`zkd cluster user add alice --out ${folder} --cluster oldsecure`);
+  expect(await readFile(join(folder, 'alice/user.pem'), 'utf8')).toBe(key);
+  const readFromNewMember = 'zkd znode get /closed --connect "${ZKD_CONNECT#*,}"';
+  expect(await type(`set -a; . ${folder}/alice/zkd.env; ${readFromNewMember}`)).toBe('for alice');
+  await type('zkd cluster down oldsecure --volumes');
 });

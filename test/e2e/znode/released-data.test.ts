@@ -3,11 +3,10 @@
  * test/released.
  */
 import { once } from 'node:events';
-import { access, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { access, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { BalancerSummary, SyncedBalancer } from '../../../src/balancer/index.js';
 import type { TargetStatus } from '../../../src/configuration/index.js';
@@ -16,12 +15,23 @@ import type { Registration } from '../../../src/registry/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { RELEASES } from '../../released/releases.js';
-import { ALICE, readSample, recreateContainer, recreateZnodes, type RecreatedTree } from '../../released/samples.js';
+import {
+  ALICE,
+  readSample,
+  recreateContainer,
+  recreateFolder,
+  recreateZnodes,
+  samplePath,
+  type RecreatedTree,
+} from '../../released/samples.js';
 import { freePort } from '../../support/free-port.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, failureOf, run, succeed, useEnsembles, type Cluster } from '../../support/story.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
-describe.each(RELEASES.slice(0, 2))('what %s has stored:', (release) => {
+describe.each(RELEASES)('what %s has stored:', (release) => {
+  // The balancers of v3 have the format of v2, so only the soak run starts them.
+  const itWithBalancer = release === 'v3' ? itInSoak : it;
   const ensembles = useEnsembles();
   let cluster: Cluster;
   let only: Required<Pick<ZkdOptions, 'env'>>;
@@ -64,8 +74,7 @@ describe.each(RELEASES.slice(0, 2))('what %s has stored:', (release) => {
 
     folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
     ensembles.later(() => rm(folder, { recursive: true }));
-    const files = JSON.parse(readSample(`${release}/files.json`)) as Readonly<Record<string, string>>;
-    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
+    await recreateFolder(folder, readSample(`${release}/files.json`));
   });
 
   /** The values of the large change are a word and 100,000 dots. */
@@ -118,7 +127,7 @@ describe.each(RELEASES.slice(0, 2))('what %s has stored:', (release) => {
     expect((await session.exists('/zkd/round-robin/%2Fdocker%2Fweb'))?.version).toBe(4);
   });
 
-  it('a balancer is listed with what it holds, brought in step, changed and removed', async () => {
+  itWithBalancer('a balancer is listed with what it holds, brought in step, changed and removed', async () => {
     const name = `${cluster.name}-lb`;
     const port = await freePort();
     ensembles.later(() => docker('rm', '--force', '--volumes', name));
@@ -266,7 +275,7 @@ describe.each(RELEASES.slice(0, 2))('what %s has stored:', (release) => {
   });
 
   it('an export is imported whole', async () => {
-    const file = fileURLToPath(new URL(`../../released/${release}/export.jsonl`, import.meta.url));
+    const file = samplePath(`${release}/export.jsonl`);
     await succeed(['znode', 'import', file, '/imported'], only);
     expect((await session.get('/imported')).data.toString()).toBe('the application');
     expect((await session.get('/imported/a/b')).data.toString()).toBe('zwölf\n');
@@ -288,7 +297,7 @@ describe.each(RELEASES.slice(0, 2))('what %s has stored:', (release) => {
     expect(failure).toMatchObject({ exitCode: 7, details: { reason: 'held', until } });
   });
 
-  it('a balancer keeps its certificate when its container is replaced', async () => {
+  itWithBalancer('a balancer keeps its certificate when its container is replaced', async () => {
     const [name, port, other] = [`${cluster.name}-lb`, await freePort(), await freePort()];
     ensembles.later(() => docker('rm', '--force', '--volumes', name));
     const words = { oldone: cluster.name, 28131: String(port), '127.0.9.3': address };

@@ -23,7 +23,7 @@ import {
   zkd,
 } from './release.mjs';
 
-const only = { env: { ZKD_CLUSTER: ONE, ZKD_AUTH: ALICE } };
+export const only = { env: { ZKD_CLUSTER: ONE, ZKD_AUTH: ALICE } };
 
 export async function captureExport() {
   const binary = join(files, 'binary');

@@ -57,8 +57,20 @@ export async function describeContainer(name, folders) {
     restart: HostConfig.RestartPolicy.Name,
     memory: HostConfig.Memory,
     ...(State.Status === 'created' && { isNeverStarted: true }),
+    ...(State.Status === 'exited' && { isStopped: true }),
     files: (await Promise.all(folders.map((folder) => filesIn(name, folder)))).flat(),
   };
+}
+
+export async function describeVolume(name) {
+  const [{ Labels }] = JSON.parse(await docker('volume', 'inspect', name));
+  return { name, labels: Labels };
+}
+
+/** Returns the text of every file below a folder of this machine, by its relative path. */
+export function readFolder(folder) {
+  const names = readdirSync(folder, { recursive: true }).filter((name) => statSync(join(folder, name)).isFile());
+  return Object.fromEntries(names.sort().map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
 }
 
 /** All that carries the ensemble's label. */

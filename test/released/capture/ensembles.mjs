@@ -1,12 +1,12 @@
 // Samples of ensembles on one engine, and of their backups.
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { describeEnsemble } from './describe.mjs';
+import { captureDrill, captureLogs, capturePartition } from './faults.mjs';
 import {
-  checkout,
   docker,
   IMAGE,
   ONE,
+  openSession,
   out,
   replaceCredential,
   RESTORED,
@@ -39,6 +39,9 @@ export async function captureThree() {
   await replaceCredential(`zkd-${THREE}-1`);
   write('ensemble.json', toJson(await describeEnsemble(THREE)));
   await zkd(['cluster', 'backup', BACKUP, '--cluster', THREE]);
+  await capturePartition();
+  await captureLogs();
+  await captureDrill();
   await zkd(['cluster', 'up', THREE, '--size', '1', '--observers', '1', '--yes']);
   write('resized-ensemble.json', toJson(await describeEnsemble(THREE)));
   await zkd(['cluster', 'down', THREE, '--volumes']);
@@ -77,7 +80,6 @@ export async function captureOne() {
   await zkd([...up, '--heap', '72m', '--set', 'snapCount=20000']);
   const credential = await replaceCredential(`zkd-${ONE}-1`);
   write('changed-ensemble.json', toJson(await describeEnsemble(ONE)));
-  const { openSession } = createRequire(import.meta.url)(join(checkout, 'dist/zookeeper/index.js'));
   const auth = [{ scheme: 'digest', credential }];
-  return { credential, session: await openSession({ servers: [{ host: '127.0.0.1', port: 28121 }], auth }) };
+  return { credential, session: await openSession(28121, auth) };
 }

@@ -1,27 +1,34 @@
 // The released zkd that is being captured, and the folder of its samples.
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
+import { BUILT_IMAGE } from '../../support/images.js';
 
 const [, , format] = process.argv;
 export const commit = process.argv[3];
-if (!/^v\d+$/.test(format ?? '') || !commit) throw new Error('usage: node test/released/capture.mjs vN COMMIT');
-export const out = fileURLToPath(new URL(`../${format}/`, import.meta.url));
-if (existsSync(out)) throw new Error(`${out} is there: samples are never changed, a new format gets a new folder`);
+if (!/^v\d+$/.test(format ?? '') || !commit) throw new Error(`usage: node ${process.argv[1]} vN COMMIT`);
+export const releaseFolder = fileURLToPath(new URL(`../${format}/`, import.meta.url));
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 export const work = mkdtempSync(join(tmpdir(), 'zkd-capture-'));
-export const [checkout, files] = [join(work, 'zkd'), join(work, 'files')];
-for (const folder of [checkout, files]) mkdirSync(folder);
+export const checkout = join(work, 'zkd');
+export const files = join(work, 'files');
+/** Samples are collected here, and reach the release's folder only when all of them were captured. */
+export const out = join(work, 'samples');
+for (const folder of [checkout, files, out]) mkdirSync(folder);
 
-export const IMAGE = 'zkd/zookeeper:3.9';
+/** Samples name the built image, whichever image the tests run: samples.ts replaces it. */
+export const IMAGE = BUILT_IMAGE;
 export const PROXY = 'zkd/haproxy:2.6';
 /** The names of ensembles are words that stand nowhere else. */
 export const [THREE, ONE, RESTORED] = ['oldthree', 'oldone', 'oldrestored'];
+export const SECURE = 'oldsecure';
+export const ABANDONED = 'oldrun';
 export const CONTAINERS = ['web-1', 'web-2', 'web-3', 'shop-1', 'api-1', 'conf-1'].map((name) => `${ONE}-${name}`);
 export const BALANCER = `${ONE}-lb`;
 const SUPER = 'super:not-a-secret';
@@ -31,11 +38,11 @@ const CLEAN = Object.fromEntries(
   Object.keys(process.env).flatMap((name) => (/^(ZKD_|CI$|GITHUB_)/.test(name) ? [[name, undefined]] : [])),
 );
 export const docker = async (...args) => (await execa('docker', args)).stdout;
-export const start = (args, env = {}) =>
+export const start = (args, env = {}, input = '') =>
   execa(process.execPath, [join(checkout, 'bin/run.js'), ...args], {
     cwd: files,
     env: { ...CLEAN, ZKD_CLUSTER: undefined, ...env },
-    stdin: 'ignore',
+    input,
     reject: false,
   });
 export const children = [];
@@ -45,6 +52,28 @@ export async function zkd(args, { env = {}, exitCode = 0 } = {}) {
   if (ended.exitCode === exitCode) return ended.stdout;
   throw new Error(`zkd ${args.join(' ')}: ${ended.exitCode}, not ${exitCode}\n${ended.stdout}\n${ended.stderr}`);
 }
+
+/** Builds the release in `checkout`. `edits` are `[file, text, replacement]`, and are made before the build. */
+export async function buildRelease(edits = []) {
+  const archive = await execa('git', ['archive', commit], { cwd: root, encoding: 'buffer', maxBuffer: 2 ** 30 });
+  await execa('tar', ['-x', '-C', checkout], { input: archive.stdout });
+  for (const [file, text, replacement] of edits) {
+    const source = readFileSync(join(checkout, file), 'utf8');
+    if (!source.includes(text)) throw new Error(`${file} of ${commit} does not contain "${text}"`);
+    writeFileSync(join(checkout, file), source.replace(text, replacement));
+  }
+  symlinkSync(join(root, 'node_modules'), join(checkout, 'node_modules'));
+  await execa('npm', ['run', 'build'], { cwd: checkout });
+}
+
+/** Opens a session on a port of this machine with the release's own client. */
+export function openSession(port, auth = []) {
+  const client = createRequire(import.meta.url)(join(checkout, 'dist/zookeeper/index.js'));
+  return client.openSession({ servers: [{ host: '127.0.0.1', port }], auth });
+}
+
+export const formatSamples = () =>
+  execa('npx', ['oxfmt', '--config', '.config/oxfmt.json', releaseFolder], { cwd: root });
 
 export async function until(isSo, what) {
   const deadline = Date.now() + 120_000;

@@ -1,4 +1,5 @@
 // The sample of an ensemble on a swarm, which is made on a host of its own (test/support/machines/swarm-hosts.ts).
+import { posix } from 'node:path';
 import { loadSwarmHosts } from '../../support/machines/load-swarm-hosts.js';
 import { filesIn } from './describe.mjs';
 import { checkout, docker, IMAGE, replaceCredentialIn, replaced, toJson, write } from './release.mjs';
@@ -10,28 +11,37 @@ async function inspectAll(kind, ...filter) {
   return JSON.parse(await docker(kind, 'inspect', ...ids));
 }
 
+/** A secret can only be read in a container that has it. The secret with the keys equals the member's copy. */
+async function readSecret(container, service, { ID }) {
+  const mounted = service.Spec.TaskTemplate.ContainerSpec.Secrets.find(({ SecretID }) => SecretID === ID);
+  const path = posix.resolve('/run/secrets', mounted?.File.Name ?? '/conf/zkd-keys');
+  return `${await docker('exec', container, 'cat', path)}\n`;
+}
+
 async function describeSwarm() {
   const container = await docker('ps', '--quiet');
-  const [[node], [network], [secret], configs, [service]] = await Promise.all([
+  const [[node], [network], secrets, configs, [service]] = await Promise.all([
     inspectAll('node'),
     inspectAll('network', '--filter', `label=zkd.cluster=${NAME}`),
     ...['secret', 'config', 'service'].map((kind) => inspectAll(kind)),
   ]);
-  const Data = `${await docker('exec', container, 'cat', '/run/secrets/zkd-super')}\n`;
-  replaceCredentialIn(Data, Data.match(/^\S+(?= )/gm));
+  const credential = await docker('exec', container, 'cat', '/run/secrets/zkd-super');
+  replaceCredentialIn(credential, credential.match(/^\S+(?= )/gm));
   replaced.set(node.ID, 'id-of-the-host').set(network.Id, 'id-of-the-network');
-  for (const { ID, Spec } of [secret, ...configs]) replaced.set(ID, `id-of(${Spec.Name})`);
+  for (const { ID, Spec } of [...secrets, ...configs]) replaced.set(ID, `id-of(${Spec.Name})`);
   const { Name, Driver, Attachable, Labels } = network;
   return {
     network: { Name, Driver, Attachable, Labels },
-    secret: { ...secret.Spec, Data },
+    secrets: await Promise.all(
+      secrets.map(async (secret) => ({ ...secret.Spec, Data: await readSecret(container, service, secret) })),
+    ),
     configs: configs.map(({ Spec }) => ({ ...Spec, Data: Buffer.from(Spec.Data, 'base64').toString() })),
     service: service.Spec,
     files: (await Promise.all(['/conf', '/data', '/datalog'].map((folder) => filesIn(container, folder)))).flat(),
   };
 }
 
-export async function captureSwarm() {
+export async function captureSwarm(file, { isSecure = false } = {}) {
   const hosts = await loadSwarmHosts(['host1']);
   const { DOCKER_HOST = '' } = process.env;
   try {
@@ -40,12 +50,12 @@ export async function captureSwarm() {
     const { exitCode, all } = await hosts.run(
       'host1',
       `docker swarm init --advertise-addr 10.0.0.1 &&
-       ${zkd} cluster up ${NAME} --swarm --size 1 --image ${IMAGE} --heap 64m --yes &&
+       ${zkd} cluster up ${NAME} --swarm --size 1 --image ${IMAGE} --heap 64m --yes ${isSecure ? '--secure' : ''} &&
        ${zkd} znode create /kept 'on a swarm' --cluster ${NAME}`,
     );
     if (exitCode !== 0) throw new Error(all);
     process.env.DOCKER_HOST = hosts.endpoint('host1');
-    write('swarm.json', toJson(await describeSwarm()));
+    write(file, toJson(await describeSwarm()));
   } finally {
     process.env.DOCKER_HOST = DOCKER_HOST;
     await hosts.destroy();

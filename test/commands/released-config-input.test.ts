@@ -1,0 +1,49 @@
+/** Files for `config apply` keep their meaning. Samples, and what each release stored for them: test/released. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { afterAll, expect, it } from 'vitest';
+import { openFakeSession } from '../fakes/fake-session.js';
+import { KNOWN_DIFFERENCES } from '../released/config-differences.js';
+import { CALLS, prepareCall, readStoredKeys, type Call, type StoredKeys } from '../released/config-inputs.js';
+import { LATEST_RELEASE, RELEASES } from '../released/releases.js';
+import { readSample } from '../released/samples.js';
+import { createZnodeWorld } from '../support/worlds/znode-world.js';
+
+interface Result {
+  readonly exitCode: number;
+  readonly keys: StoredKeys;
+}
+
+const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+afterAll(() => rm(folder, { recursive: true }));
+
+const readResults = (release: string): Record<string, Result> =>
+  JSON.parse(readSample(`${release}/config-results.json`)) as Record<string, Result>;
+
+async function apply(call: Call): Promise<Result> {
+  const world = createZnodeWorld('config');
+  const { args, input } = prepareCall(call, folder);
+  const { exitCode } = await world.run('apply', args, { input });
+  const session = await openFakeSession(world.znodes);
+  const keys = await readStoredKeys(session, '/config');
+  await session.close();
+  return { exitCode, keys };
+}
+
+const latest = readResults(LATEST_RELEASE);
+
+it.each(CALLS)('config apply has the result of the latest release for $title', async (call) => {
+  expect(await apply(call)).toEqual(latest[call.title]);
+});
+
+it.each(RELEASES)('the files that %s accepted have the same result today, except for known differences', (release) => {
+  const results = readResults(release);
+  expect(Object.keys(results).sort()).toEqual(CALLS.map(({ title }) => title).sort());
+  // A meaning for a call that was a usage error breaks no script.
+  const accepted = Object.keys(results).filter((title) => results[title]?.exitCode === 0);
+  const different = accepted.filter((title) => !isDeepStrictEqual(results[title], latest[title]));
+  const known = KNOWN_DIFFERENCES.filter(({ releases }) => releases.includes(release)).map(({ title }) => title);
+  expect(different.sort()).toEqual(known.sort());
+});

@@ -1,0 +1,93 @@
+/** Labels and files of v3 that the current zkd can use without a real server. Samples: test/released. */
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { listClusters } from '../../src/cluster/index.js';
+import { DRILL_LABEL } from '../../src/cluster/model/names.js';
+import { describeSelf, isProvenDead } from '../../src/cluster/observe/process-owner.js';
+import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
+import { FakeZooKeeper } from '../fakes/fake-session.js';
+import {
+  ownerWords,
+  readSample,
+  recreateContainer,
+  recreateEnsemble,
+  recreateFolder,
+  SAMPLE_IMAGE,
+  type Labelled,
+  type SampleContainer,
+} from '../released/samples.js';
+import { runCommand, runJson } from '../support/run-command.js';
+import { createWorld, TEST_IMAGE } from '../support/worlds/ensemble-world.js';
+
+useFakeHostPorts();
+
+describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
+  /** Recreates the sample, starts another run, and returns the names of the ensembles that are left. */
+  async function runBeside(words: Record<string, string>): Promise<string[]> {
+    const world = createWorld();
+    const all = { ...(await ownerWords(world.engine)), [SAMPLE_IMAGE]: TEST_IMAGE, ...words };
+    await recreateEnsemble(world.engine, readSample('v3/abandoned-run.json', all));
+    expect(await runCommand('cluster:run', ['--size', '1', '--', 'true'], world)).toMatchObject({ exitCode: 0 });
+    return (await listClusters(world.engine)).map(({ name }) => name);
+  }
+
+  it('is removed by the next run when its owner has ended', async () => {
+    expect(await runBeside({})).toEqual([]);
+  });
+
+  it('is kept while its owner runs', async () => {
+    // v3 stores the start time from /proc, and null where there is none.
+    const stat = existsSync('/proc/self/stat') ? readFileSync('/proc/self/stat', 'utf8') : undefined;
+    const startTime = stat?.replace(/.*\) /s, '').split(' ')[19];
+    const startedAt = startTime === undefined ? 'null' : `\\"${startTime}\\"`;
+    expect(await runBeside({ 99999999: String(process.pid), '\\"88888888\\"': startedAt })).toEqual(['oldrun']);
+  });
+});
+
+it('the owner of a killed drill of v3 counts as ended', async () => {
+  const { engine } = createWorld();
+  const { labels } = JSON.parse(readSample('v3/drill.json', await ownerWords(engine))) as Labelled;
+  expect(await isProvenDead(labels[DRILL_LABEL] ?? '', await describeSelf(engine), engine)).toBe(true);
+});
+
+it('cluster status reports a partition that v3 has started', async () => {
+  const world = createWorld();
+  await world.up({ name: 'oldthree' });
+  const { name, labels } = JSON.parse(readSample('v3/partition.json')) as Labelled;
+  const id = await world.engine.createContainer({ name, labels, image: TEST_IMAGE, network: 'none' });
+  await world.engine.startContainer(id);
+  const { stdout, stderr } = await runCommand('cluster:status', ['oldthree'], world);
+  expect(stdout + stderr).toContain('zkd cluster heal oldthree');
+});
+
+it('containers run keeps a container that v3 has created with the same flags', async () => {
+  const world = { ...createWorld(), znodes: new FakeZooKeeper() };
+  await world.up({ name: 'oldone', given: { size: 1, clientPort: 28_121 } });
+  const { args, container } = JSON.parse(readSample('v3/run.json')) as { args: string[]; container: SampleContainer };
+  world.engine.addImage(container.image);
+  await recreateContainer(world.engine, JSON.stringify(container));
+  expect(await runJson('containers:run', args, world)).toMatchObject({
+    exitCode: 0,
+    document: { containers: [{ name: 'oldone-app', action: 'kept' }] },
+  });
+});
+
+it('cluster trace reads a log export of v3, and a new export replaces it', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await recreateFolder(folder, readSample('v3/logs.json.gz'));
+  const world = createWorld();
+  const { exitCode, stdout } = await runCommand('cluster:trace', ['--from-dir', folder, '--json'], world);
+  expect(exitCode).toBe(0);
+  const events = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as unknown);
+  expect(events).toContainEqual(expect.objectContaining({ member: 3, kind: 'fault' }));
+  expect(events).toContainEqual(expect.objectContaining({ kind: 'broadcast' }));
+  await world.up();
+  expect(await runCommand('cluster:logs', ['zk', '--export', folder], world)).toMatchObject({ exitCode: 0 });
+});

@@ -1,0 +1,71 @@
+// Samples of containers that zkd runs: a drained one, a rollout that was killed, and the term of a led container.
+import { only } from './data.mjs';
+import { describeContainer, describeVolume } from './describe.mjs';
+import { docker, ONE, PROXY, replaced, start, toJson, until, write, zkd } from './release.mjs';
+
+const SERVICE = `${ONE}-worker`;
+const WORKERS = [`${SERVICE}-1`, `${SERVICE}-2`, `${SERVICE}-2.next`];
+const APP = `${ONE}-app`;
+const LED = `${ONE}-cron`;
+export const SERVICE_CONTAINERS = [...WORKERS, APP, LED];
+
+async function replaceId(container) {
+  const id = await docker('inspect', '--format', '{{.Id}}', container);
+  replaced.set(id, `id-of(${container})`);
+  replaced.set(id.slice(0, 12), `short-id(${container})`);
+}
+
+/**
+ * Records a service whose first container is drained. The rollout of the second was killed after it had taken the old
+ * container out of service. An agent must be running.
+ */
+export async function captureService(session) {
+  // The same image under another reference counts as another image. "sleep" ignores SIGTERM, so that the stop lasts.
+  const run = ['containers', 'run', '--service', SERVICE, '--port', '80', '--replicas', '2', '--wait'];
+  await zkd([...run, `docker.io/${PROXY}`, '--', 'sleep', '100000'], only);
+  await zkd(['containers', 'drain', WORKERS[0]], only);
+  const [engine] = (await session.children('/zkd/marks')).children;
+  const rollout = start(['containers', 'rollout', SERVICE, '--image', PROXY], only.env);
+  const countChildren = async (path) => (await session.children(path)).children.length;
+  await until(async () => (await countChildren(`/zkd/marks/${engine}`)) === 2, 'the old container is marked');
+  rollout.kill('SIGKILL');
+  await rollout;
+  await docker('kill', WORKERS[1]);
+  await until(async () => (await countChildren(`/docker/${SERVICE}`)) === 2, 'the old container is deregistered');
+
+  for (const name of WORKERS) await replaceId(name);
+  const containers = await Promise.all(WORKERS.map((name) => describeContainer(name, [])));
+  write('service-containers.json', toJson(containers));
+  const lines = [];
+  for (const path of [`/docker/${SERVICE}`, '/zkd/marks'])
+    lines.push(await zkd(['znode', 'export', path, '--ephemerals'], only));
+  write('service-znodes.jsonl', `${lines.join('\n')}\n`);
+}
+
+/** Records a container of `containers run` with most of its flags, and the arguments that created it. */
+export async function captureRun() {
+  const args = [
+    ...['--cluster', ONE, '--service', 'app', '--port', '80', '--name', APP, '--id', 'app-1', '--tag', 'blue'],
+    ...['--metadata', 'zone=a', '--weight', '2', '--health', 'ignore', '--payload', 'spring', '--env', 'MODE=live'],
+    ...['--connect-env', 'ZK', '--publish', '127.0.0.1:28171:80', '--memory', '64m', '--cpus', '0.5', '--user', '99'],
+    ...['--restart', 'no', '--health-cmd', 'true', '--label', 'team=shop', PROXY, '--', 'sleep', '100000'],
+  ];
+  await zkd(['containers', 'run', ...args]);
+  await replaceId(APP);
+  write('run.json', toJson({ args, container: await describeContainer(APP, []) }));
+}
+
+/** Records the volume that notes a term of `leader run --container`. */
+export async function captureTerm() {
+  await docker('create', '--name', LED, '--init', PROXY, 'sleep', '100000');
+  await replaceId(LED);
+  const leader = start(['leader', 'run', '/leaders/cron', '--container', LED], only.env);
+  await until(() => docker('ps', '--quiet', '--filter', `name=${LED}`), 'the container is started');
+  const id = await docker('inspect', '--format', '{{.Id}}', LED);
+  const term = await describeVolume(
+    await docker('volume', 'ls', '--quiet', '--filter', `label=zkd.term.container=${id}`),
+  );
+  write('term.json', toJson(term));
+  leader.kill('SIGTERM');
+  await leader;
+}
