@@ -46,6 +46,8 @@ describe('a rejected flag or argument', () => {
     ['cluster up -v data:/data', 'named volumes'],
     ['cluster up -m 1g', '--memory SIZE'],
     ['cluster up -it', 'zkd cluster shell'],
+    ['cluster up --network-alias zookeeper', '--alias NAME'],
+    ['cluster up docker-compose.yml', 'docs/compose.md'],
     ['cluster up --rm', '--ephemeral'],
     ['cluster up --replicas=3', '--size N'],
     ['cluster up zookeeper:3.9', '--image REFERENCE'],

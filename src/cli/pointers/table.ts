@@ -45,7 +45,7 @@ const ensemble = after('', 'cluster');
 const USE_AUTH = 'set ZKD_AUTH=digest:USER:PASSWORD, or use --auth-file PATH';
 const SHELL = "Open ZooKeeper's own zkCli.sh in a member: zkd cluster shell";
 const STATUS = ['zkd cluster status', 'For any other ZooKeeper: zkd cluster status --connect HOST:PORT'];
-const COMPOSE = 'Compose files are not supported. To create an ensemble: zkd cluster up';
+const COMPOSE = 'To give a compose project an ensemble (see docs/compose.md): zkd cluster up --alias zookeeper';
 
 export const COMMAND_POINTERS: readonly CommandPointer[] = [
   topLevel('version -v -version', 'zkd --version', 'For the version of the servers: zkd cluster status'),
@@ -76,9 +76,10 @@ export const COMMAND_POINTERS: readonly CommandPointer[] = [
   ensemble('cons dump', 'zkd session ls'),
   ensemble('wchs wchc wchp', 'zkd session ls --watches'),
   ensemble('dirs', 'zkd doctor'),
-  ensemble('conf', 'zkd cluster exec NAME --member ID -- cat /conf/zoo.cfg'),
+  ensemble('conf', 'zkd cluster inspect'),
 
   after('cluster')('version', ...STATUS),
+  after('cluster')('config describe settings', 'zkd cluster inspect'),
   after('cluster')('create', 'zkd cluster up NAME'),
   after('cluster')('delete destroy', 'zkd cluster down NAME'),
   after('cluster')('scale resize', 'zkd cluster up NAME --size N'),
@@ -121,6 +122,7 @@ export const FLAG_POINTERS: readonly FlagPointer[] = [
   omit('-v --volume --mount', creating, 'the data is in named volumes. To copy it to a file: zkd cluster backup'),
   instead('-m', having('memory'), 'use --memory SIZE'),
   instead('-u', having('user'), 'use --user USER'),
+  instead('--network-alias --net-alias --hostname', having('alias'), 'use --alias NAME'),
   instead('--net', having('network'), 'use --network NAME'),
   instead('-i -t -it -ti -dit -itd --interactive --tty', creating, 'open zkCli.sh afterwards: zkd cluster shell'),
   omit('-i -t -it -ti', named('cluster shell'), 'the shell uses your terminal'),

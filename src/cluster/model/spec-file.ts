@@ -93,7 +93,7 @@ function composeFileError(source: string): ZkdError {
   return wrongFile(source, [
     'it is a compose file; --file takes the settings of one ensemble, such as "size: 3"',
   ]).suggesting([
-    'To create an ensemble: zkd cluster up',
+    'To give a compose project an ensemble (see docs/compose.md): zkd cluster up --alias zookeeper',
     'To check the ZooKeeper that compose runs: zkd cluster status --connect HOST:PORT',
   ]);
 }
