@@ -91,6 +91,8 @@ function fromDefaultSocket(machine: Machine): EngineConnection {
     const found = rootless.find((path) => machine.exists(path));
     if (found !== undefined) return unixConnection(found, 'rootless socket');
     if (machine.exists(PODMAN_SOCKET)) return unixConnection(PODMAN_SOCKET, 'podman socket');
+    const colima = join(home, '.colima/default/docker.sock');
+    if (machine.exists(colima)) return unixConnection(colima, 'colima socket');
   }
   return unixConnection(DEFAULT_SOCKET, 'default socket');
 }

@@ -30,14 +30,14 @@ export function selectEndpoint(defaultSocket = DEFAULT_SOCKET) {
   return { host: `unix://${socket ?? defaultSocket}` };
 }
 
-/** Returns the sockets of rootless Docker, Docker Desktop, Colima and podman. */
+/** Returns the sockets of rootless Docker, Docker Desktop, podman and Colima. */
 function otherSockets() {
   const runtimeFolder = process.env.XDG_RUNTIME_DIR;
   return [
     ...(runtimeFolder ? [join(runtimeFolder, 'docker.sock')] : []),
     join(homedir(), '.docker/run/docker.sock'),
-    join(homedir(), '.colima/default/docker.sock'),
     '/run/podman/podman.sock',
+    join(homedir(), '.colima/default/docker.sock'),
   ];
 }
 

@@ -86,6 +86,11 @@ describe('which engine', () => {
     });
   });
 
+  it("is Colima's socket if there is no other, as for bin/setup", () => {
+    const socketPath = `${HOME}/.colima/default/docker.sock`;
+    expect(resolve({ files: { [socketPath]: '' } }).transport).toMatchObject({ socketPath });
+  });
+
   it("is podman's socket where there is no socket of Docker", () => {
     const podman = { '/run/podman/podman.sock': '' };
     expect(resolve({ files: podman })).toMatchObject({
