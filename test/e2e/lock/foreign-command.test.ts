@@ -2,6 +2,7 @@
  * Commands that run as another user than zkd, as with `sudo`: zkd may not signal them. The program that makes them root
  * exists only in a container that has no engine and cannot write to this machine.
  */
+// @module-tag linux
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
 import { LIKE_MACOS } from '../../support/machines/like-macos.js';

@@ -1,5 +1,6 @@
 /** Commands on a server as production has it: TLS, client certificates, names by SASL. */
 // @module-tag openssl
+// @module-tag linux
 import { describe, expect, it } from 'vitest';
 import { imageOf } from '../../support/images.js';
 import { isSoak } from '../../support/run/long-forms.js';

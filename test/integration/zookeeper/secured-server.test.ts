@@ -1,4 +1,5 @@
 // @module-tag openssl
+// @module-tag linux
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
