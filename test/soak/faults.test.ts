@@ -4,7 +4,7 @@ import { afterEach, expect, it } from 'vitest';
 import type { DrillResult } from '../../src/cluster/index.js';
 import { KAZOO } from '../support/clients/foreign-clients.js';
 import { damage, DAMAGE } from '../support/damage.js';
-import { IMAGE_3_8 } from '../support/images.js';
+import { IMAGE_3_8, IMAGE_3_9_3 } from '../support/images.js';
 import { examplesOf, useTyping, withNames } from '../support/stories/help-examples.js';
 import {
   belongingsOf,
@@ -78,7 +78,8 @@ it('a client that ignores an expired session fails, and the corrected one passes
 });
 
 it('writes that are taken from one member are reported as lost', async () => {
-  const name = await create(IMAGE, '--set', 'snapCount=10');
+  // Later releases do not start with a gap in their log.
+  const name = await create(IMAGE_3_9_3, '--set', 'snapCount=10');
   const drilling = drill(name, 'pause-follower,kill-leader', '--hold', '4s');
   await damage(DAMAGE.gap.replace('sed -n 2p', 'sed -n 2,5p'), await findContainer(name, 'exited'));
   const { exitCode, scenarios } = await drilling;

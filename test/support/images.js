@@ -12,6 +12,9 @@ export const IMAGE = process.env['ZKD_TEST_IMAGE'] || BUILT_IMAGE;
 /** The previous minor release, for upgrades and for behaviour that differs. */
 export const IMAGE_3_8 = 'zkd/zookeeper:3.8';
 
+/** For bugs of ZooKeeper 3.9.3. */
+export const IMAGE_3_9_3 = 'zkd/zookeeper:3.9.3';
+
 /**
  * Returns the image of a minor release.
  *

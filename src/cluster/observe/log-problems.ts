@@ -15,6 +15,8 @@ const SHORTAGES: readonly (readonly [RegExp, Problem])[] = [
 const DAMAGES: readonly (readonly [RegExp, string])[] = [
   [/The (current|accepted) epoch, \w+,? is|Found .* in \S+Epoch/, 'its epoch files do not fit its transactions'],
   [/No snapshot found, but there are log|Not able to find valid snapshots/, 'its snapshots are damaged or missing'],
+  // Since 3.9.4. Older servers start with the gap, and then their data differs.
+  [/Committed proposal cached out of order/, 'its transaction log has a gap'],
   [/CRC check failed|invalid magic number|Unreasonable length/, 'its transaction log is damaged'],
   [/Unable to load database on disk/, 'its files are damaged'],
 ];

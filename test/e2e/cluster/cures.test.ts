@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { askServer, openSession, parseConnectString, parseServerStatus } from '../../../src/zookeeper/index.js';
 import { damage, DAMAGE, expectCure } from '../../support/damage.js';
+import { IMAGE_3_9_3 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
   docker,
@@ -27,9 +28,11 @@ let name = '';
 const member = (id: number | null): string => `zkd-${name}-${id}`;
 const rebuild = (id: number | null): string => `zkd cluster up ${name} --rebuild ${id}`;
 
-async function start(...settings: string[]): Promise<Cluster> {
+const start = (...settings: string[]): Promise<Cluster> => startWithImage(IMAGE, ...settings);
+
+async function startWithImage(image: string, ...settings: string[]): Promise<Cluster> {
   name = ensembles.name();
-  const usual = ['--image', IMAGE, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC];
+  const usual = ['--image', image, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC];
   const { cluster } = await up(name, ...usual, ...settings);
   await keep(cluster, '/first', 'precious');
   return cluster;
@@ -86,6 +89,23 @@ for (const [what, script, cause] of [
     await start();
     await damage(script, member(1));
     await expectCure(name, cause, rebuild(1));
+    await expectKept();
+  });
+
+// 3.9.3 starts with such a gap, and later releases do not.
+for (const [image, cause] of [
+  [IMAGE_3_9_3, /^its data differs/],
+  [IMAGE, /its transaction log has a gap|^its data differs/],
+] as const)
+  itInSoak(`a member of ${image} with a gap between two of its logs is rebuilt`, async () => {
+    const cluster = await startWithImage(image);
+    const follower = cluster.leader === 1 ? 2 : 1;
+    for (const path of ['/second', '/third']) {
+      await succeed(['cluster', 'restart', name, '--member', String(follower)]);
+      await keep(cluster, path, 'precious');
+    }
+    await damage(DAMAGE.gap, member(follower));
+    await expectCure(name, cause, rebuild(follower));
     await expectKept();
   });
 

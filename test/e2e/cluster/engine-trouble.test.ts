@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
+import { BUILT_IMAGE } from '../../support/images.js';
 import { openCountingEngine, type CountingEngine } from '../../support/machines/counting-engine.js';
 import { openDoor } from '../../support/machines/engine-proxy.js';
 import { listenElsewhere } from '../../support/listener.js';
@@ -163,7 +164,7 @@ describe('an image that cannot be had', () => {
       const { exitCode, stderr, stdout } = await zkd(args, { env: { DOCKER_HOST: engine.url } });
       answer('too late');
       expect(exitCode, stderr).toBe(0);
-      expect(stderr).toContain('no progress within 5 s); using zkd/zookeeper:3.9 instead');
+      expect(stderr).toContain(`no progress within 5 s); using ${BUILT_IMAGE} instead`);
       expect(stdout).toContain(`${name}: up`);
     },
   );

@@ -315,6 +315,7 @@ describe('last words', () => {
     ['java.io.IOException: No space left on device', /^no space left/],
     ['Unable to load database on disk: CRC check failed', /^it cannot load its data: its transaction log is damaged$/],
     ['Unable to load database on disk: The current epoch, 1, is older than the last zxid', /its epoch files/],
+    ['exiting abnormally: Committed proposal cached out of order: 0x9', /its transaction log has a gap$/],
     ['java.io.IOException: Unreasonable length = 3000000', /^a transaction of 3000000 bytes is larger/],
     ['java.nio.file.AccessDeniedException: /data/version-2', /permission denied/],
     [
