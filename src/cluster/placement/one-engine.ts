@@ -9,6 +9,7 @@ import { recordInUse } from '../observe/view.js';
 import type { Placement } from './placement.js';
 import { checkBindAddress, choosePorts, portsFrom, portsOfUnstarted, withFurtherPorts } from './port-choice.js';
 import { explainPortTaken } from './port-owner.js';
+import { TUNE_ZKCLI } from './zkcli-options.js';
 
 /** Whether zkd may choose the ports again: the user has given none, and no member has run with them. */
 export const mayMove = (observed: ObservedEnsemble): boolean =>
@@ -53,7 +54,7 @@ export const onOneEngine = (engine: Engine): Placement => ({
   forgetServers: (request) => onOneEngine(engine).writeFiles(request),
   runAdmin: ({ container, args, credential, line }) =>
     engine.exec(container, {
-      command: ['zkCli.sh', ...args],
+      command: ['/bin/bash', '-c', `${TUNE_ZKCLI}; exec zkCli.sh "$@"`, 'zkd', ...args],
       stdin: `addauth digest ${credential}\n${line}\nquit\n`,
     }),
 });

@@ -10,9 +10,11 @@ import { imageForHosts, placeEnsemble, placeFurther, settingsOnSwarm } from './p
 import { placedContainer, SECRET_PATH } from './placed-container.js';
 import type { Placement } from './placement.js';
 import { seededHere } from './regroup.js';
+import { TUNE_ZKCLI } from './zkcli-options.js';
 
 /** zkCli.sh repeats what it reads, and the engine keeps the output. Arguments of programs are visible on the host. */
-const BESIDE = `credential=$(head -n 1 ${SECRET_PATH})
+const BESIDE = `${TUNE_ZKCLI}
+credential=$(head -n 1 ${SECRET_PATH})
 printf '%s\\n' "addauth digest $credential" "$1" quit | zkCli.sh "\${@:2}" 2>&1 | grep -vFf <(head -n 1 ${SECRET_PATH})`;
 
 export const onSwarm = (engine: Engine): Placement => ({
