@@ -71,7 +71,7 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
   const { engine } = context;
   const observed = await observe(engine, request.name);
   const conflicts = await foreignContainers(engine, observed);
-  if (conflicts.length > 0 && !request.force) throw foreignOnNetwork(request.name, conflicts);
+  if (conflicts.length > 0 && !request.force) throw await foreignOnNetwork(engine, request.name, conflicts);
   const all = [...observed.members.values(), ...observed.orphans];
   const withVolumes = request.volumes ? observed : leftoversOf(observed);
   if (request.dryRun) return foresee(observed, all, chooseVolumes(withVolumes, undefined).wanted);

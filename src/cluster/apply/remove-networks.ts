@@ -2,7 +2,10 @@
 import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
+import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
+
+const COMPOSE_PROJECT = 'com.docker.compose.project';
 
 export interface ForeignContainer {
   readonly name: string;
@@ -24,10 +27,25 @@ export async function foreignContainers(engine: Engine, observed: ObservedEnsemb
     .map(({ containerName, containerId, network }) => ({ name: containerName, id: containerId, network }));
 }
 
-export function foreignOnNetwork(name: string, conflicts: readonly ForeignContainer[]): ZkdError {
+/** Returns the error for other containers on the ensemble's network, with the ways to remove or to keep them. */
+export async function foreignOnNetwork(
+  engine: Engine,
+  name: string,
+  conflicts: readonly ForeignContainer[],
+): Promise<ZkdError> {
   const names = conflicts.map((other) => other.name);
+  // The rejection matters more than a failure of this lookup.
+  const labelled = await engine.listContainers({ [COMPOSE_PROJECT]: true }).catch(() => []);
+  const composed = labelled.filter(({ id }) => conflicts.some((other) => other.id === id));
+  const projects = new Set(composed.map(({ labels }) => labels[COMPOSE_PROJECT] ?? ''));
+  const others = names.filter((other) => !composed.some((container) => container.name === other));
+  // Compose cannot start a stopped container again once its network has been removed.
+  const suggestions = Array.from(projects, (project) => `docker compose -p ${asShellWord(project)} down`);
+  if (others.length > 0) suggestions.push(`docker stop ${others.join(' ')}`);
+  if (projects.size > 0) suggestions.push(`To stop the ensemble and keep its network: zkd cluster stop ${name}`);
+  suggestions.push(`To disconnect the containers, which keep running: zkd cluster down ${name} --force`);
   return new ZkdError('refused', `Other containers use the network of ensemble "${name}": ${names.join(', ')}`, {
-    suggestions: [`docker stop ${names.join(' ')}`, `zkd cluster down ${name} --force`],
+    suggestions,
     details: { containers: names, override: '--force' },
   });
 }

@@ -124,6 +124,29 @@ describe('down', () => {
     expect(await world.inventory()).toEqual(['container app running']);
   });
 
+  it('suggests "docker compose down" for the projects on the network, and "docker stop" for the rest', async () => {
+    const world = await upWorld(1);
+    await joinNetwork(world, 'app');
+    await world.engine.createNetwork({ name: 'elsewhere', labels: {} });
+    for (const [name, project, network] of [
+      ['shop-web-1', 'shop', 'zkd-zk'],
+      ['shop-web-2', 'shop', 'zkd-zk'],
+      ['blog-web-1', 'blog', 'elsewhere'],
+    ] as const) {
+      const labels = { 'com.docker.compose.project': project };
+      await world.engine.startContainer(await world.engine.createContainer({ name, image: 'app:1', network, labels }));
+    }
+    expect(await failureOf(world.down())).toMatchObject({
+      code: 'refused',
+      suggestions: [
+        'docker compose -p shop down',
+        'docker stop app',
+        'To stop the ensemble and keep its network: zkd cluster stop zk',
+        'To disconnect the containers, which keep running: zkd cluster down zk --force',
+      ],
+    });
+  });
+
   it('never removes a network that was given, nor minds who else uses it', async () => {
     const world = createWorld();
     await world.engine.createNetwork({ name: 'shared' });
