@@ -38,7 +38,7 @@ export function summaryLines(): ProgressLines {
     },
     running: (step) => `Still ${asActivity(titleOf(step))} ${details(step)}`,
     done: () => undefined,
-    failed: (step) => `${capitalize(asActivity(titleOf(step)))} failed ${details(step)}`,
+    failed: (step) => `Failed while ${asActivity(titleOf(step))} ${details(step)}`,
   };
 }
 

@@ -9,7 +9,7 @@ import { chooseMembers } from '../observe/choose-members.js';
 import type { ActionContext, ActionResult } from './member-actions.js';
 import { networkName } from '../model/names.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import type { OperationPlan } from '../plan/operations.js';
+import type { Operation, OperationPlan } from '../plan/operations.js';
 import { restartOperations, type ClusterHealth } from '../plan/plan-roll.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -65,7 +65,7 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
     const loss = findQuorumLoss({ name, members: view.members, away: [id], command: 'restart' });
     if (loss) throw loss;
   }
-  const plan = planRestart(observed, observed.record, chosen, force ? { ...seen, healthy: new Set() } : seen);
+  const plan = planRestart(observed, observed.record, chosen, seen, force);
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],
   );
@@ -94,17 +94,24 @@ function planRestart(
   record: EnsembleRecord,
   chosen: readonly number[],
   health: ClusterHealth,
+  isForced: boolean,
 ): OperationPlan {
   // A change of ports is left to `up`, which replaces the containers.
   const members = membersOf({ ...observed, record: recordInUse(observed) });
+  const operations = restartOperations(
+    members.filter(({ id }) => chosen.includes(id)),
+    observed,
+    health,
+  );
   return {
     record,
     members,
     network: record.settings.network ?? networkName(record.cluster),
-    operations: restartOperations(
-      members.filter(({ id }) => chosen.includes(id)),
-      observed,
-      health,
-    ),
+    operations: isForced ? operations.map(withoutWaiting) : operations,
   };
+}
+
+/** Lets a restart begin without waiting for the other members, as that of an unhealthy member does. */
+function withoutWaiting(operation: Operation): Operation {
+  return operation.kind === 'restart-member' ? { ...operation, isHealthy: false } : operation;
 }

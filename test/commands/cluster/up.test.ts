@@ -158,7 +158,7 @@ describe('cluster up', () => {
     world.zooKeeper.tell('zkd-zk-2', { silence: 'port-closed' });
     const { stderr, exitCode, stdout } = await runCommand('cluster:up', ['--timeout', '200ms'], world);
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
-    expect(stderr).toContain('Waiting until the ensemble is ready failed');
+    expect(stderr).toContain('Failed while waiting until the ensemble is ready');
     expect(stderr).toContain('Error: Ensemble "zk" is not ready within 200 ms\n  member 2: its client port is closed');
     expect(stderr).toContain('Everything that was created has been removed');
     expect(await world.inventory()).toEqual([]);

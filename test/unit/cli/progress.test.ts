@@ -83,7 +83,7 @@ describe('the summary of the progress', () => {
     expect(lines).toEqual([
       'Starting members 1, 2 ...',
       'Still starting member 2 (10 s): paused',
-      'Starting member 2 failed (10 s): port is taken',
+      'Failed while starting member 2 (10 s): port is taken',
     ]);
   });
 });

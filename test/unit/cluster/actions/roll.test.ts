@@ -472,6 +472,12 @@ describe('restart', () => {
     expect((await world.engine.findContainer('zkd-zk-2'))?.state).toBe('running');
   });
 
+  it('with --force does not report a healthy member as unhealthy', async () => {
+    const world = await livingWorld();
+    await restart(world, { members: [2], force: true });
+    expect(world.said.join('\n')).toMatch(/^start: restart member 2 \((follower|leader)\)$/m);
+  });
+
   it('starts what does not run, and goes on where another one was killed', { timeout: 30_000 }, async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
