@@ -4,6 +4,7 @@
  */
 import { ZkdError, messageOf } from '../errors.js';
 import { exitNumber, type ExitCodeName } from '../exit-codes.js';
+import { maskValue } from '../runtime/text/encode-text.js';
 import { nearest } from '../runtime/text/nearest.js';
 import { asTalk, type Style } from './terminal/style.js';
 import { wrapMessage } from './terminal/wrap.js';
@@ -24,7 +25,10 @@ interface ParseError extends Error {
   readonly flags?: readonly unknown[];
   /** The unexpected arguments, or the definitions of the missing ones. */
   readonly args?: readonly unknown[];
-  readonly parse?: { readonly output?: { readonly raw: readonly { readonly type: string; readonly input: string }[] } };
+  readonly parse?: {
+    readonly input?: { readonly argv: readonly string[] };
+    readonly output?: { readonly raw: readonly { readonly type: string; readonly input: string }[] };
+  };
 }
 
 /** Suggestions by the flag or argument that they replace. */
@@ -42,8 +46,16 @@ export function withoutValue(word: string): string {
 
 /** Returns the flags that the parser has rejected as unknown, each once and without its value. */
 export function unknownFlagsOf(error: unknown): string[] {
-  const flags = isParseError(error) ? (error.flags ?? []) : [];
-  return [...new Set(flags.filter((flag) => typeof flag === 'string').map(withoutValue))];
+  if (!isParseError(error)) return [];
+  const words = (error.parse?.input?.argv ?? []).map(withoutValue);
+  const flags = (error.flags ?? []).filter((flag) => typeof flag === 'string').map(withoutValue);
+  return [...new Set(flags.map((flag) => restoreFlag(flag, words)))];
+}
+
+/** Returns the word that a rejected flag is the end of: given -s and -e, the parser rejects `-server` as `-rver`. */
+function restoreFlag(flag: string, words: readonly string[]): string {
+  if (words.includes(flag) || !/^-[a-z]{2,}$/.test(flag)) return flag;
+  return words.find((word) => /^-[a-z]+$/.test(word) && word.endsWith(flag.slice(1))) ?? flag;
 }
 
 /** Removes the text that oclif's parser adds to an error thrown by a flag's parse function. */
@@ -56,7 +68,7 @@ function parseMessage(error: ParseError): string {
   if (unknown.length > 0) return `Unknown flag${unknown.length === 1 ? '' : 's'}: ${unknown.join(', ')}`;
   const unexpected = (error.args ?? []).filter((argument) => typeof argument === 'string');
   if (unexpected.length > 0) {
-    const shown = unexpected.map((argument) => argument.replace(/=.*/s, '=...').replace(/\s+/g, ' '));
+    const shown = unexpected.map((argument) => maskValue(argument).replace(/\s+/g, ' '));
     return `Unexpected argument${shown.length === 1 ? '' : 's'}: ${shown.join(', ')}`;
   }
   const plain = error.message.replace(new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g'), '');

@@ -18,12 +18,12 @@ export { listClusters, listMembers, listMemberStates, type ClusterSummary } from
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
 export { firstPort, nameMembers } from './model/members.js';
-export { DEFAULT_CLUSTER, TEMPORARY_LABEL } from './model/names.js';
+export { DEFAULT_CLUSTER, parseContainerName, TEMPORARY_LABEL, type NamedMember } from './model/names.js';
 export { findRestoreTarget, restoreEnsemble, type RestoreTarget } from './actions/restore.js';
 export { rescue, type RescueResult } from './actions/rescue.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
 export { noSuchEnsemble } from './observe/observe.js';
-export { findMemberByContainer, selectCluster, saidName, type NamedMember } from './observe/select.js';
+export { findMemberByContainer, selectCluster, saidName } from './observe/select.js';
 export { compareVersions, imageVersion } from './model/image-version.js';
 export {
   DEFAULT_IMAGE,

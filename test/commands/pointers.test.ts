@@ -59,7 +59,10 @@ describe('a rejected flag or argument', () => {
     ['cluster exec zk ls', '-- COMMAND'],
     ['cluster status --server zoo:2181', '--connect HOST:PORT'],
     ['cluster status zoo:2181', '--connect HOST:PORT'],
-    ['cluster backup --connect zoo:2181', "only for zkd's own ensembles"],
+    ['cluster backup --connect zoo:2181', 'zkd cluster restore NAME --from-container CONTAINER'],
+    ['cluster down --connect zoo:2181', "There is no --connect, because this command is only for zkd's own ensembles"],
+    ['cluster up -v old:/data', '--from-volume VOLUME'],
+    ['cluster up tickTime=500', '--set KEY=VALUE'],
     [`cluster logs zkd-${'a'.repeat(32)}-1`, "not that of a member's container"],
     ['znode ls / -server zoo:2181', '--connect HOST:PORT'],
     ['znode create /a -server zoo:2181', '--connect HOST:PORT'],
@@ -87,6 +90,28 @@ Try:   Omit -d: members always run in the background
   });
 
   it.each([
+    'znode create -server 127.0.0.1:2181 /q x',
+    'znode create /q -server 127.0.0.1:2181',
+    'znode create /q -server=127.0.0.1:2181',
+    'znode ls -server 127.0.0.1:2181 /',
+  ])('in "%s" is reported as -server, wherever it stands', async (line) => {
+    const { exitCode, stderr } = await run(line);
+    expect(exitCode).toBe(2);
+    expect(stderr).toMatch(/^Error: Unknown flag: -server\nTry: {3}Instead of -server, use --connect HOST:PORT\n/);
+  });
+
+  it('gets a pointer for each of its combined short flags', async () => {
+    expect(suggestionsOf(await run('cluster up -dp 2181:2181'))).toEqual([
+      expect.stringContaining('Omit -d'),
+      expect.stringContaining('--client-port PORT'),
+      'zkd cluster up --help',
+    ]);
+  });
+
+  it.each([
+    'cluster up PASSWORD=hunter2',
+    'cluster up PASSWORD=hunter2 --cluster zk',
+    'znode ls --auth digest:bob:hunter2 /',
     'cluster up -e PASSWORD=hunter2',
     'cluster up -ePASSWORD=hunter2',
     'cluster up --env=PASSWORD=hunter2',
@@ -101,11 +126,14 @@ Try:   Omit -d: members always run in the background
   });
 });
 
-it('a compose file in --file is recognized, whatever its name and variables', async () => {
+it.each([
+  ['current', 'name: shop\nservices:\n  zoo:\n    image: zookeeper:${TAG}\n'],
+  ['old', 'zoo:\n  image: zookeeper:${TAG}\n'],
+])('a compose file of the %s format in --file is recognized, whatever its name and variables', async (_, text) => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-pointers-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const file = join(folder, 'stack.yml');
-  await writeFile(file, 'name: shop\nservices:\n  zoo:\n    image: zookeeper:${TAG}\n');
+  await writeFile(file, text);
   const result = await run(`cluster up --file ${file}`);
   expect(result).toMatchObject({ exitCode: 2, openings: [] });
   expect(result.stderr).toContain('it is a compose file');
@@ -145,6 +173,29 @@ Try:   zkd cluster logs zk --member 2
     expect(exitCode).toBe(0);
     expect(stderr).toMatch(/member 1 of ensemble "zk"\nnext: zkd cluster stop zk --member 1\n$/);
     expect(await world.inventory()).toEqual(before);
+  });
+
+  it('in "cluster exec" without --member points to the member', async () => {
+    const result = await run('cluster exec zkd-zk-1 -- ls', world);
+    expect(result.exitCode).toBe(2);
+    expect(suggestionsOf(result)).toEqual(['zkd cluster exec zk --member 1 -- COMMAND']);
+  });
+
+  it('in "cluster up" plans a separate ensemble, with a warning', async () => {
+    const { exitCode, stdout, stderr } = await run('cluster up zkd-zk-1 --dry-run', world);
+    expect(exitCode).toBe(0);
+    expect(stdout).toContain('zkd-zkd-zk-1');
+    expect(stderr).toMatch(/^Warning: "zkd-zk-1" is the container of member 1 .*: zkd cluster up zk\n/);
+    expect((await run('cluster up zkd-zk-7 --dry-run', world)).stderr).not.toContain('is the container');
+  });
+
+  it.each([
+    ['cluster logs zk', '--member'],
+    ['cluster up zk', '--rebuild'],
+  ])('in "%s %s" points to the id', async (line, flag) => {
+    const result = await run(`${line} ${flag} zkd-zk-2`, world);
+    expect(result.exitCode).toBe(2);
+    expect(suggestionsOf(result)).toEqual([`Use ${flag} 2 with ensemble "zk"`]);
   });
 
   it('is not assumed if there is no such container', async () => {

@@ -77,6 +77,8 @@ describe('an unknown command', () => {
     ['addWatch:/app', 'zkd znode watch PATH'],
     ['ruok', 'zkd cluster status'],
     ['cluster:mntr', 'zkd doctor --output prometheus'],
+    ['cluster:4lw:mntr', 'zkd doctor --output prometheus'],
+    ['cluster:4lw', 'zkd cluster status'],
     ['cluster:config', 'zkd cluster inspect'],
     ['cluster:delete:zk', 'zkd cluster down NAME'],
   ])('of another tool, %s, first points to %s', async (id, pointer) => {

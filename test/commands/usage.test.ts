@@ -230,7 +230,6 @@ it('cluster:logs refuses to export and to follow', async () => {
 it.each([
   [['--member', '1'], 'after "--"'],
   [['--member', '1', '--'], 'after "--"'],
-  [['--', 'ls'], '--member'],
 ])('cluster:exec %j is told what it lacks', async (argv, words) => {
   const { exitCode, stdout, stderr, openings } = await runCommand('cluster:exec', argv, world);
   expect({ exitCode, stdout, openings }).toEqual({ exitCode: 2, stdout: '', openings: [] });

@@ -16,13 +16,13 @@ import type { Engine } from '../../engine/index.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import type { Consent } from '../../runtime/consent.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
 import { asShellWord, formatJson } from '../../runtime/text/encode-text.js';
 import { listenForInterruption, unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
 import { returnAccountVariables } from '../account-variables.js';
 import { ChildReport } from '../child-report.js';
-import { formatFailure, toFailure, type Failure } from '../failure.js';
+import { formatFailure, toFailure, unknownFlagsOf, type Failure } from '../failure.js';
 import { booleanOf } from '../../runtime/text/yes-or-no.js';
 import { settleBooleanVariables } from '../flags/boolean.js';
 import { ownExitBase } from '../flags/child.js';
@@ -31,6 +31,7 @@ import { yieldVariables } from '../flags/exclusive.js';
 import { asksForJson, type OutputFormat } from '../flags/output.js';
 import { readTarget, type CommandTarget } from '../flags/target.js';
 import { isTyped } from '../flags/typed.js';
+import type { FailedCommand } from '../pointers/table.js';
 import { keepTarget } from '../suggestion.js';
 import { removeCarriageReturns, topicVariables } from '../flags/topic-variables.js';
 import { written } from '../terminal/flow.js';
@@ -131,7 +132,13 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     // they are copied explicitly.
     const inherited = { ...(baseFlags && { baseFlags }), enableJsonFlag };
     const own = flags && yieldVariables(this.#withVariables(flags), argv);
-    const parsed = await super.parse({ ...options, ...inherited, ...(own && { flags: own }) }, argv);
+    const input = { ...options, ...inherited, ...(own && { flags: own }) };
+    const parsed = await super.parse(input, argv).catch(async (error: unknown) => {
+      if (!hasReason(error, 'invalid-path')) throw error;
+      // oclif takes the value of an unknown flag for the path, and rejects it before it reports the flag.
+      const earlier = await super.parse({ ...input, args: {}, strict: false }, argv).catch((other: unknown) => other);
+      throw unknownFlagsOf(earlier).length > 0 ? earlier : error;
+    });
     this.#target = readTarget(this.#topic, parsed.raw, { ...baseFlags, ...own }, this.context.env);
     return parsed;
   }
@@ -400,15 +407,19 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     const name = this.words;
     const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
     const failure = toFailure(error, name, flags);
-    if (failure.code === 'usage') {
-      const { findPointers } = await import('../pointers/usage-error.js');
-      return toFailure(error, name, flags, findPointers(error, { name, flags }, this.argv));
-    }
-    if (!(error instanceof ZkdError) || error.code !== 'not-found' || !('cluster' in error.details)) return failure;
+    if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
+    const explained = await this.#pointToEnsemble(error, { name, flags });
+    if (failure.code === 'not-found') return toFailure(explained, name, flags);
+    const { findPointers } = await import('../pointers/usage-error.js');
+    return toFailure(explained, name, flags, findPointers(error, { name, flags }, this.argv));
+  }
+
+  async #pointToEnsemble(error: Error, command: FailedCommand): Promise<Error> {
+    if (!(error instanceof ZkdError) || !('cluster' in error.details)) return error;
     const engine = await this.#engine.find();
-    if (!engine) return failure;
+    if (!engine) return error;
     const { pointToEnsemble } = await import('../pointers/member-container.js');
-    return toFailure(await pointToEnsemble(error, { name, flags }, engine), name, flags);
+    return pointToEnsemble(error, command, engine);
   }
 
   protected async reportFailure(failure: Failure): Promise<void> {

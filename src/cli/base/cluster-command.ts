@@ -1,5 +1,5 @@
 /** The base class of the `cluster` commands: selects the ensemble and shows progress. */
-import { saidName, selectCluster } from '../../cluster/index.js';
+import { findMemberByContainer, parseContainerName, saidName, selectCluster } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChildStart } from '../../runtime/process/run-child.js';
@@ -39,6 +39,16 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     throw new ZkdError('usage', 'No ensemble is named: give --cluster or ZKD_CLUSTER', {
       suggestions: ['--cluster NAME'],
     });
+  }
+
+  /** Warns if the name of an ensemble is that of a member's container. Other names need no request to the engine. */
+  protected async warnIfContainerName(name: string, flags: EngineFlagValues): Promise<void> {
+    if (!parseContainerName(name)) return;
+    const member = await findMemberByContainer(await this.engine(flags), name);
+    if (!member) return;
+    const fact = `"${name}" is the container of member ${member.id} of ensemble "${member.cluster}"`;
+    const [command] = this.onTarget([`zkd cluster up ${member.cluster}`]);
+    this.caution(`${fact}, but here it names a separate ensemble. For the member's ensemble, run: ${command}`);
   }
 
   /** The command after `--`. A zkd that it runs uses the same engine as this one. */

@@ -88,6 +88,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     const name = said ?? file.name ?? usualName;
     this.implyTarget('cluster', name);
     const given = givenSettings(flags, file.given);
+    await this.warnIfContainerName(name, flags);
     return {
       name,
       mode: this.mode,

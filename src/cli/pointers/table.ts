@@ -106,6 +106,13 @@ function omit(flags: string, appliesTo: Scope, reason: string): FlagPointer {
   return { flags: flags.split(' '), appliesTo, suggest: (flag) => `Omit ${flag}: ${reason}` };
 }
 
+/** For a flag without which the command would work on other servers or other data, so that "omit" is bad advice. */
+function reject(flags: string, appliesTo: Scope, reason: string): FlagPointer {
+  return { flags: flags.split(' '), appliesTo, suggest: (flag) => `There is no ${flag}, because ${reason}` };
+}
+
+const SERVER_FLAGS = '-server --server --servers --zookeeper --host --connect';
+
 /** For each unknown flag, the first entry that applies is used. */
 export const FLAG_POINTERS: readonly FlagPointer[] = [
   // docker run
@@ -119,7 +126,11 @@ export const FLAG_POINTERS: readonly FlagPointer[] = [
     creating,
     'use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java',
   ),
-  omit('-v --volume --mount', creating, 'the data is in named volumes. To copy it to a file: zkd cluster backup'),
+  reject(
+    '-v --volume --mount',
+    creating,
+    'zkd creates named volumes. To start with existing data: zkd cluster restore NAME --from-volume VOLUME',
+  ),
   instead('-m', having('memory'), 'use --memory SIZE'),
   instead('-u', having('user'), 'use --user USER'),
   instead('--network-alias --net-alias --hostname', having('alias'), 'use --alias NAME'),
@@ -137,10 +148,19 @@ export const FLAG_POINTERS: readonly FlagPointer[] = [
   instead('-f', having('force'), 'use --force'),
   instead('-v', having('volumes'), 'use --volumes'),
 
-  // zkCli.sh. `znode create` reads the start of `-server` as its own flags -s and -e.
-  instead('-server --server --servers --zookeeper --host', having('connect'), 'use --connect HOST:PORT'),
-  { flags: ['-rver'], appliesTo: named('znode create'), suggest: () => 'Instead of -server, use --connect HOST:PORT' },
-  omit('-server --server --connect', isOfOwnEnsembles, "this command is only for zkd's own ensembles: zkd cluster ls"),
+  // zkCli.sh
+  instead(SERVER_FLAGS, having('connect'), 'use --connect HOST:PORT'),
+  reject(
+    SERVER_FLAGS,
+    named('cluster backup', 'cluster restore'),
+    "zkd needs a server's files. To take the data of another server (see docs/backup.md): " +
+      'zkd cluster restore NAME --from-container CONTAINER',
+  ),
+  reject(
+    '-server --server --connect',
+    isOfOwnEnsembles,
+    "this command is only for zkd's own ensembles. To list them: zkd cluster ls",
+  ),
   instead('--auth -u --user --password', having('auth-file'), USE_AUTH),
   instead('-s', named('znode get', 'znode ls', 'znode set'), 'run: zkd znode stat PATH'),
   instead('-w', named('znode get', 'znode ls', 'znode stat'), 'run: zkd znode watch PATH'),
@@ -153,6 +173,7 @@ export const FLAG_POINTERS: readonly FlagPointer[] = [
 
 /** For an argument that was rejected, the first entry that applies is used. */
 export const ARGUMENT_POINTERS: readonly ArgumentPointer[] = [
+  { pattern: /^[\w.]+=/, appliesTo: creating, suggestion: 'Pass a setting of zoo.cfg with --set KEY=VALUE' },
   { pattern: /compose[^/]*\.ya?ml$/, appliesTo: creating, suggestion: COMPOSE },
   { pattern: /\.ya?ml$/, appliesTo: creating, suggestion: 'Pass a file of settings with --file zkd.yaml' },
   {

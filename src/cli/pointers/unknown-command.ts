@@ -23,7 +23,9 @@ export function unknownCommand(typed: string, { commands, topics }: KnownCommand
   const path = argument?.startsWith('/') ? argument : '';
   const known = commands.filter(({ hidden }) => !hidden).map(({ id }) => withSpaces(id));
   const similar = nearestCommands(typed, known).map((command) => `zkd ${command}`);
-  const pointers = findPointers(topic, word);
+  // In `4lw mntr`, the four-letter word is the argument.
+  const ofArgument = word === '4lw' ? findPointers(topic, argument ?? '') : [];
+  const pointers = ofArgument.length > 0 ? ofArgument : findPointers(topic, word);
   // Without a path, `zkd ls` may also mean `zkd cluster ls`.
   const namesakes = similar.filter((command) => path === '' && command.endsWith(` ${word}`));
   const others = namesakes.filter((command) => !pointers.some((pointer) => pointer.startsWith(command)));

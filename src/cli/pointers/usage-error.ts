@@ -1,7 +1,8 @@
 /** Finds the pointers for the flags and arguments that a command has rejected. */
 import { messageOf } from '../../errors.js';
+import { maskValue } from '../../runtime/text/encode-text.js';
 import { isParseError, unknownFlagsOf, withoutValue, type Pointers } from '../failure.js';
-import { ARGUMENT_POINTERS, FLAG_POINTERS, type FailedCommand } from './table.js';
+import { ARGUMENT_POINTERS, FLAG_POINTERS, type FailedCommand, type FlagPointer } from './table.js';
 
 /** The flags of `docker run` that an argument can follow. After any other unknown flag, it is the flag's value. */
 const WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
@@ -9,8 +10,8 @@ const WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
 /** Returns the pointers by what was typed, flags first. */
 export function findPointers(error: unknown, command: FailedCommand, argv: readonly string[]): Pointers {
   const pointers = new Map<string, string>();
-  for (const flag of unknownFlagsOf(error)) {
-    const found = FLAG_POINTERS.find(({ flags, appliesTo }) => flags.includes(flag) && appliesTo(command));
+  for (const flag of unknownFlagsOf(error).flatMap((word) => splitFlags(word, command))) {
+    const found = findFlagPointer(flag, command);
     if (found) pointers.set(flag, found.suggest(flag));
   }
   for (const argument of suspectArguments(error, argv)) {
@@ -20,10 +21,22 @@ export function findPointers(error: unknown, command: FailedCommand, argv: reado
   return pointers;
 }
 
+function findFlagPointer(flag: string, command: FailedCommand): FlagPointer | undefined {
+  return FLAG_POINTERS.find(({ flags, appliesTo }) => flags.includes(flag) && appliesTo(command));
+}
+
+/** Splits combined short flags, such as `-dp`, if each of them has a pointer and the combination has none. */
+function splitFlags(word: string, command: FailedCommand): string[] {
+  if (findFlagPointer(word, command)) return [word];
+  const flags = Array.from(word.slice(1), (letter) => `-${letter}`);
+  return flags.every((flag) => findFlagPointer(flag, command)) ? flags : [word];
+}
+
 /** Returns the arguments that the error rejects, or that the parser has not checked because of an unknown flag. */
 function suspectArguments(error: unknown, argv: readonly string[]): string[] {
-  if (!isParseError(error))
-    return argv.filter((word) => messageOf(error).startsWith(`Ensemble name ${JSON.stringify(word)} is not valid`));
+  const isInvalidName = (word: string): boolean =>
+    messageOf(error).startsWith(`Ensemble name ${JSON.stringify(maskValue(word))} is not valid`);
+  if (!isParseError(error)) return argv.filter(isInvalidName);
   const unknown = unknownFlagsOf(error);
   if (unknown.length === 0) return (error.args ?? []).filter((argument) => typeof argument === 'string');
   const takesValue = (word: string): boolean =>

@@ -6,8 +6,8 @@ import { zkCliArguments } from '../member/client-settings.js';
 import { internalAddress } from '../observe/describe.js';
 import { checkMembers, runningMember } from '../observe/find-member.js';
 import { readRecord } from '../model/record.js';
-import { observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
+import { membersOf, PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
 
 /** The member in which a command is to run. */
 export interface ExecTarget {
@@ -20,12 +20,26 @@ export interface ExecTarget {
 }
 
 /**
- * Finds a member by its id. Rejects with `not-found` if the ensemble, member or container does not exist, and with
- * `conflict` if the container is not running.
+ * Finds a member by its id, or else the only one. Rejects with `not-found` if the ensemble, member or container does
+ * not exist, and with `conflict` if the container is not running.
  */
-export async function execTarget(engine: Engine, name: string, member: number): Promise<ExecTarget> {
+export async function execTarget(engine: Engine, name: string, member: number | undefined): Promise<ExecTarget> {
   const observed = await observe(engine, name);
-  return target(engine, observed, runningMember(observed, member));
+  return target(engine, observed, runningMember(observed, member ?? onlyMember(observed)));
+}
+
+/** Returns the id of the only member. Otherwise throws `usage`, the released exit code for a missing --member. */
+function onlyMember(observed: ObservedEnsemble): number {
+  const { name } = observed;
+  if (!observed.record) {
+    const { message, suggestions, details } = noSuchEnsemble(name);
+    throw new ZkdError('usage', message, { suggestions, details });
+  }
+  const [first, ...others] = membersOf(observed);
+  if (first && others.length === 0) return first.id;
+  throw new ZkdError('usage', 'No member is given: choose one with --member ID', {
+    suggestions: [`zkd cluster ps ${name}`],
+  });
 }
 
 /**

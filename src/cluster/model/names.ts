@@ -1,5 +1,6 @@
 /** Defines the names and label keys of everything zkd creates on an engine. Pure. */
 import { ZkdError } from '../../errors.js';
+import { maskValue } from '../../runtime/text/encode-text.js';
 
 /** Version of the label format. zkd must not change an ensemble with a version that it does not know. */
 export const SCHEMA = '1';
@@ -65,13 +66,25 @@ export function parseClusterName(input: string): string {
   if (!CLUSTER_NAME.test(input)) {
     throw new ZkdError(
       'usage',
-      `Ensemble name ${JSON.stringify(input)} is not valid: give 1-32 lower-case letters, digits and dashes, no dash at either end`,
+      `Ensemble name ${JSON.stringify(maskValue(input))} is not valid: give 1-32 lower-case letters, digits and dashes, no dash at either end`,
     );
   }
   return input;
 }
 
 export const containerName = (cluster: string, id: number): string => `zkd-${cluster}-${id}`;
+
+export interface NamedMember {
+  readonly cluster: string;
+  readonly id: number;
+}
+
+/** Returns the member whose container would have this name, or undefined if no member can have it. */
+export function parseContainerName(name: string): NamedMember | undefined {
+  const [, cluster = '', id] = /^zkd-(.+)-([1-9]\d*)$/.exec(name) ?? [];
+  return CLUSTER_NAME.test(cluster) ? { cluster, id: Number(id) } : undefined;
+}
+
 /**
  * Temporary name of a container that replaces one that was never started. `distinction` keeps the names of several zkd
  * processes apart.

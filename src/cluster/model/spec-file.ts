@@ -2,6 +2,7 @@
  * Reads `zkd.yaml`, which describes one ensemble. Only settings in the file count as given. Errors list every invalid
  * field with its line and the allowed values. The YAML library is loaded only if there is a file.
  */
+import type * as Yaml from 'yaml';
 import { messageOf, type ZkdError } from '../../errors.js';
 import { decodeText, linesOf, NOT_UTF8 } from '../../runtime/text/decode-text.js';
 import { readAtMost, readFileAtMost } from '../../runtime/streams/read-at-most.js';
@@ -46,7 +47,7 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
     uniqueKeys: false,
     logLevel: 'error',
   });
-  if (isMap(document.get('services'))) throw composeFileError(source);
+  if (isComposeFile(yaml, document)) throw composeFileError(source);
   const structure: string[] = [];
   const complain = (at: number, what: string): void => void structure.push(`line ${lines.linePos(at).line}: ${what}`);
   if (!checkStructure(yaml, document, complain)) throw wrongFile(source, structure.slice(-1));
@@ -87,6 +88,16 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
   if (found.length === 0) return read;
   const sorted = found.sort((a, b) => a.line - b.line).map(({ line, words }) => `line ${line}: ${words}`);
   throw wrongFile(source, sorted, content);
+}
+
+/** Recognizes a compose file by its services, which the old format has at the top level. */
+function isComposeFile({ isMap }: typeof Yaml, { contents }: Yaml.Document): boolean {
+  if (!isMap(contents)) return false;
+  return contents.items.some(({ key, value }) => {
+    const field = String(key);
+    if (!isMap(value) || field === 'set' || field.startsWith('x-')) return false;
+    return field === 'services' || value.has('image') || value.has('build');
+  });
 }
 
 function composeFileError(source: string): ZkdError {

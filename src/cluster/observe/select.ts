@@ -1,8 +1,9 @@
 /** Selects the ensemble a command applies to: the one the user named, or the only one that exists. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { maskValue } from '../../runtime/text/encode-text.js';
 import { listClusters } from './list.js';
-import { containerName, DEFAULT_CLUSTER, LABEL, parseClusterName } from '../model/names.js';
+import { DEFAULT_CLUSTER, LABEL, parseClusterName, parseContainerName, type NamedMember } from '../model/names.js';
 
 export interface Selection {
   /** The NAME argument. */
@@ -26,7 +27,7 @@ export function saidName({
   isFlagTyped,
 }: Pick<Selection, 'argument' | 'flag' | 'isFlagTyped'>): string | undefined {
   if (argument !== undefined && flag !== undefined && isFlagTyped && argument !== flag) {
-    throw new ZkdError('usage', `Two ensembles are named: "${argument}" and --cluster "${flag}"`);
+    throw new ZkdError('usage', `Two ensembles are named: "${maskValue(argument)}" and --cluster "${maskValue(flag)}"`);
   }
   const said = argument ?? flag;
   return said === undefined ? undefined : parseClusterName(said);
@@ -62,16 +63,10 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
   });
 }
 
-export interface NamedMember {
-  readonly cluster: string;
-  readonly id: number;
-}
-
 /** Finds the member whose container has this name. Users often pass it in place of the name of the ensemble. */
 export async function findMemberByContainer(engine: Engine, name: string): Promise<NamedMember | undefined> {
-  const containers = await engine.listContainers({ [LABEL.cluster]: true, [LABEL.member]: true });
-  const labels = containers.find((container) => container.name === name)?.labels ?? {};
-  const member = { cluster: labels[LABEL.cluster] ?? '', id: Number(labels[LABEL.member]) };
-  // Anybody can write labels, and these become a part of a suggested command.
-  return containerName(member.cluster, member.id) === name ? member : undefined;
+  const member = parseContainerName(name);
+  if (!member) return undefined;
+  const containers = await engine.listContainers({ [LABEL.cluster]: member.cluster, [LABEL.member]: `${member.id}` });
+  return containers.some((container) => container.name === name) ? member : undefined;
 }

@@ -10,7 +10,7 @@ export default class ClusterExec extends ExecCommand {
   static override takesChild = true;
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'refused'];
   static override summary = "Run a command in a member's container.";
-  static override usage = 'cluster exec [NAME] --member ID -- COMMAND...';
+  static override usage = 'cluster exec [NAME] [--member ID] -- COMMAND...';
   static override description = `Ends with the exit code of the command: 128+n if a signal ended it, 127 if there is no such command, 126 if it cannot be run. If the exit code is zkd's own, the last line on stderr begins with "zkd: ".
 stdin is passed on if it is not a terminal, or with --interactive. If stdin and stdout are a terminal, the command gets a terminal too; otherwise its stdout and stderr stay separate, byte for byte.
 SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the processes it started; in a terminal, SIGTERM becomes SIGHUP. For this the container needs sh, tr and grep. After the third signal within a few seconds zkd exits, and the command keeps running.`;
@@ -26,7 +26,7 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the process
   ];
   static override args = clusterArgument;
   static override flags = {
-    ...memberFlag('Member to run the command in.'),
+    ...memberFlag('Member to run the command in. Required if the ensemble has several.'),
     interactive: boolean({ char: 'i', env: 'ZKD_INTERACTIVE', summary: 'Pass stdin on, even if it is a terminal.' }),
     tty: boolean({
       char: 't',
@@ -51,11 +51,6 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the process
     if (command.length === 0) {
       throw new ZkdError('usage', 'No command is given: put it after "--"', {
         suggestions: [`zkd cluster exec${named} --member 1 -- ls /data`],
-      });
-    }
-    if (flags.member === undefined) {
-      throw new ZkdError('usage', 'No member is given: choose one with --member ID', {
-        suggestions: [`zkd cluster ps${named}`],
       });
     }
     const name = await this.clusterName(parsed);

@@ -35,3 +35,6 @@ export const asShellWord = (text: string): string =>
 export function formatJson(document: object, indent?: number): string {
   return JSON.stringify(document, null, indent).replace(UNSAFE_IN_JSON, escaped);
 }
+
+/** Hides the value of `KEY=VALUE`, which may be a secret. */
+export const maskValue = (argument: string): string => argument.replace(/=.*/s, '=...');

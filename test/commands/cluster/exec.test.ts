@@ -43,6 +43,28 @@ const echo: FakeCommand = async ({ input, write }) => {
   return 0;
 };
 
+describe('cluster exec without --member', () => {
+  it('uses the only member of an ensemble', async () => {
+    const single = createWorld();
+    await single.up({ given: { size: 1 } });
+    single.engine.onAttach = () => () => 7;
+    expect(await runCommand('cluster:exec', ['zk', '--', 'ls'], single)).toMatchObject({ exitCode: 7, stderr: '' });
+  });
+
+  it('does not choose among several members, even if only one has a container', async () => {
+    await world.engine.removeContainer('zkd-zk-2', { force: true });
+    const { exitCode, stderr } = await runCommand('cluster:exec', ['zk', '--', 'ls'], world);
+    expect(exitCode).toBe(2);
+    expect(stderr).toContain('No member is given');
+  });
+
+  it('exits with 2 if the ensemble does not exist', async () => {
+    const { exitCode, stderr } = await runCommand('cluster:exec', ['other', '--', 'ls'], world);
+    expect(exitCode).toBe(2);
+    expect(stderr).toContain('Ensemble "other" does not exist');
+  });
+});
+
 describe('cluster exec', () => {
   it('ends as the command does, streams apart, byte for byte, its words untouched', async () => {
     const bytes = Buffer.from([0, 255, 10, 13, 27, 128]);
