@@ -14,7 +14,15 @@ const QUICKSTART = ['--yes', '--quickstart'];
 const WITHOUT_PROC = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs none /proc && exec sh "$@"', 'sh'];
 /** What the launcher above, bin/setup and the shims use. There is no bash. */
 const PROGRAMS = ['unshare', 'mount', 'sh', 'dirname', 'node', 'rm', 'mkdir', 'ln', 'sleep'];
+const AS_MAC = pretend('process', 'platform', 'darwin');
 const RATE_LIMIT = 'toomanyrequests: You have reached your unauthenticated pull rate limit.';
+
+/** Makes the set-up's timers run 100 times as fast. */
+const FAST_TIMERS = `--import=data:text/javascript,${encodeURIComponent(`
+  for (const name of ['setTimeout', 'setInterval']) {
+    const original = globalThis[name];
+    globalThis[name] = (callback, ms) => original(callback, ms / 100);
+  }`)}`;
 
 async function createSandbox(): Promise<Sandbox> {
   const sandbox = await Sandbox.create();
@@ -25,14 +33,25 @@ async function createSandbox(): Promise<Sandbox> {
 async function createMac() {
   const sandbox = await createSandbox();
   const env = {
-    ...pretend('process', 'platform', 'darwin'),
+    ...AS_MAC,
     PATH: await sandbox.pathWithOnly(PROGRAMS),
     HOME: sandbox.folder,
     TMPDIR: sandbox.folder,
     ZKD_IMAGE_SOURCE: undefined,
   };
-  const start = (args = QUICKSTART, more = {}) => sandbox.start(args, { ...env, ...more }, WITHOUT_PROC);
+  const start = (args = QUICKSTART, more = {}, launcher = WITHOUT_PROC) =>
+    sandbox.start(args, { ...env, ...more }, launcher);
   return { sandbox, start };
+}
+
+/** Returns a sandbox whose scripts for images do nothing. */
+async function createDebian(): Promise<Sandbox> {
+  const sandbox = await createSandbox();
+  await sandbox.shim('mmdebstrap', 'exit 1');
+  for (const script of ['build', 'haproxy/build']) {
+    await writeFile(join(sandbox.repo, 'bin/images', script), '#!/bin/sh\n');
+  }
+  return sandbox;
 }
 
 /** Returns a pull that stays silent until `finish` is called. */
@@ -52,7 +71,7 @@ describe('bin/setup on macOS', () => {
 
     const result = await start();
     expect(result).toMatchObject({ exitCode: 0, stderr: '' });
-    expect(result.stdout).toMatch(/^images +pulling zookeeper:3\.9: 1\.5 MB of 47\.0 MB$/m);
+    expect(result.stdout).toMatch(/^images +pulling zookeeper:3\.9: 1\.4 MB of 45 MB downloaded$/m);
     expect(await sandbox.calls()).toEqual(['npm ci --ignore-scripts --no-audit --no-fund', 'npm run build']);
 
     expect((await start()).stdout).toMatch(/^images +zookeeper:3\.9 is there$/m);
@@ -63,9 +82,16 @@ describe('bin/setup on macOS', () => {
   it('gives the official images the names that tests use, and lists what it leaves out', async () => {
     const { sandbox, start } = await createMac();
     const engine = await openPullingEngine(sandbox.socket);
-    const result = await start(['--with-tests'], { ZKD_CACHE_DIR: join(sandbox.folder, 'empty') });
+    await sandbox.shim(
+      'npm',
+      `[ "$1" = install ] && { echo 'npm error code ETIMEDOUT'; echo 'npm error A complete log'; exit 1; }
+mkdir -p node_modules dist`,
+    );
+    // On Linux, Node needs /proc for its own path, from which the set-up finds the headers for the client.
+    const result = await start(['--with-tests'], { ZKD_CACHE_DIR: join(sandbox.folder, 'empty') }, ['sh']);
     expect(result).toMatchObject({ exitCode: 0, stderr: '' });
     expect(result.stdout).toMatch(/^kazoo +left out: setup can download kazoo only on Debian and Ubuntu$/m);
+    expect(result.stdout).toMatch(/^client +left out: npm exited with 1\nclient +npm error code ETIMEDOUT$/m);
     const official = ['zookeeper:3.9', 'zookeeper:3.8', 'haproxy:2.6', 'zookeeper:3.9.3'];
     expect([...engine.images]).toEqual(official.flatMap((image) => [image, `zkd/${image}`]));
   });
@@ -124,22 +150,27 @@ describe('bin/setup on macOS', () => {
     expect(await sandbox.calls()).toEqual(['docker pull -- zookeeper:3.9']);
   });
 
+  it('reports a connection that the engine closes during a pull', async () => {
+    const { sandbox, start } = await createMac();
+    await openPullingEngine(sandbox.socket, { cutsPull: true });
+    const { exitCode, stderr } = await start();
+    expect(exitCode).toBe(5);
+    expect(stderr).toContain('zookeeper:3.9 cannot be pulled: the engine closed the connection');
+  });
+
   it('still waits for a silent registry when Debian has given up and built the images', async () => {
     const { pull, finish } = heldPull();
     const mac = await createMac();
     const macEngine = await openPullingEngine(mac.sandbox.socket, { pull });
-    const waiting = mac.start();
+    const waiting = mac.start(QUICKSTART, { NODE_OPTIONS: `${AS_MAC['NODE_OPTIONS']} ${FAST_TIMERS}` });
     await expect.poll(() => macEngine.pulls).toHaveLength(1);
 
-    const debian = await createSandbox();
+    const debian = await createDebian();
     const debianEngine = await openPullingEngine(debian.socket, { pull });
-    await debian.shim('mmdebstrap', 'exit 1');
-    for (const script of ['build', 'haproxy/build']) {
-      await writeFile(join(debian.repo, 'bin/images', script), '#!/bin/sh\n');
-    }
-    const built = await debian.setup(QUICKSTART, { ZKD_IMAGE_SOURCE: undefined });
+    const built = await debian.setup(QUICKSTART, { ZKD_IMAGE_SOURCE: undefined, NODE_OPTIONS: FAST_TIMERS });
     expect(built).toMatchObject({ exitCode: 0, stderr: '' });
-    expect(built.stdout).toContain('zookeeper:3.9 cannot be pulled: no progress in 5 s');
+    expect(built.stdout).toMatch(/^images +pulling zookeeper:3\.9: waiting for the registry$/m);
+    expect(built.stdout).toContain('zookeeper:3.9 cannot be pulled: no progress in 60 s');
     expect(built.stdout).toContain('building zkd/haproxy:2.6 from Debian packages');
     expect(debianEngine.pulls).toEqual(['zookeeper:3.9']);
 
@@ -180,6 +211,15 @@ describe('bin/setup on macOS', () => {
     const pid = Number(await readFile(pidFile, 'utf8'));
     await expect.poll(() => isAlive(pid)).toBe(false);
   });
+});
+
+it('bin/setup on Debian builds all images after one failed pull', async () => {
+  const sandbox = await createDebian();
+  const engine = await openPullingEngine(sandbox.socket, { pull: () => [{ error: 'no such host' }] });
+  const result = await sandbox.setup(QUICKSTART, { ZKD_IMAGE_SOURCE: undefined });
+  expect(result).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(result.stdout).toContain('building zkd/zookeeper:3.9 zkd/zookeeper:3.8 from Debian packages');
+  expect(engine.pulls).toEqual(['zookeeper:3.9']);
 });
 
 describe('on native Windows', () => {

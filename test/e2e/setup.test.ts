@@ -173,7 +173,7 @@ describe('bin/setup', { tags: ['root'] }, () => {
       const refused = await sandbox.setup(['--with-tests'], env);
       expect(refused.exitCode).toBe(1);
       expect(refused.stderr).toContain(`${archive} does not have the checksum that SHASUMS256.txt lists`);
-      expect(refused.stderr).toContain('setup: the step "node_releases" failed');
+      expect(refused.stderr).toContain('setup: the step "node" failed');
       await expect(readdir(join(cache, 'node/26'))).rejects.toThrow('ENOENT');
 
       await sums(
@@ -248,26 +248,34 @@ describe('bin/setup', { tags: ['root'] }, () => {
 
     it('does not replace an engine that DOCKER_HOST names', async () => {
       const stderr = await refused(['--yes'], { DOCKER_HOST: `unix://${sandbox.folder}/nothing.sock` });
-      expect(stderr).toContain(`DOCKER_HOST names unix://${sandbox.folder}/nothing.sock, and no engine answers there`);
+      expect(stderr).toContain(`DOCKER_HOST is unix://${sandbox.folder}/nothing.sock, and no engine answers there`);
       expect(stderr).toContain('unset DOCKER_HOST');
+    });
+
+    it('reports that it does not support ssh, and suggests commands that work without it', async () => {
+      const stderr = await refused(['--yes'], { DOCKER_HOST: 'ssh://127.0.0.1:1' });
+      expect(stderr).toContain('DOCKER_HOST is ssh://127.0.0.1:1, but setup does not support ssh');
+      expect(stderr).toMatch(/\n {2}npm ci .*\n {2}node bin\/run\.js cluster up --bind ADDRESS /);
     });
 
     it('does not replace an engine that a context names', async () => {
       const stderr = await refused(['--yes'], { DOCKER_CONTEXT: 'elsewhere' });
-      expect(stderr).toContain('the docker context "elsewhere" names no known address');
+      expect(stderr).toContain('the docker context "elsewhere" points to no known address');
     });
 
-    it('does not bring one unless told so', async () => {
+    it('does not install one unless told so', async () => {
       const stderr = await refused([], { PATH: await sandbox.pathWithout(ENGINES) });
-      expect(stderr).toContain('setup was not told to bring one');
+      expect(stderr).toContain('setup was not told to install one');
       expect(stderr).toContain('bin/setup --yes');
       expect(stderr).toContain('apt-get install --yes --no-install-recommends docker.io');
     });
 
-    it('does not bring a second one beside Podman', async () => {
+    it('does not install a second one besides Podman', async () => {
       const path = await sandbox.pathWithout(ENGINES);
       await symlink('/bin/true', join(path, 'podman'));
-      expect(await refused(['--yes'], { PATH: path })).toContain('podman is installed: setup brings no second engine');
+      expect(await refused(['--yes'], { PATH: path })).toContain(
+        'podman is installed: setup does not install a second engine',
+      );
     });
 
     it('says so on a system whose packages it does not know', async () => {

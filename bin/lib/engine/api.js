@@ -15,6 +15,8 @@ import { text as readText } from 'node:stream/consumers';
  * @property {AbortSignal} [signal]
  */
 
+const CONNECTION_CLOSED = 'the engine closed the connection';
+
 /** An error that the engine has reported. */
 export class EngineError extends Error {
   /**
@@ -95,16 +97,21 @@ export async function request(host, method, path, options) {
  * @param {RequestOptions} [options]
  */
 export async function* streamEvents(host, path, options) {
-  const response = await send(host, 'POST', path, options);
+  /** @type {http.IncomingMessage | undefined} */
+  let response;
   try {
+    response = await send(host, 'POST', path, options);
     for await (const line of createInterface({ input: response })) {
       if (line.trim() === '') continue;
       const event = JSON.parse(line);
       if (event.error) throw new EngineError(event.error, 500);
       yield event;
     }
-    if (!response.complete) throw new Error('the engine closed the connection');
+    if (!response.complete) throw new Error(CONNECTION_CLOSED);
+  } catch (error) {
+    // Node's own messages for this are "aborted" and "socket hang up".
+    throw error.code === 'ECONNRESET' ? new Error(CONNECTION_CLOSED) : error;
   } finally {
-    response.destroy();
+    response?.destroy();
   }
 }

@@ -2,8 +2,6 @@
 import { Readable } from 'node:stream';
 import { EngineError, request, streamEvents } from './api.js';
 
-/** @typedef {{ doneBytes: number, totalBytes: number }} PullProgress */
-
 const TAR = 'application/x-tar';
 /** Once a pull has started, the engine may extract a large layer for a while without reporting it. */
 const STALLED_PULL_TIMEOUT_MS = 120_000;
@@ -61,9 +59,9 @@ export async function isUsable(host, image) {
  * fails if the pull does not start in that time, or stalls later.
  * @param {string} host
  * @param {string} image
- * @param {{ startTimeoutMs?: number, onProgress?: (progress: PullProgress) => void }} [options]
+ * @param {{ startTimeoutMs?: number, onEvent?: (event: object) => void }} [options]
  */
-export async function pullImage(host, image, { startTimeoutMs, onProgress } = {}) {
+export async function pullImage(host, image, { startTimeoutMs, onEvent } = {}) {
   const { repository, tag } = parseReference(image);
   const path = `/images/create?${new URLSearchParams({ fromImage: repository, tag })}`;
   const controller = new AbortController();
@@ -74,46 +72,17 @@ export async function pullImage(host, image, { startTimeoutMs, onProgress } = {}
     clearTimeout(timer);
     timer = setTimeout(() => controller.abort(new Error(`no progress in ${timeoutMs / 1000} s`)), timeoutMs);
   };
-  /** @type {Map<string, PullProgress>} */
-  const layers = new Map();
   try {
     if (startTimeoutMs) abortAfter(startTimeoutMs);
     for await (const event of streamEvents(host, path, { signal: controller.signal })) {
       if (startTimeoutMs) abortAfter(STALLED_PULL_TIMEOUT_MS);
-      if (recordDownload(layers, event)) onProgress?.(sumOf(layers));
+      onEvent?.(event);
     }
   } catch (error) {
     throw controller.signal.aborted ? controller.signal.reason : error;
   } finally {
     clearTimeout(timer);
   }
-}
-
-/**
- * Updates the progress of a layer from an event. Returns false if the event is not about downloaded bytes.
- * @param {Map<string, PullProgress>} layers
- * @param {{ id: string, status?: string, progressDetail?: { current?: number, total?: number } }} event
- */
-function recordDownload(layers, { id, status, progressDetail }) {
-  if (status === 'Downloading') {
-    const doneBytes = progressDetail?.current ?? 0;
-    layers.set(id, { doneBytes, totalBytes: Math.max(doneBytes, progressDetail?.total ?? 0) });
-    return true;
-  }
-  const layer = layers.get(id);
-  if (status !== 'Download complete' || !layer) return false;
-  layer.doneBytes = layer.totalBytes;
-  return true;
-}
-
-/** @param {Map<string, PullProgress>} layers */
-function sumOf(layers) {
-  const sum = { doneBytes: 0, totalBytes: 0 };
-  for (const layer of layers.values()) {
-    sum.doneBytes += layer.doneBytes;
-    sum.totalBytes += layer.totalBytes;
-  }
-  return sum;
 }
 
 /**

@@ -45,7 +45,7 @@ const VM_ENGINES = [
  * @param {Engine} engine An engine that does not answer.
  */
 export function findStoppedEngine({ host, namedBy, state }) {
-  if (state === 'denied') return undefined;
+  if (state === 'denied' || host.startsWith('ssh://')) return undefined;
   return VM_ENGINES.find(({ socket, isInstalled }) => (namedBy ? socket.test(host) : isInstalled()));
 }
 
@@ -80,6 +80,13 @@ function checkSelectedEngine(engine) {
     const useOwn = 'export DOCKER_HOST=unix:///path/to/docker.sock    # to use an engine of your own';
     throw unavailable(`permission denied on ${host}`, ...joinGroup, useOwn);
   }
+  if (host.startsWith('ssh://')) {
+    throw unavailable(
+      `${describeSelection(engine)}, but setup does not support ssh; zkd itself does`,
+      'npm ci    # builds zkd without the set-up',
+      "node bin/run.js cluster up --bind ADDRESS    # with an IP address of the engine's machine",
+    );
+  }
   const stopped = findStoppedEngine(engine);
   if (stopped) {
     throw unavailable(
@@ -89,7 +96,7 @@ function checkSelectedEngine(engine) {
   }
   if (namedBy) {
     throw unavailable(
-      `${namedBy} names ${host || 'no known address'}, and no engine answers there (${detail})`,
+      `${describeSelection(engine)}, and no engine answers there (${detail})`,
       'docker version    # once that engine is started',
       'unset DOCKER_HOST DOCKER_CONTEXT; docker context use default; bin/setup    # or let setup look for another one',
     );
@@ -99,11 +106,17 @@ function checkSelectedEngine(engine) {
   }
 }
 
+/** @param {Engine} engine An engine that the user has selected. */
+function describeSelection({ host, namedBy }) {
+  if (namedBy === 'DOCKER_HOST') return `DOCKER_HOST is ${host}`;
+  return `${namedBy} points to ${host || 'no known address'}`;
+}
+
 function checkNoOtherEngine() {
   const other = ['podman', 'nerdctl'].find(hasProgram);
   if (other) {
     throw unavailable(
-      `no Docker Engine answers, and ${other} is installed: setup brings no second engine`,
+      `no Docker Engine answers, and ${other} is installed: setup does not install a second engine`,
       other === 'podman'
         ? 'sudo systemctl enable --now podman.socket'
         : 'export DOCKER_HOST=unix:///path/to/its.sock    # after starting its Docker-compatible socket',
@@ -136,7 +149,7 @@ function checkMayInstall(yes) {
   }
   if (!yes) {
     throw unavailable(
-      'no container engine was found, and setup was not told to bring one',
+      'no container engine was found, and setup was not told to install one',
       'bin/setup --yes    # lets setup install and start Docker Engine',
       `${manualInstallation()}    # the same by hand`,
       useOther,

@@ -111,7 +111,7 @@ async function findImage({ official, built, script }, { host, canBuild, acceptsO
  */
 async function tryPull(runner, { official }, { host, canBuild }) {
   try {
-    await pull(runner, host, official, { hasFallback: canBuild });
+    await pull(runner, host, official, { canBuild });
     return official;
   } catch (error) {
     if (!canBuild || !(error instanceof SetupError)) throw error;
@@ -171,5 +171,5 @@ export async function pullTestImage(runner, host) {
   const image = process.env.ZKD_TEST_IMAGE;
   if (!image) return;
   if (await findLabels(host, image)) report('images', `${image} is there`);
-  else await pull(runner, host, image, { hasFallback: false });
+  else await pull(runner, host, image, { canBuild: false });
 }

@@ -2,42 +2,57 @@
 import { pullImage } from '../engine/images.js';
 import { hasProgram } from './machine.js';
 import { lastLines, messageOf, report, SetupError, UNAVAILABLE } from './output.js';
+import { PullProgress } from './pull-progress.js';
 
-/** Where an image can be built instead, a pull that has not started in this time counts as failed. */
-const START_TIMEOUT_WITH_FALLBACK_MS = 5000;
-const PROGRESS_INTERVAL_MS = process.stdout.isTTY ? 2000 : 10_000;
+/**
+ * Where an image can be built instead, a pull that has not started in this time counts as failed. It is long, because a
+ * slow proxy delays the start, and the engine itself reports a registry that it cannot reach.
+ */
+const START_TIMEOUT_MS = 60_000;
+/** The longest time without a line of output. */
+const HEARTBEAT_INTERVAL_MS = 10_000;
+/** The shortest time between two lines that events cause. Outside a terminal, only the first event prints one. */
+const PROGRESS_INTERVAL_MS = process.stdout.isTTY ? 2000 : Infinity;
 const NEEDS_LOGIN =
   /toomanyrequests|too many requests|rate limit|unauthorized|authentication required|denied|no basic auth/i;
 
-/** @param {number} bytes */
-const megabytes = (bytes) => `${(bytes / 1e6).toFixed(1)} MB`;
-
 /**
- * Returns a function that prints the progress of a pull, at most once per interval.
+ * Pulls an image and prints the progress, also while the registry is silent.
+ * @param {string} host
  * @param {string} image
- * @returns {(progress: import('../engine/images.js').PullProgress) => void}
+ * @param {number | undefined} startTimeoutMs
  */
-function progressPrinter(image) {
+async function pullWithProgress(host, image, startTimeoutMs) {
+  const progress = new PullProgress();
+  const print = () => report('images', `pulling ${image}: ${progress.describe() ?? 'waiting for the registry'}`);
+  const heartbeat = setInterval(print, HEARTBEAT_INTERVAL_MS);
   let printedAtMs = -Infinity;
-  return ({ doneBytes, totalBytes }) => {
-    if (performance.now() - printedAtMs < PROGRESS_INTERVAL_MS) return;
+  /** @param {import('./pull-progress.js').PullEvent} event */
+  const onEvent = (event) => {
+    progress.add(event);
+    if (progress.describe() === undefined || performance.now() - printedAtMs < PROGRESS_INTERVAL_MS) return;
     printedAtMs = performance.now();
-    report('images', `pulling ${image}: ${megabytes(doneBytes)} of ${megabytes(totalBytes)}`);
+    heartbeat.refresh();
+    print();
   };
+  try {
+    await pullImage(host, image, { startTimeoutMs, onEvent });
+  } finally {
+    clearInterval(heartbeat);
+  }
 }
 
 /**
- * Pulls an image, or throws a SetupError. Without a fallback, it waits as long as `docker pull` would.
+ * Pulls an image, or throws a SetupError. Unless the image can be built, it waits as long as `docker pull` would.
  * @param {import('./steps.js').Runner} runner
  * @param {string} host
  * @param {string} image
- * @param {{ hasFallback: boolean }} options
+ * @param {{ canBuild: boolean }} options
  */
-export async function pull(runner, host, image, { hasFallback }) {
+export async function pull(runner, host, image, { canBuild }) {
   report('images', `pulling ${image}`);
-  const startTimeoutMs = hasFallback ? START_TIMEOUT_WITH_FALLBACK_MS : undefined;
   try {
-    await pullImage(host, image, { startTimeoutMs, onProgress: progressPrinter(image) });
+    await pullWithProgress(host, image, canBuild ? START_TIMEOUT_MS : undefined);
   } catch (error) {
     const reason = messageOf(error);
     if (!NEEDS_LOGIN.test(reason) || !hasProgram('docker')) throw pullFailed(image, reason);

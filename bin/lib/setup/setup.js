@@ -74,13 +74,13 @@ async function setUp(options) {
  */
 function stepsForTests(host, { isPartial: isOptional }) {
   return [
-    { name: 'test_image', run: (runner) => pullTestImage(runner, host) },
-    { name: 'npm_client', isOptional, run: compileNpmClient },
+    { name: 'images', run: (runner) => pullTestImage(runner, host) },
+    { name: 'client', isOptional, run: compileNpmClient },
     { name: 'curator', isOptional, run: provideCurator },
     { name: 'kazoo', isOptional, run: provideKazoo },
-    { name: 'docker_cli', isOptional, run: provideDockerCli },
+    { name: 'docker', isOptional, run: provideDockerCli },
     { name: 'compose', isOptional, run: provideCompose },
-    { name: 'node_releases', isOptional, run: provideNodeReleases },
+    { name: 'node', isOptional, run: provideNodeReleases },
   ];
 }
 

@@ -9,7 +9,7 @@ import { lastLines, messageOf, printError, report, SetupError } from './output.j
 
 /**
  * @typedef {object} Step
- * @property {string} name
+ * @property {string} name The label of its lines in the output.
  * @property {(runner: Runner) => Promise<void>} run
  * @property {boolean} [isOptional] A failure is reported, and the set-up continues.
  */
@@ -101,7 +101,8 @@ export async function runSteps(steps) {
   const exitCodes = await Promise.all(steps.map(runStep));
   const failed = steps.filter((_, index) => exitCodes[index] !== 0);
   if (failed.length === 0) return;
-  const messages = failed.map(({ name }) => `the step "${name}" failed`);
+  const names = new Set(failed.map(({ name }) => name));
+  const messages = [...names].map((name) => `the step "${name}" failed`);
   throw new SetupError(Math.max(...exitCodes), `${messages.join(', and ')}; the reason is above`);
 }
 
@@ -134,8 +135,9 @@ async function runStep({ name, run, isOptional }) {
  * @param {string} log
  */
 function reportLeftOut(name, error, log) {
-  const detail = log === '' ? '' : `: ${lastLines(log, 1)}`;
-  report(name, `left out: ${messageOf(error)}${detail}`);
+  report(name, `left out: ${messageOf(error)}`);
+  // npm and node-gyp print about a dozen lines after the reason.
+  if (log !== '') for (const line of lastLines(log, 20).split('\n')) report(name, `  ${line}`);
   if (error instanceof SetupError) for (const suggestion of error.suggestions) report(name, `try: ${suggestion}`);
 }
 

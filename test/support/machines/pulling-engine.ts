@@ -15,13 +15,15 @@ export interface PullingEngine {
 interface Options {
   /** Returns the events of a pull. The engine is silent until then. */
   readonly pull?: () => Promise<readonly object[]> | readonly object[];
+  /** Cuts the connection of a pull after its events. */
+  readonly cutsPull?: boolean;
   /** The name by which it calls itself. */
   readonly name?: string;
 }
 
 /** Listens on a socket until the end of the test. */
 export async function openPullingEngine(socket: string, options: Options = {}): Promise<PullingEngine> {
-  const { pull = () => [], name = 'Engine' } = options;
+  const { pull = () => [], cutsPull = false, name = 'Engine' } = options;
   const images = new Set<string>();
   const pulls: string[] = [];
 
@@ -34,6 +36,10 @@ export async function openPullingEngine(socket: string, options: Options = {}): 
       pulls.push(image);
       const events = await pull();
       for (const event of events) response.write(`${JSON.stringify(event)}\r\n`);
+      if (cutsPull) {
+        response.write('\n', () => response.destroy());
+        return;
+      }
       if (!events.some((event) => 'error' in event)) images.add(image);
     } else if (pathname.endsWith('/tag')) {
       images.add(`${searchParams.get('repo')}:${searchParams.get('tag')}`);
