@@ -48,6 +48,8 @@ export interface RunOptions {
   readonly onWrite?: () => Promise<boolean> | boolean;
   /** What servers answer to four-letter words, in place of those of the world. */
   readonly askServer?: CommandContext['askServer'];
+  /** Makes each opening of a session fail with this error. */
+  readonly openError?: Error;
   /** Called once the command has opened the engine; for signals in the middle of the work. */
   readonly onOpen?: () => void;
 }
@@ -173,6 +175,7 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
         : world.zooKeeper.ask),
     async openSession(asked) {
       sessions.push(asked);
+      if (options.openError) throw options.openError;
       const session = await openFakeSession(
         (world instanceof Error ? undefined : world.znodes) ?? new FakeZooKeeper(),
         asked,

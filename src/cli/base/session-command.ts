@@ -20,6 +20,7 @@ import type { Inquiry } from '../../sessions/index.js';
 import {
   requiresTls,
   sharesServer,
+  withManagedFipsAdvice,
   type ConnectTarget,
   type TlsOptions,
   type ZooKeeperSession,
@@ -208,8 +209,9 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       return connected;
     } catch (error) {
       // The ensemble may have been converted since the variables were set.
-      if (needsTls || named.cluster === undefined || !requiresTls(error)) throw error;
-      return this.#open(flags, named, auth, true);
+      if (!needsTls && named.cluster !== undefined && requiresTls(error)) return this.#open(flags, named, auth, true);
+      const cluster = this.#chosen.get(named.names[1]);
+      throw cluster === undefined ? error : withManagedFipsAdvice(error, cluster);
     }
   }
 

@@ -3,6 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { ZkdError } from '../../../src/errors.js';
+import { SASL_PROBLEMS } from '../../../src/zookeeper/sasl-problems.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
@@ -117,6 +119,17 @@ describe('the ensemble', () => {
       expect(await ls([`--connect=${connect}`])).toMatchObject({ exitCode: 2, stdout: '', openings: [], sessions: [] });
     },
   );
+
+  it('that rejects SASL in FIPS mode gets the advice to edit zoo.cfg only if zkd does not manage it', async () => {
+    await world.up({ name: 'dev', given: { clientPort: 2181 } });
+    const { why, suggestion } = SASL_PROBLEMS.rejected;
+    const openError = new ZkdError('denied', why, { suggestions: [suggestion] });
+    const managed = await runCommand('znode:ls', ['--cluster', 'dev'], world, { openError, columns: 500 });
+    expect(managed.stderr).toContain('zkd cluster up dev --set fips-mode=false');
+    expect(managed.stderr).not.toContain('zoo.cfg');
+    const external = await runCommand('znode:ls', ['--connect', 'zoo:1'], world, { openError, columns: 500 });
+    expect(external.stderr).toContain('set fips-mode=false in zoo.cfg');
+  });
 
   it('that cannot be reached is exit 6', async () => {
     znodes.unreachable = 'No server answers: zoo:1 refused';
