@@ -3,6 +3,7 @@ import { isUp, type Engine, type Labels } from '../engine/index.js';
 import { chooseImage } from '../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { unknownLabels } from '../runtime/stored-format.js';
+import { asShellWord } from '../runtime/text/encode-text.js';
 import { awaitAnswer } from './await-answer.js';
 import { balancerContainer, balancerFiles, type BalancerFiles } from './container-spec.js';
 import { DEFAULT_IMAGE, IMAGE_VERSION_LABEL, LABEL, successorName } from './model/names.js';
@@ -48,7 +49,7 @@ async function createFrom(
 
 async function imageFor(
   wanted: string,
-  { given, pull }: UpRequest,
+  { service, given, pull }: UpRequest,
   { engine, signal, observer }: UpContext,
 ): Promise<string> {
   const { id } = await chooseImage(engine, {
@@ -58,7 +59,7 @@ async function imageFor(
     pull,
     signal,
     observer,
-    suggestions: ['zkd lb up SERVICE --image REFERENCE', 'In a clone of zkd: bin/setup --yes'],
+    suggestions: [`zkd lb up ${asShellWord(service)} --image REFERENCE`],
   });
   return id;
 }

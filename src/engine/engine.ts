@@ -167,6 +167,8 @@ export interface PullProgress {
 export interface PullOptions {
   /** Cancels the pull. */
   readonly signal?: AbortSignal;
+  /** Called when the request goes to the engine. A credential helper runs before that, and may wait for the user. */
+  readonly onRequest?: () => void;
   /** Called for each message of the engine. */
   readonly onProgress?: (progress: PullProgress) => void;
 }

@@ -604,6 +604,7 @@ export class FakeEngine implements port.Engine {
       reason: 'image-unavailable',
     } as const;
     return this.#call('pullImage', [reference, options], attempt.what, async () => {
+      options.onRequest?.();
       const pull = Promise.resolve(
         this.onPull?.(reference, (progress) => options.onProgress?.(progress)) ??
           'Get "https://registry.invalid/v2/": dial tcp: lookup registry.invalid: no such host',

@@ -2,6 +2,7 @@
  * Chooses the image of an ensemble, a balancer or an application. If the user gave an image, the command uses it or
  * fails. Only a default image has a fallback: an image that `bin/setup` has built, with a warning.
  */
+import { existsSync } from 'node:fs';
 import type { Engine, ImageSummary } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
@@ -59,13 +60,19 @@ export async function chooseImage(engine: Engine, request: ImageRequest): Promis
     return { wanted, used, id: fallback.id };
   }
   throw new ZkdError('engine-unavailable', `Image "${wanted}" is not available: ${reasonOf(failure)}`, {
-    cause: failure,
     suggestions: [
       ...(failure instanceof ZkdError ? failure.suggestions : []),
-      ...(request.suggestions ?? ['zkd cluster up --image REFERENCE', 'In a clone of zkd: bin/setup --yes']),
+      ...(request.suggestions ?? ['zkd cluster up --image REFERENCE']),
+      ...(mayFallBack && canSetupProvideImage(engine, request.pull) ? ['In a clone of zkd: bin/setup --yes'] : []),
     ],
     details: { reason: 'image-unavailable', image: wanted },
   });
+}
+
+/** Checks whether `bin/setup` could provide a default image. It pulls too, and builds only on Debian and Ubuntu. */
+function canSetupProvideImage(engine: Engine, policy: PullPolicy): boolean {
+  if (engine.endpoint.kind === 'ssh') return false;
+  return policy === 'never' || (process.platform === 'linux' && existsSync('/etc/debian_version'));
 }
 
 function zooKeeperPreset(): Preset {

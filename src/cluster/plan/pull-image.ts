@@ -11,7 +11,7 @@ export interface PullRequest {
   readonly onProgress: (note: string) => void;
 }
 
-/** With a fallback, the engine's first message has to arrive within this time. */
+/** With a fallback, the engine's first message has to arrive within this time after the request. */
 const FIRST_MESSAGE_MS = 5000;
 /** The limit for each later message. Docker sends one only every 512 KB, which takes long on a slow connection. */
 const NEXT_MESSAGE_MS = 120_000;
@@ -31,11 +31,13 @@ export async function tryPull(engine: Engine, request: PullRequest): Promise<unk
       stalled.abort(new ZkdError('engine-unavailable', `the pull made no progress within ${limitMs / 1000} s`));
     }, limitMs);
   };
-  expectMessageWithin(FIRST_MESSAGE_MS);
-  onProgress('waiting for the registry');
   try {
     await engine.pullImage(reference, {
       signal: AbortSignal.any([stalled.signal, signal]),
+      onRequest() {
+        expectMessageWithin(FIRST_MESSAGE_MS);
+        onProgress('waiting for the registry');
+      },
       onProgress(progress) {
         expectMessageWithin(NEXT_MESSAGE_MS);
         if (progress.downloadedBytes > 0) onProgress(formatProgress(progress));
@@ -51,7 +53,8 @@ export async function tryPull(engine: Engine, request: PullRequest): Promise<unk
   }
 }
 
-function formatProgress({ downloadedBytes, totalBytes, isDownloaded }: PullProgress): string {
+/** The set-up has its own copy of this, in bin/lib/setup/pull-progress.js. */
+export function formatProgress({ downloadedBytes, totalBytes, isDownloaded }: PullProgress): string {
   const downloaded = formatSize(downloadedBytes);
   if (isDownloaded) return `${downloaded} downloaded, extracting`;
   return totalBytes === null ? `${downloaded} downloaded` : `${downloaded} of ${formatSize(totalBytes)} downloaded`;

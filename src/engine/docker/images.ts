@@ -14,10 +14,11 @@ import { lines } from './streams.js';
 export type FindCredentials = (reference: string, signal?: AbortSignal) => Promise<FoundCredentials>;
 
 export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): ImageCalls => ({
-  async pullImage(reference, { signal, onProgress } = {}) {
+  async pullImage(reference, { signal, onRequest, onProgress } = {}) {
     const found = await findCredentials(reference, signal);
     const tracker = new PullTracker();
     const pull = async (docker: DockerClient): Promise<void> => {
+      onRequest?.();
       const answer = await docker.until(signal).createImage(found.credentials ?? NO_CREDENTIALS, pullQuery(reference));
       for await (const line of lines(answer as AsyncIterable<Buffer>)) {
         const message = JSON.parse(line) as PullMessage;

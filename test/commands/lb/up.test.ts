@@ -35,6 +35,13 @@ describe('lb up', () => {
     expect(Object.keys(world.container().spec.labels ?? {}).sort()).toEqual(['zkd.balancer', 'zkd.role', 'zkd.schema']);
   });
 
+  it('names the service in the suggestion for an unavailable image', async () => {
+    await world.serve('web', 'web-1');
+    const { stderr, exitCode } = await world.run('up', ['web', '--image', 'missing:1']);
+    expect(exitCode).toBe(5);
+    expect(stderr).toContain('zkd lb up web --image REFERENCE');
+  });
+
   it('answers the documented fields', async () => {
     await world.serve('web', 'web-1');
     const { document } = await world.json('up', [

@@ -1,5 +1,11 @@
+import { existsSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { formatFailure, toFailure } from '../../../../src/cli/failure.js';
+import type { Style } from '../../../../src/cli/terminal/style.js';
 import { chooseImage, type ImageRequest } from '../../../../src/cluster/plan/image-choice.js';
+import { imageCalls } from '../../../../src/engine/docker/images.js';
+import type { DockerLink } from '../../../../src/engine/docker/link.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { FakeEngine } from '../../../fakes/fake-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
@@ -9,6 +15,7 @@ const OURS = { labels: { 'zkd.zookeeper.version': '3.9.3' } };
 afterEach(() => {
   vi.useRealTimers();
   vi.unstubAllEnvs();
+  vi.unstubAllGlobals();
 });
 
 function choose(engine: FakeEngine, request: Partial<ImageRequest> = {}) {
@@ -154,6 +161,38 @@ describe('the default image that cannot be had', () => {
   });
 });
 
+describe('the error of an unavailable image', () => {
+  const SETUP = 'In a clone of zkd: bin/setup --yes';
+  const suggestionsOf = async (request: Partial<ImageRequest>, engine = new FakeEngine()) =>
+    (await failureOf(choose(engine, request).choice)).suggestions;
+
+  it('prints the reason once', async () => {
+    const error = await failureOf(choose(new FakeEngine()).choice);
+    const style = { bad: String, faint: String, strong: String } as unknown as Style;
+    const text = formatFailure(toFailure(error, 'cluster up', []), error, style);
+    expect(text.match(/no such host/g)).toHaveLength(1);
+  });
+
+  it('suggests the set-up after a failed pull where that can build the image', async () => {
+    const canBuild = existsSync('/etc/debian_version');
+    expect((await suggestionsOf({})).includes(SETUP)).toBe(canBuild);
+  });
+
+  it('suggests the set-up on macOS only if zkd has not tried the same pull', async () => {
+    vi.stubGlobal('process', Object.create(process, { platform: { value: 'darwin' } }));
+    expect(await suggestionsOf({})).not.toContain(SETUP);
+    expect(await suggestionsOf({ pull: 'never' })).toContain(SETUP);
+  });
+
+  it('does not suggest the set-up with --pull always, for a given image, or over ssh', async () => {
+    expect(await suggestionsOf({ pull: 'always' })).not.toContain(SETUP);
+    expect(await suggestionsOf({ given: 'elsewhere:1' })).not.toContain(SETUP);
+    const remote = new FakeEngine();
+    remote.endpoint = { kind: 'ssh', url: 'ssh://box', remoteHost: 'box', source: 'DOCKER_HOST' };
+    expect(await suggestionsOf({}, remote)).not.toContain(SETUP);
+  });
+});
+
 describe('a pull that hangs', () => {
   function hangingEngine(): FakeEngine {
     vi.useFakeTimers();
@@ -172,6 +211,29 @@ describe('a pull that hangs', () => {
     await vi.advanceTimersByTimeAsync(200);
     expect(chosen).toMatchObject({ used: 'zkd/zookeeper:3.9' });
     expect(said[1]).toContain('no progress within 5 s');
+  });
+
+  it('gets its five seconds after a credential helper has answered', async () => {
+    const engine = hangingEngine();
+    const docker = {
+      until: (signal: AbortSignal) => ({
+        async createImage() {
+          await new Promise((resolve) => setTimeout(resolve, 4000));
+          signal.throwIfAborted();
+          engine.addImage('zookeeper:3.9');
+          return Readable.from([]);
+        },
+      }),
+    };
+    const link = { attempt: (_: string, call: (client: unknown) => unknown) => call(docker) } as unknown as DockerLink;
+    const calls = imageCalls(link, async () => {
+      await new Promise((resolve) => setTimeout(resolve, 7000));
+      return { registry: 'docker.io', credentials: null, problem: null };
+    });
+    engine.pullImage = (reference, options) => calls.pullImage(reference, options);
+    const { choice } = choose(engine);
+    await vi.advanceTimersByTimeAsync(11_000);
+    expect(await choice).toMatchObject({ used: 'zookeeper:3.9' });
   });
 
   it('is waited for if there is no fallback', async () => {
