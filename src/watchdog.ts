@@ -48,11 +48,12 @@ class Watchdog {
       case 'guard':
         this.#guarded = { rules: message.rules, proof: message.proof };
         this.#tree = new ProcessTree(message.target.mark);
-        this.#tree.remember(message.members ?? []);
+        if (message.findings) this.#tree.remember(message.findings);
         this.#target = await this.#load(message.target);
         break;
       case 'started':
         this.#tree.setCommand({ pid: message.pid, hasOwnGroup: this.#hasOwnGroup });
+        this.#tree.sharedGroup = message.sharedGroup;
         break;
       case 'proof':
         if (this.#guarded) this.#guarded = { rules: message.rules, proof: message.proof };
@@ -84,9 +85,17 @@ class Watchdog {
     }
     this.#hasOwnGroup = target.hasOwnGroup;
     return {
-      end: () => this.#tree.terminate({ timeoutMs: this.#timeToKillMs() / 2 }, () => this.#reportMembers()),
-      kill: async () => this.#tree.kill(),
+      end: () => this.#tree.terminate({ timeoutMs: this.#timeToKillMs() / 2 }, () => this.#reportFindings()),
+      kill: async () => this.#killTree(),
     };
+  }
+
+  /** Kills the tree. This is repeated until zkd answers, so it reports only news: a stopped zkd reads nothing. */
+  #killTree(): void {
+    const { uncertainty } = this.#tree;
+    this.#tree.kill(() => {
+      if (this.#tree.uncertainty !== uncertainty) this.#reportFindings();
+    });
   }
 
   /** Returns the time until the target must be killed. Listing processes blocks this thread, and must end sooner. */
@@ -101,12 +110,12 @@ class Watchdog {
   #poll(): void {
     if (!this.#tree.needsPolling || performance.now() < this.#pollAtMs) return;
     this.#tree.list({ timeoutMs: this.#timeToKillMs() / 2 });
-    this.#reportMembers();
+    this.#reportFindings();
     this.#pollAtMs = performance.now() + POLL_MS;
   }
 
-  #reportMembers(): void {
-    report({ kind: 'members', members: this.#tree.known });
+  #reportFindings(): void {
+    report({ kind: 'findings', findings: this.#tree.findings });
   }
 
   #end(graceMs: number): void {

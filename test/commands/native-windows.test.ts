@@ -29,6 +29,14 @@ describe('on native Windows,', () => {
     expect(stderr).toMatch(/is not supported on native Windows[^]*WSL2/);
   });
 
+  it.each([
+    ['cluster:run', '-- true', 'zkd cluster run'],
+    ['cluster:drill', 'zk --yes -- true', 'zkd cluster drill'],
+  ])('the refusal of %s %s names the command', async (id, line, name) => {
+    const { stderr } = await runCommand(id, line.split(' '), createWorld(), WINDOWS);
+    expect(stderr).toContain(`Error: "${name}" with a command after "--" is not supported`);
+  });
+
   it('cluster run works without a command', async () => {
     const { exitCode } = await runCommand('cluster:run', ['--size', '1'], createWorld(), { platform: 'win32' });
     expect(exitCode).toBe(0);

@@ -24,7 +24,7 @@ export class FakeWatchdog implements Watchdog {
     this.#awaited.get(message.kind)?.();
   }
 
-  onMembers(): void {
+  onFindings(): void {
     // It lists no processes.
   }
 

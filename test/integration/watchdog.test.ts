@@ -33,7 +33,10 @@ function watchdog(env: NodeJS.ProcessEnv = process.env) {
   createInterface({ input: child.stdout }).on('line', (line) => {
     const report = JSON.parse(line) as WatchdogReport;
     if (report.kind === 'ending') words.push(report.kind);
-    else for (const { pid } of report.members) reportedPids.add(pid);
+    if (report.kind !== 'findings') return;
+    const { members, uncertainty } = report.findings;
+    for (const { pid } of members) reportedPids.add(pid);
+    if (uncertainty !== null) words.push(uncertainty);
   });
   return {
     child,
@@ -157,6 +160,18 @@ describe('the watchdog', () => {
     await expect.poll(() => isAlive(parent)).toBe(false);
     child.stdin.end();
     await expect.poll(() => isAlive(orphan)).toBe(false);
+  });
+
+  it.each([0, GRACE_MS])('reports that ps has failed when it ends a command with a grace of %i ms', async (graceMs) => {
+    const command = await guarded(POLITE);
+    const { tell, words } = watchdog({ ...LIKE_MACOS, TEST_PS: 'false' });
+    tell(
+      { kind: 'guard', target: command.target, rules: LONG, proof: thisMoment() },
+      { kind: 'started', pid: command.pid },
+      { kind: 'end', graceMs },
+    );
+    await command.end;
+    await expect.poll(() => words).toContain('ps exited with 1');
   });
 
   it('is not ended by the signals that end a terminal', async () => {

@@ -438,7 +438,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   }
 
   /** The command as it is typed, e.g. `cluster up`. */
-  private get words(): string {
+  protected get words(): string {
     return (this.id ?? '').replaceAll(':', ' ');
   }
 }

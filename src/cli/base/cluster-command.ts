@@ -56,7 +56,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     if (!this.isChildTyped) return undefined;
     const [file, ...rest] = this.childArgv;
     if (!file) throw new ZkdError('usage', 'No command given: put it after "--"');
-    refuseOnWindows(this.context.platform, 'A command after "--"', 'process-tree');
+    refuseOnWindows(this.context.platform, `"zkd ${this.words}" with a command after "--"`, 'process-tree');
     // A list that is drawn again would erase the command's output.
     this.terminal = { ...this.terminal, animated: false };
     const { dockerHost, context } = engineChoice(flags, this.argv);

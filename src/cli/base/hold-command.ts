@@ -78,9 +78,9 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   }
 
   /** Ends with the exit code of the work. Rejects with `lost` if the work was ended because the lock was lost. */
-  protected async endAsRun({ acquired }: LockGrant, end: RunEnd): Promise<HoldResult> {
+  protected async endAsRun(topic: 'lock' | 'leader', { acquired }: LockGrant, end: RunEnd): Promise<HoldResult> {
     // Without a token, no work was started.
-    if (end.loss !== null) throw lostError(acquired, end.loss, end.token === null ? undefined : end);
+    if (end.loss !== null) throw lostError(topic, acquired, end.loss, end.token === null ? undefined : end);
     const reason = end.wasRevoked ? 'revoked' : 'ended';
     return this.report.endAsChild({
       ...lockFacts(acquired),

@@ -45,8 +45,8 @@ export async function startTested(
     tree.terminate();
     await within(GRACE_MS, end);
     tree.kill();
-    if (tree.listError !== null)
-      observer.caution(`${scenario}: processes that the command has started may still be running: ${tree.listError}`);
+    if (tree.uncertainty !== null)
+      observer.caution(`${scenario}: processes that the command has started may still be running: ${tree.uncertainty}`);
   });
   const look = async (): Promise<boolean | undefined> =>
     (await readClients(observed, context)).some(({ session }) => !before.has(session)) || (state.end && false);

@@ -97,6 +97,6 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
       onElected: flags['on-elected'],
       onLost: flags['on-lost'],
     });
-    return this.endAsRun(grant, end);
+    return this.endAsRun('leader', grant, end);
   }
 }

@@ -72,7 +72,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
       const document = { path, node, session: session.id, token: fencingToken(holding.czxid), acquiredMs };
       await this.writePart(document, () => node);
       const loss = await unlessAborted(Promise.race([holding.lost, ...over]), signal);
-      if (loss !== null) throw lostError(acquired, loss);
+      if (loss !== null) throw lostError('lock', acquired, loss);
     }).finally(() => holding.stop());
     return {};
   }

@@ -85,6 +85,6 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
       atLeastMs: flags['at-least'],
       suspendSignal: flags['on-suspend'],
     });
-    return this.endAsRun(grant, end);
+    return this.endAsRun('lock', grant, end);
   }
 }

@@ -22,6 +22,9 @@ export function commandWork({ command, env, hasOwnGroup, tree = new ProcessTree(
   return {
     target: { kind: 'process', hasOwnGroup, mark: tree.mark },
     tree,
+    async prepare() {
+      if (!hasOwnGroup) tree.recordSharedGroup();
+    },
     async start(variables) {
       const startedAt = performance.now();
       const { process: child, end } = startChild({

@@ -12,6 +12,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { commandWork } from './command-work.js';
 import type { GuardedWork } from './guarded-work.js';
 import type { Holder, LockGrant } from './holder.js';
+import { LOSS_CAUSES } from './lost-error.js';
 import type { RunEnd } from './run-holding.js';
 import { runWithLock } from './run-with-lock.js';
 import { takeLock, type LockRequest } from './take-lock.js';
@@ -49,7 +50,7 @@ export async function lead(holder: Holder, request: LeadRequest): Promise<Awaite
     const startedAt = performance.now();
     const { grant, end } = await term(holder, request, isFirst);
     // Work that may still be running is not started again. What restarts zkd may have permission to end it.
-    const mayStillRun = end.left.length > 0 || end.listError !== null;
+    const mayStillRun = end.left.length > 0 || end.uncertainty !== null;
     if (request.once || mayStillRun || isAskedToEnd(end, !('engine' in request.led))) return { grant, end };
     const isShort = performance.now() - startedAt < SHORTEST_TERM_MS;
     pauseMs = isShort ? Math.min(LONGEST_PAUSE_MS, Math.max(SHORTEST_TERM_MS, 2 * pauseMs)) : 0;
@@ -84,7 +85,7 @@ async function term(
   // This is also needed if the leadership was lost before the work was started.
   if (end.loss !== null) tree.kill();
   const ended = end.wasRevoked ? 'asked to resign' : `${what} has ended with exit code ${end.exitCode}`;
-  const why = end.loss === null ? ended : `the leadership was lost (${end.loss})`;
+  const why = end.loss === null ? ended : `the leadership was lost because ${LOSS_CAUSES[end.loss]}`;
   await letGo(holder, path, why, onLost);
   return { grant, end };
 }

@@ -5,30 +5,35 @@ import { describeForeign } from '../../runtime/process/foreign-processes.js';
 import type { Acquired } from './acquire.js';
 import type { RunEnd } from './run-holding.js';
 
-const WHY: Readonly<Record<NonNullable<RunEnd['loss']>, string>> = {
+/** Why a lock or leadership was lost, for messages. */
+export const LOSS_CAUSES: Readonly<Record<NonNullable<RunEnd['loss']>, string>> = {
   unproven: 'no quorum has answered in time',
   expired: 'the servers have ended the session',
   removed: 'somebody has removed its znode',
   unguarded: 'the watchdog process that stops the command in time has ended',
 };
 
-function describeOutcome({ left, listError }: Pick<RunEnd, 'left' | 'listError'>): string {
+function describeOutcome({ left, uncertainty }: Pick<RunEnd, 'left' | 'uncertainty'>): string {
   if (left.length > 0) return `zkd has no permission to end ${describeForeign(left)}, which is still running`;
-  if (listError === null) return 'the command was ended';
-  return `the command was ended, but processes that it started may still be running (${listError})`;
+  if (uncertainty === null) return 'the command was ended';
+  return `the command was ended, but processes that it started may still be running (${uncertainty})`;
 }
 
-/** `command`: how the command ended, if one was started, and which of its processes could not be ended. */
+/**
+ * Returns the error for a loss. `topic` selects the command to suggest. `command`: how the command ended, if one was
+ * started, and which of its processes could not be ended.
+ */
 export function lostError(
+  topic: 'lock' | 'leader',
   { path, node }: Acquired,
   loss: NonNullable<RunEnd['loss']>,
-  command?: Pick<RunEnd, 'exitCode' | 'left' | 'listError'>,
+  command?: Pick<RunEnd, 'exitCode' | 'left' | 'uncertainty'>,
 ): ZkdError {
   const { left = [] } = command ?? {};
   const commandExitCode = left.length === 0 ? command?.exitCode : undefined;
   return new ZkdError(
     'lost',
-    `"${path}" was lost${command ? ` while the command ran, and ${describeOutcome(command)}` : ''}: ${WHY[loss]}`,
+    `"${path}" was lost${command ? ` while the command ran, and ${describeOutcome(command)}` : ''}: ${LOSS_CAUSES[loss]}`,
     {
       details: {
         reason: loss,
@@ -37,7 +42,7 @@ export function lostError(
         ...(commandExitCode !== undefined && { commandExitCode }),
         ...(left.length > 0 && { processes: left.map(({ pid }) => pid) }),
       },
-      suggestions: [`zkd lock inspect ${asShellWord(path)}`],
+      suggestions: [`zkd ${topic} inspect ${asShellWord(path)}`],
     },
   );
 }

@@ -53,8 +53,8 @@ interface RanToItsEnd extends ChildEnd {
    * is among them, `exitCode` is meaningless.
    */
   readonly left: readonly ForeignProcess[];
-  /** After the lock was lost: why the processes of the work could not be listed, so that some may still run. */
-  readonly listError: string | null;
+  /** After the lock was lost: why other processes of the work may still run; null if all were found. */
+  readonly uncertainty: string | null;
   /** Whether processes started by the work are still running. This reads the list of all processes. */
   readonly leavesProcesses: () => boolean;
   readonly heldMs: number;
@@ -139,13 +139,13 @@ async function startAndStay(request: RunWhileHolding, passing: Passing): Promise
   try {
     const token = fencingToken(holding.czxid);
     const { target, tree } = work;
-    watchdog.onMembers((members) => tree.remember(members));
-    watchdog.tell({ kind: 'guard', target, members: tree.known, rules: holding.rules, proof: holding.proof });
+    watchdog.onFindings((findings) => tree.remember(findings));
+    watchdog.tell({ kind: 'guard', target, findings: tree.findings, rules: holding.rules, proof: holding.proof });
     await untilLost((signal) => request.prepare(signal).then(() => work.prepare?.(session, acquired)), holding);
     if (!holding.isProven()) return { ...NOT_STARTED, loss: await holding.lost, passedSignal: passing.last };
     const started = await work.start(holderVariables(session, acquired, token));
     const givenUp = passing.begin(started);
-    if (started.pid !== undefined) watchdog.tell({ kind: 'started', pid: started.pid });
+    if (started.pid !== undefined) watchdog.tell({ kind: 'started', pid: started.pid, sharedGroup: tree.sharedGroup });
     request.onStart();
     suspended = () => request.onSuspend(started);
     stopLooking = watchForForeign(() => started.foreign(), request.onForeign);
@@ -178,7 +178,7 @@ const NOT_STARTED = {
   startError: null,
   wasRevoked: false,
   left: [],
-  listError: null,
+  uncertainty: null,
   leavesProcesses: () => false,
   heldMs: 0,
 } as const;
@@ -202,15 +202,16 @@ async function stay(
     loss = await Promise.race([holding.lost, Promise.resolve('unproven' as const)]);
   if (loss === null) {
     const leavesProcesses = (): boolean => started.leavesProcesses();
-    return { ...(await started.end), loss, wasRevoked, left: [], listError: null, leavesProcesses };
+    return { ...(await started.end), loss, wasRevoked, left: [], uncertainty: null, leavesProcesses };
   }
   await endInTime(loss, request, holding, started);
   const end = isLeft(started) ? { exitCode: 0, startError: null } : await started.end;
-  // This also kills processes that have left the process group.
-  await started.kill();
-  const { listError } = request.work.tree;
+  const { tree } = request.work;
+  // Another listing may find processes that the failed one has missed.
+  if (tree.listError !== null) await started.kill();
+  const { uncertainty } = tree;
   const left = started.foreign();
-  return { ...end, loss, wasRevoked, left, listError, leavesProcesses: () => false };
+  return { ...end, loss, wasRevoked, left, uncertainty, leavesProcesses: () => false };
 }
 
 function whyLost({ watchdog }: RunWhileHolding, holding: Holding): Promise<Loss> {
@@ -232,10 +233,9 @@ async function endInTime(
   if (loss !== 'unproven') watchdog.tell({ kind: 'end', graceMs: 0 });
   const leftMs = loss === 'unproven' ? holding.rules.validMs - elapsedMs(holding.proof, thisMoment()) : 0;
   const over = new AbortController();
-  const hasEnded = await Promise.race([
-    started.end.then(() => true),
-    sleep(Math.max(0, leftMs), false, { signal: over.signal }).catch(() => false),
-  ]);
+  const deadline = sleep(Math.max(0, leftMs), undefined, { signal: over.signal }).catch(() => undefined);
+  await Promise.race([started.end, deadline]);
   over.abort();
-  if (!hasEnded) await started.kill();
+  // Even if the work has ended, processes that it started may be left.
+  await started.kill();
 }

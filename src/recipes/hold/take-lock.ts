@@ -64,7 +64,7 @@ async function acquireIn(
   { path, contender, waitMs, graceMs }: LockRequest,
 ): Promise<LockGrant & { readonly queuedAt: number }> {
   let queuedAt: number | undefined;
-  const waiting = tellOfWait(holder, session, path, { hasTime: waitMs !== 0 });
+  const waiting = tellOfWait(holder, session, path, { hasTime: waitMs !== 0, isElection: contender.kind === 'latch' });
   const over = new AbortController();
   // Check the grace period while queueing, so that an invalid one is reported before a long wait.
   const readTicks = () => connection.readTicks(holder.interruption());
@@ -119,7 +119,7 @@ function tellOfWait(
   holder: Holder,
   session: ZooKeeperSession,
   path: string,
-  { hasTime }: { readonly hasTime: boolean },
+  { hasTime, isElection }: { readonly hasTime: boolean; readonly isElection: boolean },
 ) {
   let last: Wait | undefined;
   let described: Promise<string> | undefined;
@@ -148,7 +148,7 @@ function tellOfWait(
       return new ZkdError(error.code, `"${path}" is held by ${who}${hasTime ? ', and the time to wait is over' : ''}`, {
         cause: error.cause,
         details: { ...error.details, path },
-        suggestions: [`zkd lock inspect ${asShellWord(path)}`],
+        suggestions: [`zkd ${isElection ? 'leader' : 'lock'} inspect ${asShellWord(path)}`],
       });
     },
     stop: () => {

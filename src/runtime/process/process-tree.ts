@@ -1,19 +1,17 @@
 /**
  * A command and all processes that it has started. A process belongs to the tree if it is in the command's own process
- * group, has the tree's mark in its environment, is a child of a member, or was a member at an earlier listing.
+ * group, has the tree's mark in its environment, is a child of a member, was a member at an earlier listing, or is an
+ * orphan in a group that only zkd and the command use.
  */
 import { randomUUID } from 'node:crypto';
 import { messageOf } from '../../errors.js';
+import { thisMoment } from '../text/moment.js';
+import { KnownMembers, type KnownMember } from './known-members.js';
 import { isIdInUse } from './process-end.js';
 import { signalCommand, type CommandProcess } from './process-group.js';
-import {
-  MARK_VARIABLE,
-  type ListOptions,
-  type ProcessIdentity,
-  type ProcessInfo,
-  type ProcessTable,
-} from './process-info.js';
+import { MARK_VARIABLE, type ListOptions, type ProcessInfo, type ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
+import { findSharedGroup, selectOrphans, type SharedGroup } from './shared-group.js';
 
 /** The mark of a process that belongs to no tree, whoever its parent is. */
 export const INDEPENDENT = 'independent';
@@ -21,13 +19,26 @@ export const INDEPENDENT = 'independent';
 /** How often to list again, because members can start processes until the signal reaches them. */
 const ROUNDS = 20;
 
+/** What zkd and its watchdog pass to each other about a tree. */
+export interface TreeFindings {
+  readonly members: readonly KnownMember[];
+  readonly uncertainty: string | null;
+}
+
+interface Listing {
+  readonly members: ProcessInfo[];
+  readonly nonMembers: readonly ProcessInfo[];
+}
+
 export class ProcessTree {
   readonly mark: string;
+  /** The group that the command shares with zkd, if it is needed to find members. */
+  sharedGroup: SharedGroup | undefined;
   readonly #table: ProcessTable;
+  readonly #known = new KnownMembers();
   #command: CommandProcess | undefined;
-  /** Start times of the members seen so far, by process id. */
-  readonly #known = new Map<number, string>();
   #listError: string | null = null;
+  #uncertainty: string | null = null;
 
   constructor(mark: string = randomUUID(), table: ProcessTable = processTable()) {
     this.mark = mark;
@@ -39,13 +50,21 @@ export class ProcessTree {
     return this.#listError;
   }
 
-  get known(): ProcessIdentity[] {
-    return Array.from(this.#known, ([pid, startedAt]) => ({ pid, startedAt }));
+  /**
+   * Why members may have survived {@link kill}; null if there is no such reason. A later listing does not reset it,
+   * because it cannot recognize a child whose parent has been ended meanwhile.
+   */
+  get uncertainty(): string | null {
+    return this.#uncertainty;
+  }
+
+  get findings(): TreeFindings {
+    return { members: this.#known.all, uncertainty: this.#uncertainty };
   }
 
   /** Whether members have to be listed regularly, because the mark cannot identify them after their parent's end. */
   get needsPolling(): boolean {
-    return this.#table.hidesEnvironments && (this.#command !== undefined || this.#known.size > 0);
+    return this.#table.hidesEnvironments && (this.#command !== undefined || this.#known.all.length > 0);
   }
 
   /** Returns an environment that gives processes the mark of this tree in addition to existing ones. */
@@ -53,57 +72,85 @@ export class ProcessTree {
     return { ...env, [MARK_VARIABLE]: [env[MARK_VARIABLE], this.mark].filter(Boolean).join(' ') };
   }
 
+  /** Records who else is in this process's group. Call it before the start of a command that will share the group. */
+  recordSharedGroup(): void {
+    if (!this.#table.hidesEnvironments) return;
+    const listing = this.#readEssential();
+    if (listing) this.sharedGroup = findSharedGroup(process.pid, listing.nonMembers);
+  }
+
   /** Sets the command that has just started. Known members of an earlier command stay in the tree. */
   setCommand(command: CommandProcess): void {
     this.#command = command;
   }
 
-  /** Adds members that another process has seen. */
-  remember(members: readonly ProcessIdentity[]): void {
-    for (const { pid, startedAt } of members) this.#known.set(pid, startedAt);
+  /** Adds what another process has found. */
+  remember({ members, uncertainty }: TreeFindings): void {
+    this.#known.add(members);
+    this.#uncertainty ??= uncertainty;
   }
 
   /** Returns the running members, and remembers them. Returns none and sets `listError` if the table cannot be read. */
   list(options: ListOptions = {}): ProcessInfo[] {
-    this.#forgetEndedCommand();
-    let running: ProcessInfo[];
-    try {
-      running = this.#table.list(options).filter(({ pid, hasEnded }) => !hasEnded && pid !== process.pid);
-    } catch (error) {
-      this.#listError = messageOf(error);
-      return [];
-    }
-    this.#listError = null;
-    const members = this.#selectMembers(running);
-    if (options.since === undefined) this.#known.clear();
-    this.remember(members);
-    return members;
+    return this.#read(options)?.members ?? [];
   }
 
   /**
-   * Sends SIGTERM to the command, and to its own process group if it has one. The members are listed first, because
-   * the command's end detaches its children; `onListed` is called in between.
+   * Sends one SIGTERM to each member; if the table cannot be read, to those listed recently. The members are listed
+   * first, because the command's end detaches its children; `onListed` is called in between.
    */
   terminate(options: ListOptions = {}, onListed?: () => void): void {
-    this.list(options);
+    this.#readEssential(options);
     onListed?.();
     this.#signalCommand('SIGTERM');
+    for (const member of this.#known.recent) {
+      if (!this.#isInCommand(member)) signalProcess(member.pid, 'SIGTERM');
+    }
   }
 
   /**
-   * Kills all members that this process may signal. If the table cannot be read, it still kills the command and its
-   * own process group, and sets `listError`.
+   * Kills all members that this process may signal. If the table cannot be read, it still kills the command, its own
+   * process group and the members listed recently. `onListed` is called right before the first SIGKILL.
    */
-  kill(): void {
+  kill(onListed?: () => void): void {
+    this.#forgetEnded();
     // Killing a parent first would detach the children that it has started since the last listing.
     this.#signalCommand('SIGSTOP');
     const stopped = this.#stopMembers();
+    onListed?.();
     this.#signalCommand('SIGKILL');
     for (const pid of stopped) signalProcess(pid, 'SIGKILL');
   }
 
-  /** Once the command and its group have ended, the system may assign their id to an unrelated process. */
-  #forgetEndedCommand(): void {
+  /** Returns undefined and sets `listError` if the table cannot be read. */
+  #read(options: ListOptions): Listing | undefined {
+    this.#forgetEnded();
+    let running: ProcessInfo[];
+    try {
+      running = this.#table.list(options).filter(({ hasEnded }) => !hasEnded);
+    } catch (error) {
+      this.#listError = messageOf(error);
+      return undefined;
+    }
+    this.#listError = null;
+    const members = this.#selectMembers(running);
+    const listedAt = thisMoment();
+    if (options.since === undefined) this.#known.clear();
+    this.#known.add([...members].map(({ pid, startedAt, group }) => ({ pid, startedAt, group, listedAt })));
+    return { members: [...members], nonMembers: running.filter((one) => !members.has(one)) };
+  }
+
+  /** Reads a listing that no later one can replace, so that its failure sets `uncertainty`. */
+  #readEssential(options: ListOptions = {}): Listing | undefined {
+    const listing = this.#read(options);
+    this.#uncertainty ??= this.#listError;
+    return listing;
+  }
+
+  /** Once a process or a group has ended, the system may assign its id to an unrelated one. */
+  #forgetEnded(): void {
+    this.#known.forgetEnded();
+    if (this.sharedGroup && !isIdInUse(-this.sharedGroup.id)) this.sharedGroup = undefined;
     if (!this.#command) return;
     const { pid, hasOwnGroup } = this.#command;
     if (!isIdInUse(hasOwnGroup ? -pid : pid)) this.#command = undefined;
@@ -115,10 +162,22 @@ export class ProcessTree {
 
   /** Stops members until a listing shows no new ones, and returns their ids. */
   #stopMembers(): Set<number> {
-    const stopped = new Set<number>();
+    // Only ps can be slow or fail. With /proc, there is no reason to signal an id before it is checked.
+    const unchecked = this.#table.hidesEnvironments ? this.#known.recent : [];
+    const stopped = new Set(unchecked.map(({ pid }) => pid));
+    for (const pid of stopped) signalProcess(pid, 'SIGSTOP');
     for (let round = 0; round < ROUNDS; round += 1) {
-      const added = this.list().filter(({ pid }) => !stopped.has(pid));
-      if (added.length === 0) break;
+      const listing = this.#readEssential();
+      if (!listing) break;
+      // The id of a known member may have passed to an unrelated process.
+      for (const { pid } of listing.nonMembers) {
+        if (stopped.delete(pid)) signalProcess(pid, 'SIGCONT');
+      }
+      const added = listing.members.filter(({ pid }) => !stopped.has(pid));
+      if (added.length === 0) {
+        this.#uncertainty ??= this.#describeUnassignedOrphan(listing);
+        break;
+      }
       for (const { pid } of added) {
         signalProcess(pid, 'SIGSTOP');
         stopped.add(pid);
@@ -127,24 +186,34 @@ export class ProcessTree {
     return stopped;
   }
 
-  #selectMembers(running: readonly ProcessInfo[]): ProcessInfo[] {
+  /** Names an orphan that may be a member, but may also come from another process in zkd's group. */
+  #describeUnassignedOrphan({ members, nonMembers }: Listing): string | null {
+    if (!this.sharedGroup) return null;
+    const orphan = selectOrphans(this.sharedGroup, [...members, ...nonMembers]).find((one) => !members.includes(one));
+    return orphan ? `zkd cannot tell whether process ${orphan.pid} is one of them` : null;
+  }
+
+  #selectMembers(running: readonly ProcessInfo[]): Set<ProcessInfo> {
+    const { sharedGroup } = this;
+    const orphans = sharedGroup?.isExclusive ? selectOrphans(sharedGroup, running) : [];
     const members = new Set<ProcessInfo>();
     const candidates: ProcessInfo[] = [];
     for (const one of running) {
+      if (one.pid === process.pid) continue;
       const marks = one.readMarks();
       const isCertain = marks.includes(this.mark) || this.#isInCommand(one);
       if (!isCertain && marks.includes(INDEPENDENT)) continue;
       candidates.push(one);
-      if (isCertain || this.#known.get(one.pid) === one.startedAt) members.add(one);
+      if (isCertain || this.#known.has(one) || orphans.includes(one)) members.add(one);
     }
     // The loop also visits the members that it adds.
     for (const { pid } of members) {
       for (const child of candidates.filter(({ parent }) => parent === pid)) members.add(child);
     }
-    return [...members];
+    return members;
   }
 
-  #isInCommand({ pid, group }: ProcessInfo): boolean {
+  #isInCommand({ pid, group }: Pick<ProcessInfo, 'pid' | 'group'>): boolean {
     const command = this.#command;
     return command !== undefined && command.pid === (command.hasOwnGroup ? group : pid);
   }

@@ -5,13 +5,13 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { ZkdError } from '../../errors.js';
 import { keptFromChildren } from '../process/kept-from-children.js';
-import { MARK_VARIABLE, type ProcessIdentity } from '../process/process-info.js';
-import { INDEPENDENT } from '../process/process-tree.js';
+import { MARK_VARIABLE } from '../process/process-info.js';
+import { INDEPENDENT, type TreeFindings } from '../process/process-tree.js';
 import type { WatchdogMessage, WatchdogReport } from './watchdog-messages.js';
 
 const PROGRAM = fileURLToPath(new URL('../../watchdog.js', import.meta.url));
 
-type MembersListener = (members: readonly ProcessIdentity[]) => void;
+type FindingsListener = (findings: TreeFindings) => void;
 
 export interface Watchdog {
   /** Resolves when the watchdog asks the guarded work to end. */
@@ -19,8 +19,8 @@ export interface Watchdog {
   /** Resolves when the watchdog has ended or could not be started. Guarded work must not continue without it. */
   readonly gone: Promise<void>;
   tell(message: WatchdogMessage): void;
-  /** Sets the listener for the members of the process tree that the watchdog finds. It replaces an earlier one. */
-  onMembers(listener: MembersListener): void;
+  /** Sets the listener for what the watchdog finds out about the process tree. It replaces an earlier one. */
+  onFindings(listener: FindingsListener): void;
   /** Ends the watchdog. It first ends the work it still guards. */
   close(): void;
 }
@@ -42,12 +42,12 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
     () => undefined,
   );
   if (!stdin || !stdout) throw new ZkdError('failure', 'The watchdog has no pipes');
-  let onMembers: MembersListener | undefined;
+  let onFindings: FindingsListener | undefined;
   const ending = new Promise<void>((resolve) => {
     createInterface({ input: stdout }).on('line', (line) => {
       const report = parseReport(line);
       if (report?.kind === 'ending') resolve();
-      if (report?.kind === 'members') onMembers?.(report.members);
+      if (report?.kind === 'findings') onFindings?.(report.findings);
     });
   });
   // `gone` reports the end of the watchdog.
@@ -58,8 +58,8 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
     ending,
     gone,
     tell: (message) => void stdin.write(`${JSON.stringify(message)}\n`),
-    onMembers(listener) {
-      onMembers = listener;
+    onFindings(listener) {
+      onFindings = listener;
     },
     close: () => void stdin.end(),
   };

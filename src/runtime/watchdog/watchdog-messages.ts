@@ -1,5 +1,6 @@
 /** The messages between zkd and its watchdog. */
-import type { ProcessIdentity } from '../process/process-info.js';
+import type { TreeFindings } from '../process/process-tree.js';
+import type { SharedGroup } from '../process/shared-group.js';
 import type { DeadlineRules } from './deadline.js';
 import type { Moment } from '../text/moment.js';
 
@@ -17,16 +18,16 @@ export type WatchedTarget =
   | { readonly kind: 'container'; readonly id: string; readonly engine: EngineOptions; readonly mark: string };
 
 export type WatchdogMessage =
-  /** `members`: processes of the target's tree that are already running. */
+  /** `findings`: what zkd knows about processes of the target's tree that are already running. */
   | {
       readonly kind: 'guard';
       readonly target: WatchedTarget;
-      readonly members?: readonly ProcessIdentity[];
+      readonly findings?: TreeFindings;
       readonly rules: DeadlineRules;
       readonly proof: Moment;
     }
   /** The command has started with this process id. */
-  | { readonly kind: 'started'; readonly pid: number }
+  | { readonly kind: 'started'; readonly pid: number; readonly sharedGroup?: SharedGroup | undefined }
   /** `rules`: the deadline rules from now on; they may have changed. */
   | { readonly kind: 'proof'; readonly proof: Moment; readonly rules: DeadlineRules }
   /** Ask the work to end now, and kill it after `graceMs`. */
@@ -38,5 +39,5 @@ export type WatchdogMessage =
 export type WatchdogReport =
   /** The watchdog is about to end the work. */
   | { readonly kind: 'ending' }
-  /** The current members of the process tree. zkd may not be able to find them once their parents have ended. */
-  | { readonly kind: 'members'; readonly members: readonly ProcessIdentity[] };
+  /** What is known about the process tree. zkd may not be able to find members once their parents have ended. */
+  | { readonly kind: 'findings'; readonly findings: TreeFindings };

@@ -101,6 +101,27 @@ Warning: "${say('lost')}; exit 4" has ended with exit code 4
     });
   });
 
+  it('suggests leader inspect if another candidate leads for too long', async () => {
+    const started = world.watchdog.hears('started');
+    const leading = run(['--once', '--', 'sleep', '60']);
+    await started;
+    const { exitCode, stderr } = await run(['--no-wait', '--', 'true']);
+    world.znodes.remove(PATH);
+    await leading;
+    expect(exitCode).toBe(7);
+    expect(stderr).toContain(`Try:   zkd leader inspect ${PATH}\n`);
+  });
+
+  it('explains a lost leadership in words, and suggests leader inspect', async () => {
+    const started = world.watchdog.hears('started');
+    const running = run(['--once', '--session-timeout', '3s', '--', 'sleep', '60']);
+    await started;
+    world.watchdog.end();
+    const { stderr } = await running;
+    expect(stderr).toContain('the leadership was lost because no quorum has answered in time\n');
+    expect(stderr).toContain(`Try:   zkd leader inspect ${PATH}\n`);
+  });
+
   it.each([
     ['a command', ['--', 'sleep', '60']],
     ['a container', ['--container', 'cron']],

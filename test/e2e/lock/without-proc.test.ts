@@ -33,11 +33,14 @@ async function waitFor(check: () => boolean): Promise<void> {
   await retryUntil(async () => check() || undefined, { timeoutMs: 30_000, intervalMs: 20 });
 }
 
-/** Runs zkd in a terminal whose shell stays open afterwards, because a closing terminal would end the processes. */
-function startInTerminal(args: readonly string[], more: Variables = {}) {
+/**
+ * Runs zkd in a terminal whose shell stays open afterwards, because a closing terminal would end the processes.
+ * `wrap` returns the shell line around the zkd command.
+ */
+function startInTerminal(args: readonly string[], more: Variables = {}, wrap = (command: string) => command) {
   const assignments = Object.entries(variables(more)).map(([name, value]) => `${name}=${value}`);
   const command = ['env', ...assignments, process.execPath, RUN, ...args].map(asShellWord).join(' ');
-  const line = `${command}; echo "exit code $?."; read line`;
+  const line = `${wrap(command)}; echo "exit code $?."; read line`;
   const terminal = execa('script', ['-qec', line, '/dev/null'], { reject: false, env: { SHELL: '/bin/sh' } });
   let screen = '';
   terminal.stdout.on('data', (chunk: Buffer) => (screen += chunk.toString()));
@@ -77,6 +80,23 @@ const job = (worker = '/bin/sleep 600'): string[] => [
     `trap 'echo passed on' USR2;`,
     `(${worker}) &`,
     'echo "zkd is $PPID. worker is $!. node is $ZKD_LOCK_NODE.";',
+    'until wait; do :; done',
+  ].join(' '),
+];
+
+/** Gives zkd a process group of its own, as an interactive shell does. */
+const asJob = (command: string): string => `set -m; ${command}`;
+
+/** A script whose worker has no parent by the time of any listing, and survives the SIGHUP at the end of a job. */
+const DETACHING_JOB = [
+  '--',
+  '/bin/bash',
+  '-c',
+  [
+    `trap 'echo passed on' USR2;`,
+    `(trap '' HUP; /bin/sleep 600 >/dev/null & echo "worker is $!.");`,
+    '/bin/sleep 600 &',
+    'echo "zkd is $PPID. node is $ZKD_LOCK_NODE.";',
     'until wait; do :; done',
   ].join(' '),
 ];
@@ -134,6 +154,40 @@ describe.concurrent('without /proc, the worker of a script in a terminal is kill
   itInSoak('before the next holder starts, if zkd is killed', () => expectHandover('lock', 'SIGKILL'));
   itInSoak('before the next leader starts, if zkd is killed', () => expectHandover('leader', 'SIGKILL'));
   itInSoak('before the next holder starts, if zkd is stopped', () => expectHandover('lock', 'SIGSTOP'));
+});
+
+describe.concurrent('without /proc, a worker that detaches at once in a terminal', () => {
+  it('is killed if zkd is alone in its job', async () => {
+    const terminal = startInTerminal(['lock', 'run', '/no-proc/orphan', ...DETACHING_JOB], {}, asJob);
+    const worker = await terminal.readPid('worker');
+    await terminal.readGuardedZkd();
+    await removeLockNode(terminal.screen());
+    expect(await terminal.exitCode()).toBe(8);
+    await expectEnd(worker);
+    expect(terminal.screen()).toContain('the command was ended: ');
+  });
+
+  it('is killed by the watchdog after SIGKILL to zkd', async () => {
+    const terminal = startInTerminal(['lock', 'run', '/no-proc/orphan-killed', ...DETACHING_JOB], {}, asJob);
+    const worker = await terminal.readPid('worker');
+    process.kill(await terminal.readGuardedZkd(), 'SIGKILL');
+    await expectEnd(worker);
+  });
+
+  it.each([
+    ['script', (command: string) => command],
+    ['pipeline', (command: string) => asJob(`${command} | cat`)],
+  ])('is spared and named in the error if zkd runs in a %s', async (name, wrap) => {
+    const terminal = startInTerminal(['lock', 'run', `/no-proc/orphan-${name}`, ...DETACHING_JOB], {}, wrap);
+    const worker = await terminal.readPid('worker');
+    await terminal.readGuardedZkd();
+    await removeLockNode(terminal.screen());
+    await terminal.exitCode();
+    expect(terminal.screen()).toContain(
+      `may still be running (zkd cannot tell whether process ${worker} is one of them)`,
+    );
+    expect(isAlive(worker)).toBe(true);
+  });
 });
 
 describe.concurrent('without /proc', () => {

@@ -27,6 +27,8 @@ async function running(
     readonly endsAt?: NodeJS.Signals;
     readonly validMs?: number;
     readonly isForeign?: boolean;
+    /** What the watchdog reports about its listings. */
+    readonly uncertainty?: string;
   } = {},
 ) {
   const acquired = await world.holding();
@@ -71,7 +73,7 @@ async function running(
       ending: new Promise((resolve) => (warn = resolve)),
       gone: new Promise((resolve) => (vanish = resolve)),
       tell: ({ kind }) => void messages.push(kind),
-      onMembers: () => undefined,
+      onFindings: (listener) => listener({ members: [], uncertainty: given.uncertainty ?? null }),
       close: () => undefined,
     },
     work: {
@@ -119,6 +121,12 @@ describe('work that runs while a lock is held', () => {
     expect(await work.run).toMatchObject({ ...DONE, loss: null, token: String(Number(czxid)), wasRevoked: false });
     expect(work.messages).toEqual(['guard', 'started', 'over']);
     expect(work.calls).toEqual([]);
+  });
+
+  it("keeps the error of the watchdog's listing after a loss", async () => {
+    const work = await running({ uncertainty: 'ps timed out' });
+    world.server.remove(work.acquired.node);
+    expect(await work.run).toMatchObject({ loss: 'removed', uncertainty: 'ps timed out' });
   });
 
   it.each([

@@ -1,8 +1,8 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { containerProcesses } from '../../../src/runtime/process/container-processes.js';
 import { procTable } from '../../../src/runtime/process/proc-table.js';
 import { isAlive, isRunning, processEnds } from '../../../src/runtime/process/process-end.js';
@@ -11,6 +11,7 @@ import type { ProcessTable } from '../../../src/runtime/process/process-info.js'
 import { hasProc } from '../../../src/runtime/process/process-table.js';
 import { INDEPENDENT, ProcessTree } from '../../../src/runtime/process/process-tree.js';
 import { psTable } from '../../../src/runtime/process/ps-table.js';
+import { later, thisMoment } from '../../../src/runtime/text/moment.js';
 import { PS_WITHOUT_ENVIRONMENTS } from '../../support/machines/like-macos.js';
 
 type Source = readonly [string, ProcessTable];
@@ -50,6 +51,14 @@ async function start(script: string, env: NodeJS.ProcessEnv = process.env): Prom
 
 const expectEnd = (...pids: number[]): Promise<void> => expect.poll(() => pids.filter(isAlive), POLL).toEqual([]);
 const pidsOf = (tree: ProcessTree): Set<number> => new Set(tree.list().map(({ pid }) => pid));
+const isStopped = (pid: number): boolean =>
+  execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).includes('T');
+
+/** Makes the tree remember an earlier member that had the same id as a running process. */
+function rememberListed(tree: ProcessTree, pid: number, ageMs: number): void {
+  const member = { pid, group: pid, startedAt: 'earlier', listedAt: later(thisMoment(), -ageMs) };
+  tree.remember({ members: [member], uncertainty: null });
+}
 
 describe.each(MARK_SOURCES)('the mark of a process tree, read from %s,', (_, table) => {
   it('identifies members that have left the group or also belong to a nested tree', async () => {
@@ -101,12 +110,28 @@ describe.each([...MARK_SOURCES, WITHOUT_ENVIRONMENTS])('with %s,', (_, table) =>
   });
 
   it('a child is killed although SIGTERM has ended its parent', async () => {
-    const { tree, child, pids } = await startTree('env -i /bin/sleep 60 & echo $!; wait', false);
+    const { tree, child, pids } = await startTree(
+      `env -i /bin/sh -c 'trap "" TERM; echo $$; exec /bin/sleep 60' & wait`,
+      false,
+    );
     tree.terminate();
     expect(await once(child, 'exit')).toEqual([null, 'SIGTERM']);
     expect(pidsOf(tree)).toEqual(new Set(pids));
     tree.kill();
     await expectEnd(...pids);
+  });
+
+  it.each([true, false])('each member gets one SIGTERM (own group: %s)', async (hasOwnGroup) => {
+    const script = `${SETSID} sh -c 'sleep 60 & echo $$ $!; wait' & wait`;
+    const { tree, pid, pids } = await startTree(`sleep 60 & ${script}`, hasOwnGroup);
+    const members = tree.list();
+    const kill = vi.spyOn(process, 'kill');
+    onTestFinished(() => kill.mockRestore());
+    tree.terminate();
+    const targets = kill.mock.calls.filter(([, signal]) => signal === 'SIGTERM').map(([target]) => target);
+    const counts = members.map((one) => targets.filter((target) => target === one.pid || target === -one.group).length);
+    expect(counts).toEqual([1, 1, 1, 1]);
+    await expectEnd(pid, ...pids);
   });
 
   it('a script that keeps starting processes leaves none behind', async () => {
@@ -119,7 +144,7 @@ describe.each([...MARK_SOURCES, WITHOUT_ENVIRONMENTS])('with %s,', (_, table) =>
   it('a process that has reused the id of a member is left alone', async () => {
     const { pid } = await start('echo $$; exec sleep 60');
     const tree = new ProcessTree(randomUUID(), table);
-    tree.remember([{ pid, startedAt: 'earlier' }]);
+    rememberListed(tree, pid, 0);
     expect(tree.list()).toEqual([]);
     expect(isRunning({ pid, startedAt: 'earlier' }, table)).toBe(false);
     expect(isRunning({ pid, startedAt: table.find(pid)?.startedAt ?? '' }, table)).toBe(true);
@@ -148,6 +173,59 @@ describe.each([...MARK_SOURCES, WITHOUT_ENVIRONMENTS])('with %s,', (_, table) =>
   it('a listing since a new process includes its descendants', async () => {
     const { tree, pid, pids } = await startTree(`${SETSID} sleep 60 & echo $!; wait`, true);
     expect(new Set(tree.list({ since: pid }).map((one) => one.pid))).toEqual(new Set([pid, ...pids]));
+  });
+});
+
+describe('if ps is slow or fails at the end,', () => {
+  const [, table] = WITHOUT_ENVIRONMENTS;
+
+  /** Starts a command that shares its group, and lists its child once. `beforeList` runs before each later listing. */
+  async function startListed(beforeList: (child: number) => void) {
+    const { pid, pids } = await start('sleep 60 & echo $!; wait');
+    const child = pids[0] ?? expect.fail('No process id was printed');
+    const list = vi.fn<ProcessTable['list']>(() => table.list());
+    const tree = new ProcessTree(randomUUID(), { ...table, list });
+    tree.setCommand({ pid, hasOwnGroup: false });
+    tree.list();
+    list.mockImplementation(() => {
+      beforeList(child);
+      return table.list();
+    });
+    return { tree, child };
+  }
+
+  it('a known child is stopped before zkd waits for ps', async () => {
+    const states: boolean[] = [];
+    const { tree, child } = await startListed((pid) => states.push(isStopped(pid)));
+    tree.kill();
+    expect(states[0]).toBe(true);
+    await expectEnd(child);
+  });
+
+  it.each(['terminate', 'kill'] as const)('%s ends a known child, and keeps the error', async (method) => {
+    const { tree, child } = await startListed(() => BROKEN.list());
+    tree[method]();
+    await expectEnd(child);
+    expect(tree.uncertainty).toBe('ps exited with 1');
+  });
+
+  it('a process that has reused the id of a member is continued and not killed', async () => {
+    const { pid, child } = await start('echo $$; exec sleep 60');
+    const tree = new ProcessTree(randomUUID(), table);
+    rememberListed(tree, pid, 0);
+    tree.kill();
+    child.kill('SIGTERM');
+    expect(await once(child, 'exit')).toEqual([null, 'SIGTERM']);
+  });
+
+  it('an id from an old listing gets no signal', async () => {
+    const { pid, child } = await start('echo $$; exec sleep 60');
+    const tree = new ProcessTree(randomUUID(), BROKEN);
+    rememberListed(tree, pid, 60_000);
+    tree.terminate();
+    tree.kill();
+    child.kill('SIGUSR2');
+    expect(await once(child, 'exit')).toEqual([null, 'SIGUSR2']);
   });
 });
 

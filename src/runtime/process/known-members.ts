@@ -1,0 +1,49 @@
+/** The members of a process tree that earlier listings have shown. */
+import { elapsedMs, thisMoment, type Moment } from '../text/moment.js';
+import { isIdInUse } from './process-end.js';
+import type { ProcessIdentity } from './process-info.js';
+
+/**
+ * How long after a listing its process ids may be signalled without another check. This covers a ps that fails
+ * throughout the grace period. The longer it is, the likelier an id has passed to an unrelated process.
+ */
+const RECENT_MS = 15_000;
+
+export interface KnownMember extends ProcessIdentity {
+  readonly group: number;
+  readonly listedAt: Moment;
+}
+
+export class KnownMembers {
+  readonly #byPid = new Map<number, KnownMember>();
+
+  get all(): KnownMember[] {
+    return [...this.#byPid.values()];
+  }
+
+  /** The members that were listed so recently that their ids can be trusted. */
+  get recent(): KnownMember[] {
+    const now = thisMoment();
+    return this.all.filter(({ listedAt }) => elapsedMs(listedAt, now) <= RECENT_MS);
+  }
+
+  has({ pid, startedAt }: ProcessIdentity): boolean {
+    return this.#byPid.get(pid)?.startedAt === startedAt;
+  }
+
+  add(members: readonly KnownMember[]): void {
+    for (const member of members) this.#byPid.set(member.pid, member);
+    this.forgetEnded();
+  }
+
+  clear(): void {
+    this.#byPid.clear();
+  }
+
+  /** Removes the members whose ids are free, before the system assigns them again. This needs no listing. */
+  forgetEnded(): void {
+    for (const pid of this.#byPid.keys()) {
+      if (!isIdInUse(pid)) this.#byPid.delete(pid);
+    }
+  }
+}
