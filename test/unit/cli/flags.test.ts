@@ -1,25 +1,8 @@
 /** Every command keeps the rules of the contract for flags, help and examples. */
 import { describe, expect, it } from 'vitest';
-import { otherServersFlags } from '../../../src/cli/flags/other-servers.js';
 import { flagsOf, loadCommands, type CommandClass } from '../../support/commands.js';
 
 const commands = [...(await loadCommands())];
-const FILES = ['backup', 'from-dir', 'from-volume', 'from-container'];
-/** Flags without a variable: they name a moment or a source of data, or their variable was released for another use. */
-const FOR_ONE_CALL: Readonly<Record<string, readonly string[]>> = {
-  'cluster:user:add': ['out'],
-  'cluster:status': Object.keys(otherServersFlags),
-  'cluster:wait': Object.keys(otherServersFlags),
-  'cluster:fault': ['for', 'container'],
-  'cluster:drill': ['hold'],
-  'cluster:trace': ['since', 'from-dir'],
-  'containers:rollout': ['image', 'pull'],
-  doctor: ['output'],
-  ui: ['port', 'registry'],
-  'cluster:restore': ['before', 'from-cluster', 'from-container', 'swarm', 'spread'],
-  'znode:history': ['since', 'until', ...FILES],
-  'znode:restore': ['before', ...FILES],
-};
 const CONSENTS = ['rebuild', 'yes', 'force', 'volumes', 'prune', 'accept-data-loss', 'json', 'watch', 'replace-host'];
 
 /**
@@ -57,14 +40,10 @@ it('finds the commands of this issue', () => {
 describe.each(commands)('%s', (id, command) => {
   const flags = Object.entries(flagsOf(command));
 
-  it('has a variable ZKD_<FLAG> for every flag that sets a value', () => {
-    for (const [name, { type, env, allowNo }] of flags) {
-      const sets = (type === 'option' || allowNo === true) && !CONSENTS.includes(name);
-      const variable = `ZKD_${name.toUpperCase().replaceAll('-', '_')}`;
-      if (FOR_ONE_CALL[id]?.includes(name)) expect(env).toBeUndefined();
-      else if (sets) expect(env, `--${name}`).toBe(variable);
-      else expect([undefined, variable], `--${name}`).toContain(env);
-    }
+  // Which flags have a variable at all is frozen: test/commands/released-surface.test.ts.
+  it('names the variable of a flag ZKD_<FLAG>', () => {
+    for (const [name, { env }] of flags)
+      expect([undefined, `ZKD_${name.toUpperCase().replaceAll('-', '_')}`], `--${name}`).toContain(env);
   });
 
   it('has no variable for a flag that is a consent', () => {
