@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { until, useWriters } from '../support/clients/curator-writer.js';
 import { buildOwnImage } from '../support/own-image.js';
+import { killUp, nth } from '../support/stories/killed-up.js';
 import { docker, IMAGE, keep, status, succeed, up, useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
 
@@ -58,6 +59,24 @@ it.each(['--size 3', '--size 1', '--size 1 --growable', '--size 2 --observers 1'
   },
 );
 
+it.each(['--alias=zookeeper', '--secure'])(
+  'members that restart in the middle of a killed up %s keep their client ports',
+  async (change) => {
+    const { cluster } = await up(ensembles.name(), '--image', IMAGE, ...SMALL);
+    const { name } = cluster;
+    await keep(cluster, '/kept', 'hello');
+    // The next step drops the client parts in both cases.
+    if (change === '--secure') await up(name, '--secure', '--allow-plain', '--yes');
+    const secondStep = nth(2, /^POST \/containers\/create\?name=\S+-roll/);
+    expect(await killUp(name, secondStep, [change, '--yes', '--timeout', '120s'])).toBeDefined();
+    await docker('restart', ...cluster.members.map(({ container }) => container));
+    await succeed(['cluster', 'wait', name, '--for', 'ready', '--timeout', '60s']);
+    await up(name, change, '--yes');
+    expect(await status(name)).toMatchObject({ healthy: true, warnings: [] });
+    expect((await zkd(['znode', 'get', '/kept', '--cluster', name])).stdout).toBe('hello');
+  },
+);
+
 it('an alias survives other ports, a restore and a rescue, and is in the certificates of secure members', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-alias-'));
   ensembles.later(() => rm(folder, { recursive: true }));
@@ -74,7 +93,7 @@ it('an alias survives other ports, a restore and a rescue, and is in the certifi
   await expectAliasServes(name);
 
   await succeed(['cluster', 'rm', name, '--member', '2', '--member', '3', '--force', '--volumes']);
-  await succeed(['cluster', 'rescue', name, '--accept-data-loss', '--timeout', '180s']);
+  await succeed(['cluster', 'rescue', name, '--yes', '--timeout', '180s']);
   await expectAliasServes(name);
 
   await up(name, '--secure', '--yes');

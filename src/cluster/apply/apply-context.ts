@@ -45,7 +45,12 @@ export interface DataWaits {
   awaitAnswer(members: readonly WantedMember[]): Promise<void>;
 }
 
-export type ApplyContext = ApplyRequest & { readonly made: Made; readonly placement: Placement };
+export interface ApplyContext extends ApplyRequest {
+  readonly made: Made;
+  readonly placement: Placement;
+  /** Prints a warning, unless another member has already caused the same one. */
+  readonly warnOnce: (text: string) => void;
+}
 
 /** State shared by all operations of one run. */
 export interface Shared {

@@ -24,7 +24,12 @@ const CONFIGURING: readonly Operation['kind'][] = ['configure-member', 'roll-mem
  */
 export async function applyPlan(request: ApplyRequest): Promise<void> {
   const placement = placementOf(request.engine, request.plan.record.settings);
-  const context = { ...request, placement, made: request.made ?? { containers: [], networks: [] } };
+  const warned = new Set<string>();
+  const warnOnce = (text: string): void => {
+    if (!warned.has(text)) request.observer.caution(text);
+    warned.add(text);
+  };
+  const context = { ...request, placement, warnOnce, made: request.made ?? { containers: [], networks: [] } };
   const { plan, observed, engine, signal } = context;
   const toReplace = new Set(
     plan.operations.flatMap((operation) => (operation.kind === 'replace-member' ? [operation.member.id] : [])),

@@ -84,12 +84,18 @@ export async function dropClientParts(
   const { members } = (await context.rollingSteps.awaitAll()).ensemble;
   const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
   if (!listed || ![...listed.values()].some((line) => line.includes(';'))) return;
+  await Promise.all(members.map(({ observed }) => observed && pinPort(observed, context.placement)));
   const refusal = await askMember(member, { action: 'add', members: [], listed, version }, context);
   if (refusal)
     throw new ZkdError('failure', `The client addresses cannot be removed from the server list: ${refusal.why}`, {
       suggestions: [`zkd cluster up ${context.record.cluster}`],
       details: { member: member.id },
     });
+}
+
+async function pinPort({ id, container }: ObservedMember, { pinClientPort }: Placement): Promise<void> {
+  const own = readRecord(container.labels);
+  if (own && !omitsClientParts(own)) await pinClientPort?.(container.id, internalPortOf(own, id));
 }
 
 export interface ServerListWaits {

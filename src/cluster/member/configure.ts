@@ -19,10 +19,17 @@ import {
   ZOO_CFG,
   zooCfgFiles,
 } from './files.js';
-import { hasImageConf, imageConfFiles } from './image-conf.js';
+import { hasImageConf, planImageConf, type ImageConfUpdate } from './image-conf.js';
 import { readImageConf, type ConfContents } from './read-image-conf.js';
 import { type Secrets } from './secrets.js';
-import { checkConfiguration, formatZooCfg, parseProperties, serverSettings, updateZooCfg } from './zoo-cfg.js';
+import {
+  checkConfiguration,
+  formatZooCfg,
+  parseProperties,
+  serverSettings,
+  updateZooCfg,
+  withClientPort,
+} from './zoo-cfg.js';
 import { MYID } from '../model/names.js';
 
 export interface ConfigureRequest {
@@ -33,6 +40,8 @@ export interface ConfigureRequest {
   readonly secrets: Secrets;
   /** The member's volumes are new, so there is nothing to read. */
   readonly isNew: boolean;
+  /** Gets the warnings about the files that the member receives from its image. */
+  readonly warn?: (text: string) => void;
 }
 
 /**
@@ -56,6 +65,7 @@ export async function configureMember(engine: Engine, request: ConfigureRequest)
       ...(found.update.changed.length > 0 ? found.updateFiles : []),
     ];
     if (files.length > 0) await engine.writeFiles(containerId, files);
+    for (const warning of found.imageWarnings) request.warn?.(warning);
     return found.edited;
   }
   // The member has never run: its configuration is missing, incomplete, or has another zkd's credential.
@@ -78,15 +88,28 @@ export async function configureMember(engine: Engine, request: ConfigureRequest)
 /** Writes all files of a first start, and replaces those that the member has. */
 export async function writeMemberFiles(engine: Engine, request: Omit<ConfigureRequest, 'isNew'>): Promise<void> {
   const { containerId, member, members, record, secrets } = request;
-  const ofImage = imageConfFiles((await readImageConf(engine, record)) ?? new Map(), new Map(), record);
+  const { files: ofImage } = planImageConf((await readImageConf(engine, record)) ?? new Map(), new Map(), record);
   await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, ofImage));
 }
 
+/**
+ * Adds a running member's port to its own zoo.cfg. Without that, it would have no client port after a restart between
+ * the moment when the server list loses its client parts and the member's replacement.
+ */
+export async function pinClientPort(engine: Engine, containerId: string, port: number): Promise<void> {
+  const folder = await engine.readFiles(containerId, posix.dirname(ZOO_CFG));
+  const zooCfg = folder.get(ZOO_CFG)?.toString('utf8');
+  const written = folder.get(WRITTEN_ZOO_CFG)?.toString('utf8');
+  if (zooCfg === undefined || written === undefined) return;
+  await engine.writeFiles(containerId, zooCfgFiles(withClientPort(zooCfg, port), withClientPort(written, port)));
+}
+
 /** Returns the files that a member needs because it runs another image than before. */
-async function dueImageConf(engine: Engine, present: ConfContents, record: EnsembleRecord): Promise<FileEntry[]> {
-  if (hasImageConf(present, record)) return [];
+async function dueImageConf(engine: Engine, present: ConfContents, record: EnsembleRecord): Promise<ImageConfUpdate> {
+  const nothing = { files: [], warnings: [] };
+  if (hasImageConf(present, record)) return nothing;
   const ofImage = await readImageConf(engine, record);
-  return ofImage ? imageConfFiles(ofImage, present, record) : [];
+  return ofImage ? planImageConf(ofImage, present, record) : nothing;
 }
 
 /**
@@ -128,14 +151,16 @@ async function lookAt(
     { zooCfg: zooCfg && update.text, myid },
     { id: member.id, settings: serverSettings(record, member), credential },
   );
+  const ofImage = await dueImageConf(engine, folder, record);
   return {
     ...check,
+    imageWarnings: ofImage.warnings,
     zooCfg,
     update,
     updateFiles: zooCfgFiles(update.text, wanted),
     /** The user may edit `java.security`, which earlier releases did not write. */
     dueFiles: [
-      ...(await dueImageConf(engine, folder, record)),
+      ...ofImage.files,
       ...files.filter(({ path }) => path !== JAVA_SECURITY || !folder.has(path)),
       ...(omitsClientParts(record) ? listsWithoutClientParts(folder) : []),
     ],

@@ -17,6 +17,9 @@ import type { ConfContents } from './read-image-conf.js';
 const CONF = volumeTarget('conf');
 const COPIED_LIST = `${CONF}/zkd-image-files`;
 const LIST_VERSION = 1;
+const EMPTY = Buffer.alloc(0);
+/** zkServer.sh runs these before it starts Java. */
+const START_SCRIPTS = [`${CONF}/java.env`, `${CONF}/zookeeper-env.sh`];
 
 interface CopiedList {
   readonly version: number;
@@ -35,6 +38,10 @@ function isManaged(path: string, { security }: EnsembleRecord): boolean {
   return security !== undefined && Object.values<string>(TLS_FILE).includes(path);
 }
 
+/** Returns whether a file overwrites the variable that has zkd's Java options, instead of appending to it. */
+const replacesJavaOptions = (path: string, content: Buffer): boolean =>
+  START_SCRIPTS.includes(path) && /^[^#\n]*\bSERVER_JVMFLAGS=(?!.*\$\{?SERVER_JVMFLAGS)/m.test(content.toString());
+
 const readList = (present: ConfContents): Partial<CopiedList> => storedFields(present.get(COPIED_LIST) ?? '') ?? {};
 
 /** Returns whether a member has the files of this image already. A list of a newer zkd is left alone. */
@@ -43,23 +50,38 @@ export function hasImageConf(present: ConfContents, { image }: EnsembleRecord): 
   return version !== LIST_VERSION || copiedFrom === image.id;
 }
 
+export interface ImageConfUpdate {
+  readonly files: readonly FileEntry[];
+  readonly warnings: readonly string[];
+}
+
 /** Returns what has to be written into a member's /conf, which now has the files `present`. */
-export function imageConfFiles(ofImage: ConfContents, present: ConfContents, record: EnsembleRecord): FileEntry[] {
-  const desired = new Map([...DEFAULT_LOGGING, ...ofImage]);
+export function planImageConf(ofImage: ConfContents, present: ConfContents, record: EnsembleRecord): ImageConfUpdate {
+  const usable = [...ofImage].filter(([path, content]) => !replacesJavaOptions(path, content));
+  const desired = new Map([...DEFAULT_LOGGING, ...usable]);
   // Earlier releases wrote only the logging configuration, and no list.
   const copied = readList(present).files ?? digestsOf(DEFAULT_LOGGING);
-  // An engine cannot delete a file of a stopped container, so a file of the previous image is emptied.
-  const obsolete = Object.keys(copied).filter((path) => !desired.has(path) && present.has(path));
-  const contents = [...desired, ...obsolete.map((path) => [path, Buffer.alloc(0)] as const)];
-  const isEdited = (path: string): boolean => {
-    const content = present.get(path);
-    return content !== undefined && content.length > 0 && digestOf(content) !== copied[path];
-  };
-  const files = contents
-    .filter(([path]) => !isManaged(path, record) && !isEdited(path))
-    .map(([path, content]) => privateFile(path, content));
+  const files: FileEntry[] = [];
+  const warnings = imageConfWarnings(ofImage, record);
+  for (const path of new Set([...desired.keys(), ...Object.keys(copied)])) {
+    if (isManaged(path, record)) continue;
+    const content = desired.get(path);
+    const old = present.get(path) ?? EMPTY;
+    if (old.length > 0 && digestOf(old) !== copied[path]) {
+      const isUpdate = content !== undefined && ![copied[path], digestOf(old)].includes(digestOf(content));
+      if (isUpdate)
+        warnings.push(`${path} was edited in a member, so the one of ${record.image.used} is not used there`);
+    } else if (content) {
+      files.push(privateFile(path, content));
+    } else if (old.length > 0) {
+      // An engine cannot delete a file of a stopped container.
+      files.push(privateFile(path, EMPTY));
+      warnings.push(`${path} is emptied in the members, because image ${record.image.used} does not provide it`);
+    }
+  }
   const list: CopiedList = { version: LIST_VERSION, image: record.image.id, files: digestsOf(desired) };
-  return [...foldersOf(files).map(directory), ...files, privateFile(COPIED_LIST, JSON.stringify(list))];
+  const listFile = privateFile(COPIED_LIST, JSON.stringify(list));
+  return { files: [...foldersOf(files).map(directory), ...files, listFile], warnings };
 }
 
 /** Only the server reads these files, and they may contain passwords. */
@@ -74,6 +96,8 @@ function foldersOf(files: readonly FileEntry[]): string[] {
   return [...folders].sort();
 }
 
+const KEEP_JAVA_OPTIONS = 'append to $SERVER_JVMFLAGS there, or use --java-options';
+
 /** Returns warnings about files of the image that members do not get, or that hide lines that zkd reads. */
 export function imageConfWarnings(ofImage: ConfContents, record: EnsembleRecord): string[] {
   const image = record.image.used;
@@ -82,6 +106,12 @@ export function imageConfWarnings(ofImage: ConfContents, record: EnsembleRecord)
       const advice = path === ZOO_CFG ? '; pass its settings with --set' : '';
       return [`${path} of image ${image} is not used, because zkd manages that file${advice}`];
     }
+    if (replacesJavaOptions(path, content)) {
+      const result = record.hosts ? "members lose zkd's Java options" : 'members do not get that file';
+      return [`${path} of image ${image} overwrites SERVER_JVMFLAGS, so ${result}; ${KEEP_JAVA_OPTIONS}`];
+    }
+    if (START_SCRIPTS.includes(path) && /^[^#\n]*(-Xmx|ZK_SERVER_HEAP=)/m.test(content.toString()))
+      return [`${path} of image ${image} sets the heap size, which overrides --heap but not the memory limit`];
     const hidden = findHiddenLogging(path, content);
     if (hidden === undefined) return [];
     return [`${path} of image ${image} ${hidden}, so "zkd cluster trace" cannot show elections`];

@@ -23,6 +23,7 @@ const COMMON_WORDS = ['ruok', 'stat', 'envi'];
 /** `wchc` lists watches, and zkd uses it only on request. */
 const WHITELISTED_WORDS = [...CHEAP_WORDS, 'wchc', ...COMMON_WORDS];
 const DIGEST_KEY = 'DigestAuthenticationProvider.superDigest';
+const PORT_KEY = 'clientPort';
 const WORDS_KEY = '4lw.commands.whitelist';
 
 /**
@@ -103,7 +104,7 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     [WORDS_KEY, whitelist(settings.set[WORDS_KEY])],
     [DIGEST_KEY, superDigest(credential, digestAlgorithm(settings.set))],
     // Without an alias, the plain port is in the member's line of the server list.
-    ...(hasAlias(settings) && !isTlsOnly(settings) ? [['clientPort', String(settings.internalPort)] as const] : []),
+    ...(hasAlias(settings) && !isTlsOnly(settings) ? [[PORT_KEY, String(settings.internalPort)] as const] : []),
     ...Object.entries(settings.security ? tlsSettings(settings.security, settings.internalPort) : {}),
     ...Object.entries(settings.set).filter(([key]) => key !== WORDS_KEY && !isJavaProperty(key)),
   ]);
@@ -158,8 +159,10 @@ export function updateZooCfg(
 ): { readonly text: string; readonly changed: readonly string[] } {
   const [found, last, next] = [parseProperties(text), parseProperties(written), parseProperties(wanted)];
   const isMovedAway = (key: string): boolean => key.startsWith('server.') && !found.has(key);
+  // ZooKeeper itself removes the port while the server list names one, so its absence is not a manual edit.
+  const isEdited = (key: string): boolean => key !== PORT_KEY && found.get(key) !== last.get(key);
   const changed = [...new Set([...last.keys(), ...next.keys()])].filter(
-    (key) => found.get(key) === last.get(key) && last.get(key) !== next.get(key) && !isMovedAway(key),
+    (key) => !isEdited(key) && found.get(key) !== next.get(key) && !isMovedAway(key),
   );
   const kept = text.split(/\r?\n/).filter((line) => {
     const key = KEY_OF_LINE.exec(line)?.[1];
@@ -167,6 +170,12 @@ export function updateZooCfg(
   });
   const added = changed.flatMap((key) => (next.has(key) ? [formatProperty([key, next.get(key) ?? ''])] : []));
   return { text: `${[...kept, ...added].join('\n')}\n`, changed };
+}
+
+/** Returns zoo.cfg with this plain client port. */
+export function withClientPort(text: string, port: number): string {
+  const others = text.split(/\r?\n/).filter((line) => line !== '' && KEY_OF_LINE.exec(line)?.[1] !== PORT_KEY);
+  return `${[...others, `${PORT_KEY}=${port}`].join('\n')}\n`;
 }
 
 /** Problems of a member's configuration. */

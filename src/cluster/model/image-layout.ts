@@ -19,11 +19,15 @@ const IGNORED_VARIABLES: Readonly<Record<string, string>> = {
   ZOO_4LW_COMMANDS_WHITELIST: '--set 4lw.commands.whitelist=WORDS',
 };
 
-/** Returns a warning for each variable that the author of an image has set, and that members do not use. */
-export const ignoredVariables = (reference: string, { env = {} }: ImageSummary): string[] =>
-  Object.entries(IGNORED_VARIABLES)
+/** Returns a warning for each variable of an image that members do not use, or that overrides a setting. */
+export function variableWarnings(reference: string, { env = {} }: ImageSummary): string[] {
+  const warnings = Object.entries(IGNORED_VARIABLES)
     .filter(([variable]) => env[variable])
     .map(([variable, flag]) => `${variable} of image ${reference} has no effect in a member; use ${flag} instead`);
+  if (env['JVMFLAGS']?.includes('-Xmx'))
+    warnings.push(`JVMFLAGS of image ${reference} sets the heap size, which overrides --heap but not the memory limit`);
+  return warnings;
+}
 
 /**
  * Returns a warning if nothing in the image's settings mentions ZooKeeper, or null. Throws `usage` for an image that is

@@ -1,6 +1,6 @@
 /** Members as containers of one engine, each with a port of its own. zkd writes their files itself. */
 import type { Engine } from '../../engine/index.js';
-import { configureMember, isConfigured, writeMemberFiles } from '../member/configure.js';
+import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
 import { memberContainer } from '../member/container-spec.js';
 import { CREDENTIAL_FILE, credentialFrom, keysFrom } from '../member/secrets.js';
 import { firstPort, memberIds, serversKnownTo } from '../model/members.js';
@@ -47,6 +47,7 @@ export const onOneEngine = (engine: Engine): Placement => ({
     keys: keysFrom(engine, record, containers),
   }),
   configure: (request) => configureMember(engine, request),
+  pinClientPort: (containerId, port) => pinClientPort(engine, containerId, port),
   isConfigured: (request) => isConfigured(engine, request),
   writeFiles: (request) =>
     writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }),

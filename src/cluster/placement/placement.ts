@@ -89,6 +89,8 @@ export interface Placement {
   removeKeys?(record: EnsembleRecord): Promise<void>;
   /** Makes sure that a stopped member can start. Returns the keys of its configuration that were edited by hand. */
   configure(request: ConfigureRequest): Promise<readonly string[]>;
+  /** Set if zkd can write a running member's files. Makes it keep its port without a client part in the server list. */
+  readonly pinClientPort?: (containerId: string, port: number) => Promise<void>;
   /** Whether `configure` would have nothing to do. */
   isConfigured(request: ConfigureRequest): Promise<boolean>;
   /** Gives a stopped member the files of a first start, whatever it has. */

@@ -166,7 +166,7 @@ describe('the first alias of a running ensemble', () => {
     expect(change).toBeGreaterThan(10);
   });
 
-  it('leaves members that it has not replaced yet on their old port, also after a restart', async () => {
+  it('leaves members that it has not replaced yet on their old port, also after a crash or a restart', async () => {
     const world = await worldWith({});
     let steps = 0;
     const failing = addAliasThrough(world, ({ method, args }) => {
@@ -174,6 +174,8 @@ describe('the first alias of a running ensemble', () => {
       if (steps === 2) throw new Error('The engine has failed');
     });
     await expect(failing).rejects.toThrow('The engine has failed');
+    for (const id of [2, 3]) await world.engine.restartContainer(`zkd-zk-${id}`, { timeoutMs });
+    expect((await statusOf(world)).healthy).toBe(true);
     await world.restart({ timeoutMs });
     expect((await statusOf(world)).cluster).toMatchObject({
       internalConnect: 'zkd-zk-1:2181,zkd-zk-2:3001,zkd-zk-3:3002',

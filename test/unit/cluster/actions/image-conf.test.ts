@@ -45,17 +45,23 @@ describe("the files in an image's /conf", () => {
     const contents = await Promise.all(['a', 'b', 'c', 'java.env'].map((name) => read(world, `/conf/${name}`)));
     expect(contents).toEqual(['2', 'by hand', '2', '']);
     expect(await read(world, '/conf/b', 2)).toBe('2');
+    expect(warningsOf(world).sort()).toEqual([
+      expect.stringContaining('/conf/b was edited in a member'),
+      expect.stringContaining('/conf/java.env is emptied'),
+    ]);
     expect(await read(world, '/conf/logback.xml')).toContain('<root level="INFO">');
   });
 
   it('reach a member of an earlier release at its next start, not before', async () => {
     const world = createWorld();
-    await runImage(world, 'own:1', { '/conf/jaas.conf': 'one' });
+    await runImage(world, 'own:1', { '/conf/jaas.conf': 'one', '/conf/zoo.cfg': 'theirs' });
+    world.said.length = 0;
     for (const path of ['/conf/jaas.conf', '/conf/zkd-image-files'])
       world.engine.container('zkd-zk-1').files.delete(path);
     expect((await world.up()).changed).toBe(false);
     expect(await read(world, '/conf/jaas.conf')).toBeUndefined();
     await world.restart({ timeoutMs: 20_000 });
+    expect(warningsOf(world)).toEqual([expect.stringContaining('/conf/zoo.cfg')]);
     expect(await read(world, '/conf/jaas.conf')).toBe('one');
   });
 
@@ -85,13 +91,25 @@ describe("the files in an image's /conf", () => {
     expect(await read(world, '/conf/ca.pem')).toContain('BEGIN CERTIFICATE');
   });
 
+  it.each([
+    ['export SERVER_JVMFLAGS="-Da=b"', false, ['overwrites SERVER_JVMFLAGS']],
+    ['SERVER_JVMFLAGS="${SERVER_JVMFLAGS} -Da=b"\n# SERVER_JVMFLAGS=-Xmx1g', true, []],
+    ['JVMFLAGS=-Xmx2g', true, ['overrides --heap']],
+  ])("keep zkd's Java options if java.env has %j", async (content, isCopied, warnings) => {
+    const world = createWorld();
+    await runImage(world, 'own:1', { '/conf/java.env': content });
+    expect(await read(world, '/conf/java.env')).toBe(isCopied ? content : undefined);
+    expect(warningsOf(world)).toEqual(warnings.map((text): unknown => expect.stringContaining(text)));
+  });
+
   it('cause a warning if their log level hides elections, as do variables that zkd replaces', async () => {
     const world = createWorld();
     const files = { '/conf/logback.xml': logback(`${CONSOLE}<root level="warn"/>`) };
-    await runImage(world, 'own:1', files, { SERVER_JVMFLAGS: '-Dpassword=secret' });
+    await runImage(world, 'own:1', files, { SERVER_JVMFLAGS: '-Dpassword=secret', JVMFLAGS: '-Xmx900m' });
     expect(warningsOf(world)).toEqual([
       expect.stringMatching(/logback\.xml .* WARN, so "zkd cluster trace"/),
       'caution: SERVER_JVMFLAGS of image own:1 has no effect in a member; use --java-options instead',
+      expect.stringMatching(/^caution: JVMFLAGS .* overrides --heap/),
     ]);
   });
 });
