@@ -86,6 +86,8 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       throw new ZkdError('usage', `Two ensembles are named: "${typed}" and "${file.name}" in ${flags.file}`);
     }
     const name = said ?? file.name ?? usualName;
+    if (file.name !== undefined && file.name !== name)
+      this.caution(`ZKD_CLUSTER selects ensemble "${name}", so the name "${file.name}" in ${flags.file} is ignored`);
     this.implyTarget('cluster', name);
     const given = givenSettings(flags, file.given);
     await this.warnIfContainerName(name, flags);

@@ -7,7 +7,7 @@ import type { Resize } from '../plan/prepare-resize.js';
 
 const suggestions = ['The same command with --yes'];
 const meaning = (name: string, questions: readonly string[]): string =>
-  `This change of ensemble "${name}" means ${questions.join('; ')}`;
+  `This change of ensemble "${name}" means ${questions.join('. It also means ')}`;
 
 export async function agree(name: string, questions: readonly string[], consent: Consent): Promise<void> {
   if (questions.length === 0) return;

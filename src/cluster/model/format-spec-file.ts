@@ -35,13 +35,16 @@ export async function formatSpecFile({ name, settings, zooCfg }: Described): Pro
     if (key === 'set' || (settings[key] === null && OMITTED_IF_NULL.includes(key))) continue;
     const line = await formatField(fileKeyOf(key), fileValueOf(key, settings));
     const isDefaultMemory = key === 'memoryBytes' && settings.memoryBytes === null;
-    lines.push(isDefaultMemory ? `${line} # ${formatSetting(key, null)}` : line);
+    lines.push(isDefaultMemory ? `${line} # the limit is ${formatSetting(key, null)}` : line);
   }
   const entries = await Promise.all(Object.entries(settings.set).map(([key, value]) => formatField(key, value, 'set')));
   lines.push(entries.every((entry) => entry.startsWith('#')) ? 'set: {}' : 'set:');
   lines.push(...entries.map((entry) => `  ${entry}`));
   const others = Object.entries(zooCfg).filter(([key, value]) => settings.set[key] !== value);
-  lines.push('# zkd also writes these settings into zoo.cfg:', ...others.map(([key, value]) => `#   ${key}=${value}`));
+  lines.push(
+    '# When zkd starts a member, it also writes these settings into zoo.cfg:',
+    ...others.map(([key, value]) => `#   ${key}=${value}`),
+  );
   return { text: `${lines.join('\n')}\n`, rejected };
 }
 

@@ -75,6 +75,13 @@ describe('cluster inspect', () => {
     expect((await inspect(world)).stderr).toContain('a change of members 2, 3 is not finished');
   });
 
+  it('prints a file whose name ZKD_CLUSTER overrides, and up then warns', async () => {
+    const world = await worldWith({ size: 1 });
+    await writeFile(file, (await inspect(world)).stdout.replace('name: zk', 'name: second'));
+    const { stderr } = await runCommand('cluster:up', ['--file', file], world, { env: { ZKD_CLUSTER: 'zk' } });
+    expect(stderr).toContain('ZKD_CLUSTER selects ensemble "zk", so the name "second"');
+  });
+
   it('exits with 3 for an ensemble that does not exist', async () => {
     expect((await inspect(createWorld())).exitCode).toBe(3);
   });
