@@ -74,9 +74,9 @@ async function findOwn(engine: Engine, name: string, { service, registry }: UpRe
       suggestions,
       details: { reason: 'name-taken', container: name },
     });
-  if (!balancer) throw newerBalancer(container) ?? other('not a balancer of zkd', ['zkd lb up SERVICE --name NAME']);
+  if (!balancer) throw newerBalancer(container) ?? other('not a balancer of zkd', [`zkd lb up ${service} --name NAME`]);
   const { creation } = balancer;
-  const ways = [`zkd lb rm ${name} --force`, `zkd lb up SERVICE --name NAME`];
+  const ways = [`zkd lb rm ${name} --force`, `zkd lb up ${service} --name NAME`];
   if (creation.service !== service) throw other(`the balancer of service "${creation.service}"`, ways);
   if (creation.registry.id !== registry.id || creation.registry.root !== registry.root) {
     throw other(`a balancer of service "${service}" in another registry (${whereOf(creation)})`, ways);
