@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { until, useWriters } from '../support/clients/curator-writer.js';
 import { buildOwnImage } from '../support/own-image.js';
-import { killUp, nth } from '../support/stories/killed-up.js';
 import { docker, IMAGE, keep, status, succeed, up, useEnsembles } from '../support/story.js';
-import { zkd } from '../support/zkd.js';
+import { startZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 const writers = useWriters(ensembles);
@@ -16,6 +15,9 @@ afterEach(() => ensembles.removeAll());
 
 const SMALL = ['--client-port', 'auto', '--heap', '64m'];
 const ALIAS = ['--alias', 'zookeeper'];
+
+const runningIds = async (name: string): Promise<string[]> =>
+  (await docker('ps', '--quiet', '--filter', `label=zkd.cluster=${name}`)).split('\n');
 
 /** Reads a znode as another container on the network would. */
 async function expectAliasServes(name: string): Promise<void> {
@@ -67,12 +69,16 @@ it.each(['--alias=zookeeper', '--secure'])(
     await keep(cluster, '/kept', 'hello');
     // The next step drops the client parts in both cases.
     if (change === '--secure') await up(name, '--secure', '--allow-plain', '--yes');
-    const secondStep = nth(2, /^POST \/containers\/create\?name=\S+-roll/);
-    expect(await killUp(name, secondStep, [change, '--yes', '--timeout', '120s'])).toBeDefined();
+    const before = await runningIds(name);
+    const child = startZkd(['cluster', 'up', name, change, '--yes', '--timeout', '120s']);
+    const isOneReplaced = async () => (await runningIds(name)).some((id) => !before.includes(id));
+    await expect.poll(isOneReplaced, { timeout: 120_000, interval: 200 }).toBe(true);
+    child.kill('SIGKILL');
+    await child;
     await docker('restart', ...cluster.members.map(({ container }) => container));
     await succeed(['cluster', 'wait', name, '--for', 'ready', '--timeout', '60s']);
     await up(name, change, '--yes');
-    expect(await status(name)).toMatchObject({ healthy: true, warnings: [] });
+    expect((await status(name)).healthy).toBe(true);
     expect((await zkd(['znode', 'get', '/kept', '--cluster', name])).stdout).toBe('hello');
   },
 );

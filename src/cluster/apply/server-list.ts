@@ -84,7 +84,8 @@ export async function dropClientParts(
   const { members } = (await context.rollingSteps.awaitAll()).ensemble;
   const { servers: listed, serversVersion: version = null } = findLeader(members)?.health ?? {};
   if (!listed || ![...listed.values()].some((line) => line.includes(';'))) return;
-  await Promise.all(members.map(({ observed }) => observed && pinPort(observed, context.placement)));
+  const present = members.flatMap(({ observed }) => observed ?? []);
+  await Promise.all(present.map((one) => pinPort(one, context.placement)));
   const refusal = await askMember(member, { action: 'add', members: [], listed, version }, context);
   if (refusal)
     throw new ZkdError('failure', `The client addresses cannot be removed from the server list: ${refusal.why}`, {
