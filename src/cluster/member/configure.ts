@@ -85,10 +85,17 @@ export async function configureMember(engine: Engine, request: ConfigureRequest)
   return [];
 }
 
-/** Writes all files of a first start, and replaces those that the member has. */
-export async function writeMemberFiles(engine: Engine, request: Omit<ConfigureRequest, 'isNew'>): Promise<void> {
+/**
+ * Writes all files of a first start, and replaces those that the member has. Of the files in `present`, it keeps the
+ * image's files that were edited by hand.
+ */
+export async function writeMemberFiles(
+  engine: Engine,
+  request: Omit<ConfigureRequest, 'isNew'>,
+  present: ConfContents = new Map(),
+): Promise<void> {
   const { containerId, member, members, record, secrets } = request;
-  const { files: ofImage } = planImageConf((await readImageConf(engine, record)) ?? new Map(), new Map(), record);
+  const { files: ofImage } = planImageConf((await readImageConf(engine, record)) ?? new Map(), present, record);
   await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, ofImage));
 }
 

@@ -4,6 +4,7 @@ import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '
 import { memberContainer } from '../member/container-spec.js';
 import { CREDENTIAL_FILE, credentialFrom, keysFrom } from '../member/secrets.js';
 import { firstPort, memberIds, serversKnownTo } from '../model/members.js';
+import { volumeTarget } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { recordInUse } from '../observe/view.js';
 import type { Placement } from './placement.js';
@@ -52,7 +53,10 @@ export const onOneEngine = (engine: Engine): Placement => ({
   writeFiles: (request) =>
     writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }),
 
-  forgetServers: (request) => onOneEngine(engine).writeFiles(request),
+  async forgetServers(request) {
+    const present = await engine.readFiles(request.containerId, volumeTarget('conf'));
+    await writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }, present);
+  },
   runAdmin: ({ container, args, credential, line }) =>
     engine.exec(container, {
       command: ['/bin/bash', '-c', `${TUNE_ZKCLI}; exec zkCli.sh "$@"`, 'zkd', ...args],

@@ -1,9 +1,11 @@
 /** Files that an image has in /conf, on fakes. On a real server: test/e2e/cluster/alias.test.ts. */
 import { describe, expect, it } from 'vitest';
+import { rescue } from '../../../../src/cluster/index.js';
 import { findHiddenLogging } from '../../../../src/cluster/member/logging.js';
 import { imageReaderName } from '../../../../src/cluster/model/names.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
+import { haveLastZxid, loseData } from '../../../support/stories/lost-members.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 
 useFakeHostPorts();
@@ -50,6 +52,18 @@ describe("the files in an image's /conf", () => {
       expect.stringContaining('/conf/java.env is emptied'),
     ]);
     expect(await read(world, '/conf/logback.xml')).toContain('<root level="INFO">');
+  });
+
+  it('keep their manual edits in the member that a rescue continues with', async () => {
+    const world = createWorld();
+    await runImage(world, 'own:1', { '/conf/jaas.conf': 'one' });
+    await edit(world, '/conf/jaas.conf', 'by hand');
+    await loseData(world, [2, 3]);
+    haveLastZxid(world, 1, '0x100000009');
+    const { engine, zooKeeper, observer } = world;
+    const context = { engine, ask: zooKeeper.ask, observer, signal: new AbortController().signal };
+    await rescue({ name: 'zk', yes: true, dryRun: false, timeoutMs: 20_000 }, context);
+    expect(await read(world, '/conf/jaas.conf')).toBe('by hand');
   });
 
   it('reach a member of an earlier release at its next start, not before', async () => {
