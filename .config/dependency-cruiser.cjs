@@ -44,7 +44,7 @@ module.exports = {
       name: 'errors-import-nothing',
       severity: 'error',
       from: { path: '^src/(errors|exit-codes|reasons)' },
-      to: { path: '^src/', pathNot: '^src/(exit-codes|reasons)' },
+      to: { path: '^src/', pathNot: '^src/(exit-codes|reasons|runtime/text/suggestion)' },
     },
     {
       name: 'runtime-imports-errors',

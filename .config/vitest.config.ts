@@ -37,6 +37,9 @@ const shared = {
   env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder },
 };
 
+const setupFiles = (...names: string[]): string[] =>
+  ['suggestions-as-text', ...names].map((name) => `test/support/run/${name}.ts`);
+
 /** More than processors, of which there may be two: much of the time of these tests is waiting. */
 const inMemory = {
   sequence: { groupOrder: 0 },
@@ -52,6 +55,7 @@ const inMemory = {
  */
 const onEngine = {
   env: { ...shared.env, ...engineVariable },
+  setupFiles: setupFiles(),
   expect: { poll: { timeout: 20_000 } },
   sequence: { groupOrder: 1 },
   maxWorkers: 3,
@@ -89,7 +93,7 @@ export default defineConfig({
           ...inMemory,
           name: 'fast',
           include: ['test/unit/**/*.test.ts', 'test/commands/**/*.test.ts'],
-          setupFiles: ['no-sockets', 'fixed-seed', 'many-listeners'].map((name) => `test/support/run/${name}.ts`),
+          setupFiles: setupFiles('no-sockets', 'fixed-seed', 'many-listeners'),
         },
       },
       {

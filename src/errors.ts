@@ -4,6 +4,7 @@
  */
 import type { ExitCodeName } from './exit-codes.js';
 import type { Reason } from './reasons.js';
+import type { Suggestion } from './runtime/text/suggestion.js';
 
 type ErrorDetails = Readonly<Record<string, unknown>> & { readonly reason?: Reason | undefined };
 
@@ -12,7 +13,7 @@ export interface ZkdErrorOptions {
   /** The error that led to this one; printed as "Caused by" only where it says something new. */
   readonly cause?: unknown;
   /** What to do next: commands to paste, or one short sentence. */
-  readonly suggestions?: readonly string[];
+  readonly suggestions?: readonly Suggestion[];
   /** Machine-readable facts, shown under `error.details` with `--json`. Never a secret. */
   readonly details?: ErrorDetails;
 }
@@ -24,7 +25,7 @@ export interface ZkdErrorOptions {
 export class ZkdError extends Error {
   override readonly name = 'ZkdError';
   readonly code: ExitCodeName;
-  readonly suggestions: readonly string[];
+  readonly suggestions: readonly Suggestion[];
   readonly details: ErrorDetails;
 
   constructor(code: ExitCodeName, message: string, options: ZkdErrorOptions = {}) {
@@ -35,7 +36,7 @@ export class ZkdError extends Error {
   }
 
   /** The same error with other suggestions. */
-  suggesting(suggestions: readonly string[]): ZkdError {
+  suggesting(suggestions: readonly Suggestion[]): ZkdError {
     return new ZkdError(this.code, this.message, { cause: this.cause, details: this.details, suggestions });
   }
 }

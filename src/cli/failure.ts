@@ -6,15 +6,16 @@ import { ZkdError, messageOf } from '../errors.js';
 import { exitNumber, type ExitCodeName } from '../exit-codes.js';
 import { maskValue } from '../runtime/text/encode-text.js';
 import { nearest } from '../runtime/text/nearest.js';
+import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
 import { asTalk, type Style } from './terminal/style.js';
 import { wrapMessage } from './terminal/wrap.js';
 
 /** The document printed under `error` with `--json`. */
-export interface Failure {
+export interface Failure<Text = string> {
   readonly code: ExitCodeName;
   readonly message: string;
   readonly exitCode: number;
-  readonly suggestions: readonly string[];
+  readonly suggestions: readonly Text[];
   readonly details: Readonly<Record<string, unknown>>;
 }
 
@@ -32,7 +33,7 @@ interface ParseError extends Error {
 }
 
 /** Suggestions by the flag or argument that they replace. */
-export type Pointers = ReadonlyMap<string, string>;
+export type Pointers = ReadonlyMap<string, Suggestion>;
 
 export const isParseError = (error: unknown): error is ParseError =>
   error instanceof Error && ('parse' in error || (error as ParseError).oclif?.exit === 2);
@@ -91,14 +92,15 @@ export function toFailure(
   command: string,
   flags: readonly string[],
   pointers: Pointers = new Map(),
-): Failure {
-  const pointed = [...new Set(pointers.values())];
+): Failure<Suggestion> {
+  const pointed = uniqueSuggestions([...pointers.values()]);
+  const help = cmd`zkd ${command.split(' ').filter(Boolean)} --help`;
   const build = (
     code: ExitCodeName,
     message: string,
-    suggestions: readonly string[],
+    suggestions: readonly Suggestion[],
     details: Failure['details'],
-  ): Failure => ({
+  ): Failure<Suggestion> => ({
     code,
     message,
     exitCode: exitNumber(code),
@@ -107,8 +109,7 @@ export function toFailure(
   });
   if (error instanceof ZkdError) {
     // oclif adds its own text to errors thrown by a flag's parse function.
-    const suggestions =
-      error.code === 'usage' && error.suggestions.length === 0 ? [`zkd ${command} --help`] : error.suggestions;
+    const suggestions = error.code === 'usage' && error.suggestions.length === 0 ? [help] : error.suggestions;
     return build(error.code, withoutParserWords(error.message), [...pointed, ...suggestions], error.details);
   }
   // Depending on the flag, oclif wraps an error thrown by its parse function or passes it on unchanged.
@@ -120,7 +121,7 @@ export function toFailure(
       .flatMap((flag) => nearest(flag.slice(2), flags))
       .map((flag) => `--${flag}`);
     const didYouMean = meant.length > 0 ? [`Did you mean ${meant.join(' or ')}?`] : [];
-    return build('usage', parseMessage(error), [...pointed, ...didYouMean, `zkd ${command} --help`], {});
+    return build('usage', parseMessage(error), [...pointed, ...didYouMean, help], {});
   }
   return build('failure', messageOf(error), [], {});
 }
@@ -130,14 +131,14 @@ const bareWords = (text: string): string =>
   text.replace(/^HTTP \d+: /, '').replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1');
 
 /** The text for people: the message, the cause, and suggestions. */
-export function formatFailure(failure: Failure, error: unknown, style: Style, width = Infinity): string {
+export function formatFailure(failure: Failure<Suggestion>, error: unknown, style: Style, width = Infinity): string {
   const cause = error instanceof Error && error.cause !== undefined ? messageOf(error.cause) : '';
   const lines = [`${style.bad('Error:')} ${failure.message}`];
   if (cause && !bareWords(failure.message).includes(bareWords(cause)))
     lines.push(`${style.faint('Caused by:')} ${cause}`);
   lines.push(
     ...failure.suggestions.map(
-      (suggestion, index) => `${index === 0 ? style.strong('Try:  ') : '      '} ${suggestion}`,
+      (suggestion, index) => `${index === 0 ? style.strong('Try:  ') : '      '} ${String(suggestion)}`,
     ),
   );
   return lines.map((line) => asTalk(wrapMessage(line, width))).join('\n');

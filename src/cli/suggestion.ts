@@ -1,8 +1,8 @@
 /**
- * Completes a suggested command, so that it works on the same ensemble and engine when it is pasted. Modules suggest
- * bare commands, and every suggestion passes through here. Pure.
+ * Renders suggestions, and adds the flags that let a pasted command work on the same ensemble and engine. Modules
+ * suggest bare commands, and every suggestion passes through here. Pure.
  */
-import { asShellWord } from '../runtime/text/encode-text.js';
+import type { CommandLine, Suggestion } from '../runtime/text/suggestion.js';
 import {
   ACCESS_FLAGS,
   ENGINE_FLAGS,
@@ -11,33 +11,85 @@ import {
   type CommandTarget,
   type TargetFlags,
 } from './flags/target.js';
+import { keepTarget } from './suggestion-text.js';
 
-/** Its words end before `--`, a pipe, a redirection or a remark. */
-const COMMAND =
-  /(?<=^|: |\$\(|^\w+=\w+ )zkd (doctor|[a-z]+(?= [a-z]))(?: ([a-z]+))?((?: (?!-- )(?:'[^']*'|\\'|[^\s'"|<>),]|,(?! ))+)*)/;
-const DOCKER = /(?<=^|^If [^:]+: )docker(?= (?!context))/;
 /** They take addresses in place of a name, but do not read ZKD_CONNECT. */
-const FOR_ANY_SERVERS = ['zkd cluster status', 'zkd cluster wait'];
+const FOR_ANY_SERVERS = ['status', 'wait'];
 const TLS_FLAGS = ACCESS_FLAGS.filter((name) => name.startsWith('tls'));
 const READING = ['diff', 'env', 'get', 'inspect', 'logs', 'ls', 'ps', 'render', 'stat', 'status', 'trace'];
 const WITHOUT_NAME = ['ls', 'restore', 'user'];
 const WITHOUT_ROOT = ['config status', 'lb sync'];
+const TOPICS = ['cluster', 'config', 'containers', 'lb', 'leader', 'lock', 'session', 'znode'];
 
-/** Returns no text, or one for each side, if it is unknown which of two ensembles is meant. */
-export function keepTarget(text: string, target: CommandTarget): string[] {
-  const [whole, topic = '', verb = '', words = ''] = COMMAND.exec(text) ?? [];
-  if (whole === undefined) return [text.replace(DOCKER, () => dockerOf(withImplied(target)))];
-  if (topic === 'help' || words.endsWith(' --help') || whole.startsWith('zkd cluster backup inspect')) return [text];
-  const isReading = READING.includes(verb) || topic === 'doctor';
-  const isOfOthers = FOR_ANY_SERVERS.includes(whole) && withImplied(target)['cluster'] === undefined;
-  // A variable may have been set for one command only. So a command that changes something spells it out.
-  const flags = isReading
-    ? { ...(isOfOthers && { connect: target.implied['connect'] }), ...target.typed }
-    : withImplied(target);
-  const sides = topic === 'znode' && ['cp', 'diff'].includes(verb) ? [flags] : sidesOf(flags);
-  if (sides.length > 1 && !isReading && topic === 'znode') return [];
-  const completed = sides.map((side) => text.replace(COMMAND, () => complete(topic, verb, words, side, target.topic)));
-  return [...new Set(completed)];
+/** The parts of a suggested zkd command. */
+interface ZkdCommandLine {
+  readonly topic: string;
+  /** The word after the topic. `doctor` has none. */
+  readonly verb: string | undefined;
+  readonly args: readonly string[];
+  /** `--` and what follows it. */
+  readonly child: readonly string[];
+}
+
+/**
+ * Returns the text of a suggestion. After a command between two ensembles it is unknown which one is meant: then a
+ * reading command is returned once for each, and a command that would change znodes is left out.
+ */
+export function renderSuggestion(suggestion: Suggestion, target: CommandTarget): string[] {
+  if (typeof suggestion === 'string') return keepTarget(suggestion, target);
+  const hasTwoSides = sidesOf(withImplied(target)).length > 1;
+  if (hasTwoSides && suggestion.commands.some(changesOneSide)) return [];
+  const texts = [0, 1].map((side) => suggestion.mapCommands((command) => addTarget(command, target, side)).toString());
+  return [...new Set(texts)];
+}
+
+/** Returns undefined for commands that have no target, and for other programs. */
+function splitCommand([program, topic = '', ...words]: CommandLine): ZkdCommandLine | undefined {
+  if (program !== 'zkd') return undefined;
+  const childStart = words.includes('--') ? words.indexOf('--') : words.length;
+  const own = words.slice(0, childStart);
+  const child = words.slice(childStart);
+  if (own.includes('--help')) return undefined;
+  if (topic === 'doctor') return { topic, verb: undefined, args: own, child };
+  const [verb, ...args] = own;
+  if (!TOPICS.includes(topic) || verb === undefined) return undefined;
+  if (verb === 'backup' && args[0] === 'inspect') return undefined;
+  return { topic, verb, args, child };
+}
+
+const isReading = ({ verb }: ZkdCommandLine): boolean => verb === undefined || READING.includes(verb);
+const takesTwoSides = ({ topic, verb }: ZkdCommandLine): boolean =>
+  topic === 'znode' && (verb === 'cp' || verb === 'diff');
+const takesAnyServers = ({ topic, verb = '', args }: ZkdCommandLine): boolean =>
+  topic === 'cluster' && FOR_ANY_SERVERS.includes(verb) && args.length === 0;
+
+function changesOneSide(words: CommandLine): boolean {
+  const command = splitCommand(words);
+  return command?.topic === 'znode' && !isReading(command) && !takesTwoSides(command);
+}
+
+function addTarget(words: CommandLine, target: CommandTarget, side: number): CommandLine {
+  if (words[0] === 'docker') return addEngine(words, withImplied(target));
+  const command = splitCommand(words);
+  if (!command) return words;
+  const all = flagsFor(command, target);
+  const sides = takesTwoSides(command) ? [all] : sidesOf(all);
+  const flags = sides[side] ?? sides[0] ?? all;
+  const { topic, verb, args, child } = command;
+  const start = verb === undefined ? ['zkd', topic] : ['zkd', topic, verb];
+  const spell = (groups: readonly (readonly string[])[]): string[] =>
+    groups.flatMap((names) => spellFirstFlag(names, flags, args));
+  if (takesAnyServers(command) && flags['connect'] && !flags['cluster'])
+    return [...start, ...spell([['connect'], ...TLS_FLAGS.map((name) => [name]), ENGINE_FLAGS])];
+  return [...start, ...nameFor(command, flags), ...args, ...spell(flagGroupsOf(command, target.topic)), ...child];
+}
+
+/** A variable may have been set for one command only. So a command that changes something spells it out. */
+function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
+  const all = withImplied(target);
+  if (!isReading(command)) return all;
+  const needsAddresses = takesAnyServers(command) && all['cluster'] === undefined;
+  return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.typed };
 }
 
 /** A typed flag also overrides the variable of its alternative. */
@@ -54,42 +106,39 @@ function sidesOf(flags: TargetFlags): TargetFlags[] {
   return [first, { ...first, ...Object.fromEntries(own.map((name) => [name, flags[`to-${name}`]])) }];
 }
 
-function complete(topic: string, verb: string, words: string, flags: TargetFlags, from: string): string {
-  const given = words.replace(/'[^']*'/g, '').split(' ');
-  const firstOf = (names: readonly string[]): string => {
-    const name = names.find((one) => flags[one] !== undefined);
-    return name && !names.some((one) => given.includes(`--${one}`))
-      ? ` --${name}${name === 'to-plain' ? '' : ` ${asShellWord(flags[name] ?? '')}`}`
-      : '';
-  };
-  const command = `zkd ${topic} ${verb}`.trim();
-  if (FOR_ANY_SERVERS.includes(command + words) && flags['connect'] && !flags['cluster'])
-    return command + [['connect'], ...TLS_FLAGS.map((one) => [one]), ENGINE_FLAGS].map(firstOf).join('');
-  const name = topic === 'cluster' ? nameFor(verb, words, flags) : '';
-  return `${command}${name}${words}${flagsOf(topic, verb, from).map(firstOf).join('')}`;
+/** Returns the first flag of a group that has a value, unless the command already has one of the group. */
+function spellFirstFlag(names: readonly string[], flags: TargetFlags, args: readonly string[]): string[] {
+  if (names.some((name) => args.includes(`--${name}`))) return [];
+  const name = names.find((one) => flags[one] !== undefined);
+  if (name === undefined) return [];
+  return name === 'to-plain' ? [`--${name}`] : [`--${name}`, flags[name] ?? ''];
 }
 
-/** Servers that were given by their addresses may belong to any ensemble, or to none of zkd's. */
-function nameFor(verb: string, words: string, { cluster, connect }: TargetFlags): string {
-  const isFlag = verb === 'backup' || verb === 'fault';
-  const isNamed = isFlag ? words.includes(' --cluster ') : /^ [^-]/.test(words);
+/** Returns the arguments that name the ensemble of a `cluster` command. */
+function nameFor({ topic, verb = '', args }: ZkdCommandLine, { cluster, connect }: TargetFlags): string[] {
+  if (topic !== 'cluster' || WITHOUT_NAME.includes(verb) || args.includes('--connect')) return [];
+  // Servers that were given by their addresses may belong to any ensemble, or to none of zkd's.
   const name = cluster ?? (connect && 'NAME');
-  if (isNamed || words.includes(' --connect ') || WITHOUT_NAME.includes(verb) || !name) return '';
-  return `${isFlag ? ' --cluster' : ''} ${asShellWord(name)}`;
+  if (!name || args.includes('--cluster')) return [];
+  if (verb === 'backup' || verb === 'fault') return ['--cluster', name];
+  const isNamed = args[0] !== undefined && !args[0].startsWith('-');
+  return isNamed ? [] : [name];
 }
 
-/** The flags that the suggested command takes. Of each group it gets the first that has a value. */
-function flagsOf(topic: string, verb: string, from: string): (readonly string[])[] {
+/** Returns the flags of the target that the command takes, in groups of alternatives. */
+function flagGroupsOf({ topic, verb = '' }: ZkdCommandLine, from: string): (readonly string[])[] {
   if (topic === 'cluster' || (topic === 'lb' && ['ls', 'rm'].includes(verb))) return [ENGINE_FLAGS];
   const isOfRegistry = (one: string): boolean => one === 'containers' || one === 'lb';
   const hasSameRoot = topic === 'config' ? from === topic : isOfRegistry(topic) && isOfRegistry(from);
   const root = hasSameRoot && !WITHOUT_ROOT.includes(`${topic} ${verb}`) ? ['root'] : [];
-  // Only the name of an ensemble tells its network.
+  // Only the name of an ensemble identifies its network.
   const ensemble = isOfRegistry(topic) ? ENSEMBLE_FLAGS.toReversed() : ENSEMBLE_FLAGS;
   return [ensemble, ...[...root, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS].map((name) => [name]), ENGINE_FLAGS];
 }
 
-function dockerOf({ 'docker-host': hosts, context }: TargetFlags): string {
-  if (hosts) return `docker --host ${asShellWord(hosts.replace(/,.*/, ''))}`;
-  return context ? `docker --context ${asShellWord(context)}` : 'docker';
+function addEngine(words: CommandLine, { 'docker-host': hosts, context }: TargetFlags): CommandLine {
+  const [, ...args] = words;
+  if (args[0] === 'context') return words;
+  if (hosts) return ['docker', '--host', hosts.replace(/,.*/, ''), ...args];
+  return context ? ['docker', '--context', context, ...args] : words;
 }

@@ -3,6 +3,7 @@ import { SessionCommand } from '../cli/base/session-command.js';
 import { showSecretsFlag } from '../cli/flags/keys.js';
 import { registryFlag } from '../cli/flags/registry.js';
 import { withoutVariable } from '../cli/flags/without-variable.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { parseWholeNumber } from '../runtime/text/quantities.js';
@@ -15,6 +16,7 @@ type Streamed = Record<string, never>;
 
 export default class Ui extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'refused'];
+  static override changes = ['write'];
   static override summary = 'See the ensemble, the tree and who holds what in a browser.';
   static override description = `Serves a page on 127.0.0.1 until Ctrl-C, prints its address, and opens the browser if zkd runs at a terminal. The address has a token: anyone on this machine who knows it sees what you see.
 The page is read-only without --write. The data of a znode is hidden if not everybody may read it or one above it.`;
@@ -51,7 +53,7 @@ The page is read-only without --write. The data of a znode is hidden if not ever
       engine: () => this.engine(flags),
       connection: () => this.connection(flags),
       connect: () => this.connect(flags),
-      onTarget: (commands: readonly string[]) => this.onTarget(commands),
+      onTarget: (commands: readonly Suggestion[]) => this.onTarget(commands),
     };
     await withCleanUp(async (later) => {
       const onListen = async (url: string): Promise<void> => {

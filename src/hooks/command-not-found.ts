@@ -21,7 +21,8 @@ const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
   const error = unknownCommand(typed, config);
   const words = typed.startsWith('-') ? [typed, ...argv] : argv;
   const json = asksForJson(words);
-  const failure = toFailure(error, typed, []);
+  const bare = toFailure(error, typed, []);
+  const failure: Failure = { ...bare, suggestions: bare.suggestions.map(String) };
   if (json) {
     const document: UnknownCommand = { error: failure };
     stdout.write(`${formatJson(document, 2)}\n`);

@@ -1,5 +1,5 @@
 /** The one way to get the user's consent. */
-import type { ZkdError } from '../errors.js';
+import { ZkdError } from '../errors.js';
 
 export interface Consent {
   /** `--yes` was given. */
@@ -8,13 +8,21 @@ export interface Consent {
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
 }
 
-/** Rejects with `unasked` if there is no terminal, and with `declined` if the user says no. */
-export async function demandConsent(
-  { yes, confirm }: Consent,
-  question: string,
-  errors: { readonly unasked: ZkdError; readonly declined: ZkdError },
-): Promise<void> {
+export interface Question {
+  readonly text: string;
+  /** The error if there is no terminal. Default: `usage`. */
+  readonly unasked?: ZkdError;
+  /** The error if the user says no. Default: `refused`. */
+  readonly declined?: ZkdError;
+}
+
+/** Rejects unless `--yes` was given or the user says yes. */
+export async function demandConsent({ yes, confirm }: Consent, { text, unasked, declined }: Question): Promise<void> {
   if (yes) return;
-  if (!confirm) throw errors.unasked;
-  if (!(await confirm(question))) throw errors.declined;
+  if (!confirm) {
+    const message = `This needs a confirmation, and there is no terminal to ask: ${text} Confirm it with --yes`;
+    throw unasked ?? new ZkdError('usage', message, { suggestions: ['--yes'] });
+  }
+  if (await confirm(text)) return;
+  throw declined ?? new ZkdError('refused', 'Cancelled: not confirmed', { details: { flag: '--yes' } });
 }

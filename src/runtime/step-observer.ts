@@ -1,4 +1,5 @@
 /** How a step appears in a log that shows only a summary of the progress. Both texts start like a step. */
+import type { Suggestion } from './text/suggestion.js';
 export interface StepSummary {
   /** A shorter form of the step. */
   readonly title?: string;
@@ -15,5 +16,5 @@ export interface StepObserver {
   /** Reports what a running step is waiting for. */
   update(step: string, note: string): void;
   /** Reports a warning. */
-  caution(text: string): void;
+  caution(text: Suggestion): void;
 }

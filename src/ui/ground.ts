@@ -1,6 +1,7 @@
 /** What the server of the page works with. The command provides it. */
 import type { Connected, Connection, InsightOptions } from '../connection/index.js';
 import type { Engine } from '../engine/index.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerProbe } from '../zookeeper/index.js';
 
 export interface Ground {
@@ -18,5 +19,5 @@ export interface Ground {
   readonly connection: () => Promise<Connection>;
   readonly connect: () => Promise<Connected>;
   /** Completes commands, so that they work on the same ensemble. */
-  readonly onTarget: (commands: readonly string[]) => string[];
+  readonly onTarget: (commands: readonly Suggestion[]) => string[];
 }

@@ -6,6 +6,7 @@ import { ZkdError } from '../errors.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import type { SessionReason } from '../reasons.js';
 import { asShellWord } from '../runtime/text/encode-text.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
 import { parentPath } from './paths.js';
 
 /** The request that failed. */
@@ -105,7 +106,7 @@ const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => stri
 export function sessionError(
   reason: SessionReason,
   asked: Asked,
-  options: { readonly outcome?: Outcome | undefined; readonly why?: string; readonly suggestion?: string } = {},
+  options: { readonly outcome?: Outcome | undefined; readonly why?: string; readonly suggestion?: Suggestion } = {},
 ): ZkdError {
   const { verb, path } = asked;
   const words = options.why ?? WHY[reason] ?? reason;

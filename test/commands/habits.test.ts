@@ -45,10 +45,11 @@ it.each([
   const {
     tookMs: _,
     version: __,
+    dryRun: ___,
     ...planned
   } = JSON.parse((await place.run(`${line} --dry-run --json`)).stdout) as Record<string, unknown>;
   expect(await state()).toEqual(before);
-  expect(JSON.parse((await place.run(`${line} --yes --json`, { ZKD_DRY_RUN: '1' })).stdout)).toMatchObject(planned);
+  expect(JSON.parse((await place.run(`${line} --yes --json`)).stdout)).toMatchObject(planned);
   expect(await state()).not.toEqual(before);
 });
 

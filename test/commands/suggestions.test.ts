@@ -1,6 +1,6 @@
 /** A suggested command works where the command that suggests it has worked. */
 import { describe, expect, it } from 'vitest';
-import { keepTarget } from '../../src/cli/suggestion.js';
+import { keepTarget } from '../../src/cli/suggestion-text.js';
 import { ZkdError } from '../../src/errors.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
 import { flagsOf, loadCommands } from '../support/commands.js';

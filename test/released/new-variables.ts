@@ -14,6 +14,7 @@ function isShared(latest: Surface, command: string, flag: string, variable: stri
 
 /** Returns what is wrong with the variable of one flag, if anything is. */
 function findProblem(latest: Surface, command: string, flag: string, variable?: string): string | undefined {
+  if (flag === 'dry-run') return variable === 'ZKD_DRY_RUN' ? undefined : 'must read ZKD_DRY_RUN';
   const released = latest.commands[command];
   const releasedFlag = released?.flags[flag];
   if (releasedFlag) {
@@ -21,7 +22,6 @@ function findProblem(latest: Surface, command: string, flag: string, variable?: 
     if (variable === undefined || variable === releasedFlag.variable) return undefined;
     return `reads ${variable}, which it did not read when it was released`;
   }
-  if (flag === 'dry-run') return variable === 'ZKD_DRY_RUN' ? undefined : 'is new and must read ZKD_DRY_RUN';
   if (variable === undefined) return undefined;
   if (!released && isShared(latest, command, flag, variable)) return undefined;
   return `reads ${variable}, but new flags read no variable`;

@@ -14,6 +14,7 @@ import { boolean } from '@oclif/core/flags';
 import type { Input, ParserOutput } from '@oclif/core/interfaces';
 import type { Engine } from '../../engine/index.js';
 import { Lazy } from '../../runtime/async/lazy.js';
+import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import type { Consent } from '../../runtime/consent.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { hasReason, ZkdError } from '../../errors.js';
@@ -32,7 +33,8 @@ import { asksForJson, type OutputFormat } from '../flags/output.js';
 import { readTarget, type CommandTarget } from '../flags/target.js';
 import { isTyped } from '../flags/typed.js';
 import type { FailedCommand } from '../pointers/table.js';
-import { keepTarget } from '../suggestion.js';
+import { renderSuggestion } from '../suggestion.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { removeCarriageReturns, topicVariables } from '../flags/topic-variables.js';
 import { written } from '../terminal/flow.js';
 import { contextOf, type CommandContext } from '../command-context.js';
@@ -62,6 +64,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   static exits: readonly ExitCodeName[] = [];
   /** Whether the command runs a child, given after `--`. For all other commands `--` is a usage error. */
   static takesChild = false;
+  /** Whether the command changes something. A list names the flags and arguments with which it does. */
+  static changes: boolean | readonly string[] = false;
 
   /** The arguments after the first `--`, unchanged. */
   protected childArgv: readonly string[] = [];
@@ -81,6 +85,10 @@ export abstract class ZkdCommand<Result extends object> extends Command {
 
   #target: CommandTarget = { topic: '', typed: {}, implied: {} };
   #quiet = false;
+  /** The parsed flags and arguments. */
+  #input: Values = {};
+  #targetName: string | undefined;
+  #hasFailed = false;
   readonly #readerGone = new AbortController();
   readonly #engine = new Lazy<Engine>();
   #interruption: Interruption | undefined;
@@ -117,7 +125,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     settleBooleanVariables(this.#withVariables({ ...this.ctor.baseFlags, ...this.ctor.flags }), env);
     if (cut !== -1 && !(this.ctor as typeof ZkdCommand).takesChild) {
       throw new ZkdError('usage', `"--" cannot be used here: "zkd ${this.words}" does not run another command`, {
-        suggestions: [`zkd ${this.words} --help`],
+        suggestions: [cmd`zkd ${this.words.split(' ')} --help`],
       });
     }
     await super.init();
@@ -140,6 +148,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
       throw unknownFlagsOf(earlier).length > 0 ? earlier : error;
     });
     this.#target = readTarget(this.#topic, parsed.raw, { ...baseFlags, ...own }, this.context.env);
+    this.#input = { ...parsed.args, ...parsed.flags };
     return parsed;
   }
 
@@ -167,7 +176,52 @@ export abstract class ZkdCommand<Result extends object> extends Command {
 
   /** Asks the user at the terminal; undefined without a terminal. */
   protected get confirm(): Consent['confirm'] {
-    return this.terminal.interactive ? askConsent : undefined;
+    if (!this.terminal.interactive) return undefined;
+    return (question) => {
+      const target = this.#targetName;
+      return askConsent(target === undefined || question.includes(target) ? question : `On ${target}: ${question}`);
+    };
+  }
+
+  protected get isChanging(): boolean {
+    const { changes } = this.ctor as typeof ZkdCommand;
+    return typeof changes === 'boolean' ? changes : changes.some((name) => Boolean(this.#input[name]));
+  }
+
+  protected get isDryRun(): boolean {
+    return this.isChanging && this.#input['dry-run'] === true;
+  }
+
+  /** For modules that call `executeChange` themselves. */
+  protected get changeOptions(): ChangeOptions {
+    const yes = this.#input['yes'] === true;
+    return { dryRun: this.isDryRun, yes, confirm: this.confirm, show: (steps) => this.print(steps) };
+  }
+
+  /** Shows, confirms and applies a plan. With `--dry-run` it only shows it. */
+  protected execute<Outcome>(plan: ChangePlan<Outcome>): Promise<Outcome> {
+    return executeChange(plan, this.changeOptions);
+  }
+
+  /** Sets how prompts and summaries call the target, such as `ensemble "zk"`. */
+  protected nameTarget(name: string): void {
+    this.#targetName = name;
+  }
+
+  /** Adds the name of the target to the summary of a change. */
+  protected withTarget(summary: string): string {
+    return this.#targetName === undefined ? summary : `${summary} (on ${this.#targetName})`;
+  }
+
+  /** Prints the summary of a change or of its dry run, with the name of the target. */
+  protected summarize(summary: string): void {
+    this.print(this.withTarget(summary));
+  }
+
+  #reportDryRun(): void {
+    const target = this.#targetName === undefined ? '' : ` on ${this.#targetName}`;
+    const cause = this.isTyped('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
+    this.talk(`Dry run${target}: nothing was changed${cause}.`);
   }
 
   /** Runs work until the reader of stdout has gone, or until a signal, which rejects with its reason. */
@@ -299,18 +353,19 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     this.context.stderr.write(`${asTalk(message)}\n`);
   }
 
-  protected caution(text: string): void {
-    this.talk(`${this.style.stderr.warning('Warning:')} ${text}`);
+  protected caution(warning: Suggestion): void {
+    const texts = typeof warning === 'string' ? [warning] : this.onTarget([warning]);
+    for (const text of texts) this.talk(`${this.style.stderr.warning('Warning:')} ${text}`);
   }
 
   /**
    * Suggests the next useful command as the last line of a success, ready for a shell. Pass text from outside as
    * `words`, so that it is quoted.
    */
-  protected next(command: string, ...words: readonly string[]): void {
+  protected next(command: Suggestion, ...words: readonly string[]): void {
     if (this.jsonEnabled()) return;
-    for (const text of this.onTarget([[command, ...words.map(asShellWord)].join(' ')]))
-      this.talk(this.style.stderr.faint(`next: ${text}`));
+    const whole = typeof command === 'string' ? [command, ...words.map(asShellWord)].join(' ') : command;
+    for (const text of this.onTarget([whole])) this.talk(this.style.stderr.faint(`next: ${text}`));
   }
 
   /** Says why a list may be empty, and what comes next. */
@@ -326,8 +381,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   }
 
   /** Adds the flags that let suggested commands work where this one does. */
-  protected onTarget(suggestions: readonly string[]): string[] {
-    return suggestions.flatMap((text) => keepTarget(text, this.#target));
+  protected onTarget(suggestions: readonly Suggestion[]): string[] {
+    return suggestions.flatMap((text) => renderSuggestion(text, this.#target));
   }
 
   /** Ends with another exit code than 0 although there is a result, e.g. `negative` for "no". */
@@ -389,6 +444,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
     if (error instanceof ExitError) throw error;
     // Otherwise oclif prints a warning for developers on stderr if NODE_ENV is set and not `production`.
     this.parsed = true;
+    this.#hasFailed = true;
     this.#progress?.close();
     const bare = await this.#toFailure(error);
     const exitCode = bare.exitCode + (this.endsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
@@ -403,7 +459,7 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   }
 
   /** Converts an error, and adds pointers. Their modules load only for the errors that they can explain. */
-  async #toFailure(error: Error): Promise<Failure> {
+  async #toFailure(error: Error): Promise<Failure<Suggestion>> {
     const name = this.words;
     const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
     const failure = toFailure(error, name, flags);
@@ -430,6 +486,8 @@ export abstract class ZkdCommand<Result extends object> extends Command {
   override async finally(): Promise<void> {
     await this.report.close();
     this.#progress?.close();
+    this.#progress = undefined;
+    if (this.isDryRun && !this.#hasFailed) this.#reportDryRun();
     this.#interruption?.release();
     await (await this.#engine.find())?.close();
     // After a signal, do not wait for a reader that has stopped reading.

@@ -22,23 +22,31 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
 
   /** The ensemble from the argument, the flag or the variable, or else the only one that exists. */
-  protected clusterName({ args, flags }: Named, options: { readonly mustBeSaid?: boolean } = {}): Promise<string> {
-    return selectCluster(() => this.engine(flags), {
+  protected async clusterName(
+    { args, flags }: Named,
+    options: { readonly mustBeSaid?: boolean } = {},
+  ): Promise<string> {
+    const name = await selectCluster(() => this.engine(flags), {
       argument: args.name,
       flag: flags.cluster,
       isFlagTyped: this.isTyped('cluster'),
       ask: this.terminal.interactive ? (names) => askChoice('Which ensemble?', names) : undefined,
       mustBeSaid: options.mustBeSaid ?? false,
     });
+    this.nameTarget(`ensemble "${name}"`);
+    return name;
   }
 
   /** For commands that do harm: the ensemble is never guessed. */
   protected namedCluster({ args, flags }: Named): string {
     const name = saidName({ argument: args.name, flag: flags.cluster, isFlagTyped: this.isTyped('cluster') });
-    if (name !== undefined) return name;
-    throw new ZkdError('usage', 'No ensemble is named: give --cluster or ZKD_CLUSTER', {
-      suggestions: ['--cluster NAME'],
-    });
+    if (name === undefined) {
+      throw new ZkdError('usage', 'No ensemble is named: give --cluster or ZKD_CLUSTER', {
+        suggestions: ['--cluster NAME'],
+      });
+    }
+    this.nameTarget(`ensemble "${name}"`);
+    return name;
   }
 
   /** Warns if the name of an ensemble is that of a member's container. Other names need no request to the engine. */

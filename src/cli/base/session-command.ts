@@ -18,6 +18,7 @@ import { demandConsent } from '../../runtime/consent.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { Inquiry } from '../../sessions/index.js';
 import {
+  formatServer,
   requiresTls,
   sharesServer,
   withManagedFipsAdvice,
@@ -54,6 +55,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
 
   protected readonly sessions = new OpenSessions();
   #isEngineAway = false;
+  #hasOtherSide = false;
   /** Names of the selected ensembles, by the flag that selects them. */
   readonly #chosen = new Map<string, string>();
   /**
@@ -179,11 +181,13 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
 
   /** Requires a confirmation, by `--yes` or at the terminal. Rejects with `usage` without a terminal. */
   protected consent(yes: boolean, question: string): Promise<void> {
-    const words = `This needs a confirmation, and there is no terminal to ask: ${question} Confirm it with --yes`;
-    return demandConsent({ yes, confirm: this.confirm }, question, {
-      unasked: new ZkdError('usage', words, { suggestions: ['--yes'] }),
-      declined: new ZkdError('refused', 'Cancelled: not confirmed', { details: { flag: '--yes' } }),
-    });
+    return demandConsent({ yes, confirm: this.confirm }, { text: question });
+  }
+
+  /** A command between two ensembles changes the second one. */
+  #nameSide({ names }: Named, name: string): void {
+    this.#hasOtherSide ||= names[0] === 'to-connect';
+    if (names[0] === 'to-connect' || !this.#hasOtherSide) this.nameTarget(name);
   }
 
   /** Finds the servers again each time: an ensemble may have got other members or ports. */
@@ -227,8 +231,12 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
         this.#readTls(flags, named),
       );
     const name = await this.#clusterOf(flags, named);
-    if (name !== undefined) return accessOf(name);
+    if (name !== undefined) {
+      this.#nameSide(named, `ensemble "${name}"`);
+      return accessOf(name);
+    }
     const { servers, chroot } = named.connect as ConnectTarget;
+    this.#nameSide(named, `${servers.map(formatServer).join()}${chroot ?? ''}`);
     let tls = await this.#readTls(flags, named);
     // `cluster env` sets both variables. The ensemble's keys are only for its own addresses.
     if (!tls && named.cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === named.cluster)) {

@@ -16,7 +16,7 @@ import { clusterArgument } from '../flags/cluster.js';
 import { givenSettings, settingFlags } from '../flags/settings.js';
 import { pullFlag } from '../flags/pull.js';
 import { timeoutFlag, waitFlag } from '../flags/wait.js';
-import { yesFlag } from '../flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../flags/confirm.js';
 import { verboseFlag } from '../flags/verbose.js';
 import { renderUp } from '../render/cluster.js';
 
@@ -63,7 +63,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
         throw new ZkdError('usage', words);
       },
     })(),
-    'dry-run': boolean({ env: 'ZKD_DRY_RUN', summary: 'Only print what would be done.' }),
+    ...dryRunFlag,
     ...verboseFlag,
   };
   protected abstract readonly mode: 'up' | 'run';
@@ -89,6 +89,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     if (file.name !== undefined && file.name !== name)
       this.caution(`ZKD_CLUSTER selects ensemble "${name}", so the name "${file.name}" in ${flags.file} is ignored`);
     this.implyTarget('cluster', name);
+    this.nameTarget(`ensemble "${name}"`);
     const given = givenSettings(flags, file.given);
     await this.warnIfContainerName(name, flags);
     return {

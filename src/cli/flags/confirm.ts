@@ -1,4 +1,4 @@
-/** The flag that confirms in advance. */
+/** The flags that confirm or rehearse a change. */
 import { boolean } from '@oclif/core/flags';
 
 /** This flag has no variable, because a confirmation is valid for one call only. */
@@ -7,5 +7,7 @@ export const yesFlag = { yes: boolean({ char: 'y', summary: 'Confirm in advance,
 /** For commands that remove or replace something without a question. People type it by habit. */
 export const idleYesFlag = { yes: boolean({ char: 'y', summary: 'Has no effect: this command does not ask.' }) };
 
-/** It has no variable: these commands were released without reading ZKD_DRY_RUN. */
-export const dryRemovalFlag = { 'dry-run': boolean({ summary: 'Only show what would be removed.' }) };
+/** Every command that removes or overwrites something has this flag. */
+export const dryRunFlag = {
+  'dry-run': boolean({ env: 'ZKD_DRY_RUN', default: false, summary: 'Only show what would be done.' }),
+};

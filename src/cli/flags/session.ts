@@ -2,6 +2,7 @@
 import { custom, string } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { rewordSuggestion } from '../../runtime/text/suggestion.js';
 import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js';
 import { repeated } from './repeated.js';
 import { otherSideTlsFlags, tlsFlags, type TlsFlagValues } from './tls.js';
@@ -130,5 +131,6 @@ export function ofOtherSide(error: ZkdError): ZkdError {
       .replace('--connect, or ZKD_CONNECT', '--to-connect, or ZKD_TO_CONNECT')
       .replace('Connect without TLS', '--to-plain')
       .replaceAll('--tls-', '--to-tls-');
-  return new ZkdError(code, other(message), { cause, details, suggestions: suggestions.map(other) });
+  const reworded = suggestions.map((one) => rewordSuggestion(one, other));
+  return new ZkdError(code, other(message), { cause, details, suggestions: reworded });
 }

@@ -2,6 +2,7 @@
 import { boolean, option } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
 import type { WriteTreeMode, WriteTreeOptions } from '../../znodes/index.js';
+import { dryRunFlag } from './confirm.js';
 import { ephemeralsFlag } from './znode.js';
 
 const MODES = ['create', 'overwrite', 'mirror'] as const satisfies readonly WriteTreeMode[];
@@ -14,7 +15,7 @@ export const writeTreeFlags = {
     summary: 'Keep existing znodes, overwrite them, or also remove extra ones (with --prune).',
   })(),
   prune: boolean({ summary: 'Allow --mode mirror to remove znodes.' }),
-  'dry-run': boolean({ env: 'ZKD_DRY_RUN', default: false, summary: 'Only print what would be done.' }),
+  ...dryRunFlag,
   ...ephemeralsFlag('Also write ephemeral nodes, as persistent ones.'),
   'ignore-acl': boolean({ summary: 'Give new znodes open access, and keep the ACLs of existing ones.' }),
 };

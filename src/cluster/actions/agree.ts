@@ -12,7 +12,8 @@ const meaning = (name: string, questions: readonly string[]): string =>
 export async function agree(name: string, questions: readonly string[], consent: Consent): Promise<void> {
   if (questions.length === 0) return;
   const what = meaning(name, questions);
-  await demandConsent(consent, `${what}. Continue?`, {
+  await demandConsent(consent, {
+    text: `${what}. Continue?`,
     unasked: new ZkdError('usage', `${what}. Confirm it with --yes`, {
       suggestions,
       details: { cluster: name, questions },
@@ -38,7 +39,8 @@ export async function agreeToResize(
     differences: differences({ size, observers }, record),
     override: '--yes',
   };
-  await demandConsent(consent, `${what}. Continue?`, {
+  await demandConsent(consent, {
+    text: `${what}. Continue?`,
     unasked: new ZkdError('refused', `${what}. Confirm it with --yes`, { suggestions, details }),
     declined: new ZkdError('refused', `Ensemble "${cluster}" was not changed`, { details }),
   });

@@ -97,7 +97,7 @@ function notStarted(request: RollingStepsRequest, member: number, error: unknown
     `Member ${member} cannot be started after it was ${verb}: the command stopped there, and the remaining members were not ${verb}\n${messageOf(error)}`,
     {
       cause: error,
-      suggestions: [...ways, ...error.suggestions.filter((line) => !line.includes('--client-port auto'))],
+      suggestions: [...ways, ...error.suggestions.filter((line) => !String(line).includes('--client-port auto'))],
       details: { ...error.details, ...progressOf(request, member, true) },
     },
   );

@@ -83,7 +83,9 @@ export async function afterFailure(
   const still =
     request.keepOnFailure || !plan.isCreation
       ? error.suggestions
-      : error.suggestions.filter((line) => !/^zkd cluster (status|logs|restart|rescue|restore)|--rebuild/.test(line));
+      : error.suggestions.filter(
+          (line) => !/^zkd cluster (status|logs|restart|rescue|restore)|--rebuild/.test(String(line)),
+        );
   const keep =
     error.code === 'timeout' && !request.keepOnFailure
       ? [`zkd cluster ${request.mode} ${request.name} --keep-on-failure`]

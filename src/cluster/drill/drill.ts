@@ -42,10 +42,14 @@ export async function drill(request: DrillRequest, context: DrillContext): Promi
   const { name, yes } = request;
   refuseBlind(context.engine, await observeForFault(context.engine, name));
   const harm = `A drill takes members of ensemble "${name}" away, and its clients may lose their sessions`;
-  await demandConsent({ yes, confirm: context.confirm }, `${harm}. Begin?`, {
-    unasked: new ZkdError('usage', `${harm}: confirm that with --yes`, { suggestions: ['--yes'] }),
-    declined: new ZkdError('refused', 'The drill was not confirmed'),
-  });
+  await demandConsent(
+    { yes, confirm: context.confirm },
+    {
+      text: `${harm}. Begin?`,
+      unasked: new ZkdError('usage', `${harm}: confirm that with --yes`, { suggestions: ['--yes'] }),
+      declined: new ZkdError('refused', 'The drill was not confirmed'),
+    },
+  );
   const scenarios = await withCleanUp((later) => runAll(request, context, later));
   const has = (wanted: ScenarioResult['status']): boolean => scenarios.some(({ status }) => status === wanted);
   return {

@@ -30,6 +30,7 @@ interface BackupResult {
 
 export default class ClusterBackup extends ClusterCommand<BackupResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'refused'];
+  static override changes = true;
   static override summary = 'Back up an ensemble to a file.';
   static override description = `Copies the data of one member while the ensemble works on. The backup has every write that was acknowledged before the command began, and "cluster restore" makes an ensemble of it.
 Before the backup counts as complete, a temporary server on the same engine loads it; --no-verify skips this. FILE appears only when the backup is complete, and only you can read it. Until then, an older file of that name stays.

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { dryRemovalFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
@@ -9,6 +9,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterDown extends ClusterCommand<RemovalResult> {
   static override exits: readonly ExitCodeName[] = ['partial', 'refused'];
+  static override changes = true;
   static override summary = 'Stop and remove an ensemble, but keep its data volumes.';
   static override description = `Removes the containers, and the network if zkd has created it. The next "cluster up" uses the data volumes again; --volumes removes them too.
 If other containers use the network, nothing is removed (exit 12); --force disconnects them. If the ensemble does not exist, the command succeeds.`;
@@ -20,7 +21,7 @@ If other containers use the network, nothing is removed (exit 12); --force disco
   static override flags = {
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
     force: boolean({ summary: 'Disconnect other containers from the network.' }),
-    ...dryRemovalFlag,
+    ...dryRunFlag,
     ...idleYesFlag,
     ...verboseFlag,
   };

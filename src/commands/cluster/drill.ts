@@ -22,6 +22,7 @@ export default class ClusterDrill extends ClusterCommand<DrillResult> {
     'negative',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Run failure scenarios, and report outages and lost writes.';
   static override usage = 'cluster drill NAME [-- COMMAND...]';
   static override description = `For each scenario: starts the command, waits for its session, causes the fault, holds it, heals, and waits for the command. Meanwhile zkd writes through each member below /zkd-drill, and then reads back from each.

@@ -26,6 +26,7 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
     'timeout',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Kill, pause or isolate members, or let sessions expire, to test an application.';
   static override description = `Acts only on an ensemble on one engine that --cluster or ZKD_CLUSTER names. Returns when the fault is in force. "cluster heal" ends it.
 "follower" is the one with most sessions. "majority" takes the quorum away. An isolated member reaches no other member, but keeps its clients.

@@ -7,6 +7,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterHeal extends ClusterCommand<HealResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
+  static override changes = true;
   static override summary = 'End all faults of an ensemble, and wait until it is ready.';
   static override description = `Ends a partition, and lets paused and stopped members run again. The ensemble has to be named.
 A member that is still looking for its leader after 8 seconds is restarted, because it may pause for a minute between votes.`;

@@ -23,6 +23,7 @@ type Streamed = Record<string, never>;
 
 export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'refused'];
+  static override changes = ['export'];
   static override summary = "Show the members' logs, sorted by time.";
   static override description = `Shows stdout and stderr of the members' containers, including stopped ones. The log of a removed container is gone.
 --follow keeps running while members are restarted or replaced, and while the engine is unavailable. It ends with Ctrl-C (exit 130), or when the ensemble has had no container for 5 seconds (exit 0). Lines that arrive up to 100 ms late are still sorted by time; later ones appear in the order in which they arrive.

@@ -1,7 +1,6 @@
-import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { yesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRescue } from '../../cli/render/cluster.js';
@@ -10,6 +9,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterRescue extends ClusterCommand<RescueResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
+  static override changes = true;
   static override summary = 'Continue an ensemble after most of its voting members have lost their data.';
   static override description = `Shows which members still have data and how recent it is. After your consent, the one with the most recent data continues, and new members take the place of the others. Changes that only lost members had are lost.
 Refused while a quorum can still return (exit 12): then "cluster up" repairs the ensemble without any loss. Data volumes of the other members are kept.`;
@@ -20,7 +20,7 @@ Refused while a quorum can still return (exit 12): then "cluster up" repairs the
   static override args = clusterArgument;
   static override flags = {
     ...yesFlag,
-    'dry-run': boolean({ env: 'ZKD_DRY_RUN', summary: 'Only show the members that have data.' }),
+    ...dryRunFlag,
     ...timeoutFlag({ default: '60s' }),
     ...verboseFlag,
   };

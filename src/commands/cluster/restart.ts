@@ -13,6 +13,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterRestart extends ClusterCommand<RestartResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
+  static override changes = true;
   static override summary = 'Restart an ensemble one member at a time, the leader last.';
   static override description = `Stops a member only while all others are in sync, and waits until it is in sync again. If a member does not come back, the command ends there (exit 7), and the quorum is kept. Members that are not running are started.
 If members chosen with --member are needed for a healthy quorum, the command refuses to restart them (exit 12); --force does it anyway. The whole ensemble is restarted without this check, which causes an outage if it has only one or two voting members.`;

@@ -2,7 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { restore, type DataOrigin, type RestoreResult } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { yesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { momentFlag, namedFiles, PLACE_FLAGS, placeFlags } from '../../cli/flags/data-origin.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { givenSettings, settingFlags } from '../../cli/flags/settings.js';
@@ -24,6 +24,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     'timeout',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Create an ensemble from a backup, or replace the data of one.';
   static override description = `Creates a new ensemble with the data of a backup that "cluster backup" has made, and waits until it is ready. It gets the name and the settings of the backup, unless you give others: its size can be another one, too.
 If the ensemble exists, nothing is changed (exit 4). Give another NAME to look at the backup beside it, or --replace to replace its data. --replace first backs up the present data into the current folder; the ensemble's name, ports and settings stay.
@@ -56,7 +57,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     before: momentFlag({
       summary: 'Restore the state just before this change or time, or as it was so long ago, such as 10m.',
     }),
-    'dry-run': boolean({ default: false, summary: 'Only verify the data, and print the plan.' }),
+    ...dryRunFlag,
     replace: boolean({ summary: 'Replace the data of an ensemble that exists.' }),
     'accept-data-loss': boolean({
       summary:

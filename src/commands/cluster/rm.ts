@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { dryRemovalFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeated } from '../../cli/flags/repeated.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
@@ -11,6 +11,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterRm extends ClusterCommand<RemovalResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'partial', 'refused'];
+  static override changes = true;
   static override summary = 'Remove stopped containers of an ensemble.';
   static override description =
     'Refuses to remove running containers (exit 12) unless --force is given; the error says if the quorum would be lost. Data volumes stay unless --volumes is given. The network is removed with the last container.';
@@ -26,7 +27,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
     ...membersFlag,
     force: boolean({ summary: 'Also remove running containers.' }),
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
-    ...dryRemovalFlag,
+    ...dryRunFlag,
     ...idleYesFlag,
     ...verboseFlag,
   };

@@ -11,6 +11,7 @@ const replaceHost = { ...UpCommand.flags['replace-host'], hidden: true };
 export default class ClusterRun extends UpCommand {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
   static override takesChild = true;
+  static override changes = true;
   static override summary = 'Create and start a new ensemble, or one for the time of a command.';
   static override usage = 'cluster run [NAME] [-- COMMAND...]';
   static override description = `Works like "cluster up", but fails if an ensemble of that name, or data volumes kept from one, exist already (exit 4).

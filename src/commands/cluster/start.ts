@@ -10,6 +10,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterStart extends ClusterCommand<ActionResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
+  static override changes = true;
   static override summary = 'Start a stopped ensemble, or some of its members.';
   static override description = `Starts existing containers with their data, and resumes paused ones. Checks each member's configuration first.
 Waits until the ensemble is ready, or with --member until those members are in sync. Members that take longer keep running (exit 7).

@@ -11,6 +11,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterStop extends ClusterCommand<ActionResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'partial', 'refused'];
+  static override changes = true;
   static override summary = 'Stop an ensemble or some of its members, and keep their data.';
   static override description = `Stops all members at the same time. Their containers, data and identity stay, and "cluster start" starts them again. Stopped members stay stopped when the engine restarts.
 If members chosen with --member are needed for a healthy quorum, the command refuses to stop them (exit 12); --force does it anyway. The whole ensemble is stopped without this check.

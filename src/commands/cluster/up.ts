@@ -10,6 +10,7 @@ export default class ClusterUp extends UpCommand {
     'timeout',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Create an ensemble, or update an existing one to match your settings.';
   static override description = `Creates missing members with their data, starts stopped ones, and waits until a write succeeds through every member and all have the same data.
 Safe to repeat: if everything is up to date, nothing happens. Only containers, volumes and the network of this ensemble are touched. If the command fails or is stopped with Ctrl-C, it removes what it has created.

@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
-import { yesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
 import { appFlag, fileArgument, showSecretsFlag } from '../../cli/flags/keys.js';
 import { changesOf, conditionsOf, isExtra, plannedActions } from '../../configuration/index.js';
@@ -18,6 +18,7 @@ export default class ConfigApply extends ConfigurationCommand<ApplyResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Apply a configuration file.';
   static override description = `FILE is YAML, unless it ends with .properties or .env; - is stdin. With --app it is read as Spring reads it, with its profiles. Otherwise the top level names the applications. Their keys are below, nested or with dots. zkd stores each value as the text in the file, reads !!binary as base64, and does not change keys that are marked with !secret.
 The command shows the differences and asks before it changes anything; --yes or --prune gives the answer in advance. Values are not shown if more than a thousand keys differ: use "zkd config diff" to see them.
@@ -35,11 +36,7 @@ Keys that are not in the file stay. With --prune they are removed from the appli
     ...configurationRootFlag,
     ...appFlag,
     prune: boolean({ summary: 'Remove keys that are not in the file.' }),
-    'dry-run': boolean({
-      env: 'ZKD_DRY_RUN',
-      default: false,
-      summary: 'Show the differences without changing anything.',
-    }),
+    ...dryRunFlag,
     ...showSecretsFlag,
     ...yesFlag,
   };

@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
-import { dryRemovalFlag, yesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
 import { keyArgument } from '../../cli/flags/keys.js';
 import { versionFlag } from '../../cli/flags/znode.js';
@@ -19,6 +19,7 @@ export default class ConfigRm extends ConfigurationCommand<ChangeDocument> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Remove a key, or all keys below a prefix.';
   static override description = `Removes one key. The exit code is 3 if there is no such key. With --recursive all keys below the prefix are removed at once, and the key with the name of the prefix, too. The command shows their number and asks first; --yes gives the answer in advance. If somebody changes one of the keys in the meantime, nothing is removed (exit code 4).`;
   static override examples = [
@@ -33,7 +34,7 @@ export default class ConfigRm extends ConfigurationCommand<ChangeDocument> {
     ...configurationRootFlag,
     recursive: boolean({ char: 'r', aliases: ['R'], env: 'ZKD_RECURSIVE', summary: 'Also remove all keys below it.' }),
     ...versionFlag('the key'),
-    ...dryRemovalFlag,
+    ...dryRunFlag,
     ...yesFlag,
   };
 

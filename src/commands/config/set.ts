@@ -11,6 +11,7 @@ import { asShellWord } from '../../runtime/text/encode-text.js';
 
 export default class ConfigSet extends ConfigurationCommand<ChangeDocument> {
   static override exits: readonly ExitCodeName[] = ['conflict', 'zookeeper-unavailable', 'denied', 'refused'];
+  static override changes = true;
   static override summary = 'Set the value of a key.';
   static override description = `VALUE is text. Use - to read the value from stdin, or --file to read it from a file; both take any bytes, also a line break at the end, which --trim removes. A value that begins with a dash needs one of them. Dots and slashes separate the parts of a key. The first part is the application.
 Pass secrets by stdin or a file, because other users can read the arguments of a command. A key is secret if it is below a znode that not everybody may read; zkd refuses an argument as its value (exit code 12). A new key can be read by those who can read the znode above it.

@@ -19,6 +19,7 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
     'negative',
     'denied',
   ];
+  static override changes = ['prune', 'forget'];
   static override summary = 'Show whether containers have their current configuration.';
   static override description = `Lists all files that "zkd config sync" delivers to containers, from any machine. For each file it shows the version that the container should have, according to the current keys and services, and the version it got last. Files with the same content have the same version. For containers on this engine, zkd also checks that the file still exists unchanged and that the container was not replaced. The exit code is 10 unless all containers have their current configuration. A file for a service is due in all instances that live now.
 Files with secret keys are shown only to those who have the credentials that were used for the delivery. The exit code is 9 if some files are not shown.`;

@@ -45,6 +45,7 @@ export default class ConfigSync extends SessionCommand<SyncResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Deliver configuration files to running containers.';
   static override description = `Creates a file from the keys below PREFIX, or from a template, and copies it into each container. Then zkd sends a signal to the program, runs a command in the container, or restarts it. It updates one container after the other, or --max-unavailable at a time. Each container has to be healthy again before the next one is updated; without a health check it has to keep running. If a container fails, zkd restores its old file, stops, and reports which containers are done (exit code 9). You can repeat the command: containers that are up to date are left alone.
 zkd records each delivery in ZooKeeper, for "zkd config status". Templates cannot use environment variables here, because they differ between machines.

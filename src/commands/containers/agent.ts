@@ -22,6 +22,7 @@ export default class ContainersAgent extends SessionCommand<AgentResult> {
     'zookeeper-unavailable',
     'denied',
   ];
+  static override changes = true;
   static override summary = 'Register running containers and keep the registry up to date.';
   static override description = `Registers every running container of this engine; one with a health check only while it is healthy. The record is removed as soon as the container is told to stop, dies, is paused or becomes unhealthy. Besides, the agent checks all containers at the start and every --resync.
 Labels say how to register a container: zkd.service, zkd.port, zkd.id, zkd.network, zkd.tags (comma-separated), zkd.weight, zkd.health (required or ignore), zkd.payload (none or spring) and zkd.metadata.KEY. The variables and labels of registrator work, too (SERVICE_NAME, SERVICE_80_NAME, SERVICE_TAGS, SERVICE_IGNORE, ...). Other containers are registered by their published ports, under the name of their image, unless you give --explicit. See docs/registry.md.

@@ -13,6 +13,7 @@ interface DeregisterResult {
 
 export default class ContainersDeregister extends SessionCommand<DeregisterResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'denied'];
+  static override changes = true;
   static override summary = 'Remove the records of a container.';
   static override description = `Give the name or id of a container to remove its records from all services, or SERVICE/ID to remove one instance. The container does not have to exist any more.
 A "containers register" that keeps one of these records ends with exit code 3. A running agent registers the container again at its next check of all containers.`;

@@ -4,6 +4,7 @@ import { drain, type DrainResult } from '../../deployment/index.js';
 
 export default class ContainersDrain extends DeploymentCommand<DrainResult> {
   static override exits = DeploymentCommand.exits;
+  static override changes = true;
   static override summary = 'Take a container out of service, and wait for its open connections.';
   static override description = `Balancers, "resolve", templates and Curator's providers stop using it. It keeps running, and stays out of service until "containers undrain", also after a restart of it or of the agent.
 If connections are still open after --timeout, the exit code is 7.`;

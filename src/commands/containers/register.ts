@@ -17,6 +17,7 @@ export default class ContainersRegister extends SessionCommand<Registered> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Register a running container as an instance of a service.';
   static override description = `Writes a record in the format of Curator's service discovery below --root. The command keeps the record until you press Ctrl-C (exit code 130) or the container ends (exit code 0). It ends with exit code 6 if the session is lost, and with 3 if somebody removes the record. With --persistent, the command ends at once and the record stays.
 By default, the container's address on its network is registered. --advertise published registers the address at which the engine publishes the port, and --advertise host the address of the engine's host. A port that is published only on the host's loopback address is refused (exit code 12), unless you give --host-address.

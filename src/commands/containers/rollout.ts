@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
-import { boolean, string } from '@oclif/core/flags';
+import { string } from '@oclif/core/flags';
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { withoutVariable } from '../../cli/flags/without-variable.js';
 import { SETTINGS } from '../../cluster/index.js';
@@ -10,6 +10,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ContainersRollout extends DeploymentCommand<RolloutResult> {
   static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict'];
+  static override changes = true;
   static override summary = 'Give the containers of a service another image, without a failed request.';
   static override description = `For each container of "containers run" on this engine: starts a new one with the same settings and delivered files, waits until it is registered and passes its checks, drains the old one, removes it, and gives its name to the new one. An agent has to run.
 A new container that is not ready within --timeout is removed, and the others keep serving (exit code 7). Connections that stay open for longer than --timeout are cut.
@@ -26,7 +27,7 @@ After an interruption, run the command again. A second rollout of the service wa
   };
   static override flags = {
     image: string({ required: true, helpValue: 'REFERENCE', summary: 'The new image.' }),
-    'dry-run': boolean({ summary: 'Only print what would be done.' }),
+    ...dryRunFlag,
     pull: withoutVariable(pullFlag.pull),
     ...DeploymentCommand.flags,
     ...idleYesFlag,

@@ -58,6 +58,7 @@ export default class ContainersRun extends SessionCommand<RunResult> {
     'refused',
   ];
   static override takesChild = true;
+  static override changes = true;
   static override summary = "Start containers of a service on an ensemble's network.";
   static override description = `The containers get the connection string of the ensemble in the variable ${CONNECT_VARIABLE}, and labels by which "zkd containers agent" registers them. They are called SERVICE-1, SERVICE-2 and so on, unless you give --name. What follows "--" is the command for the image.
 You can repeat the command: it creates missing containers, starts stopped ones, and changes nothing else. If a container of that name has other settings or was not created by this command, the exit code is 4; it is never replaced. A new container that cannot be started is removed again (exit code 9 if others run).

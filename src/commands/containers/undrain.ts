@@ -4,6 +4,7 @@ import { undrain, type DrainResult } from '../../deployment/index.js';
 
 export default class ContainersUndrain extends DeploymentCommand<DrainResult> {
   static override exits = DeploymentCommand.exits;
+  static override changes = true;
   static override summary = 'Put a container into service, and wait until it gets requests.';
   static override description = `Ends a drain. Waits until the container is registered, and the balancers of this engine have checked it (exit code 7 after --timeout). So it also tells a script when a new container is ready.`;
   static override examples = [

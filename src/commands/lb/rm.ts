@@ -14,6 +14,7 @@ interface RmResult {
 
 export default class LbRm extends ZkdCommand<RmResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];
+  static override changes = true;
   static override summary = 'Remove a load balancer.';
   static override description = `Removes the container of the load balancer. If it is running, this needs --force (exit code 12 otherwise) and closes its connections. The service and its registered instances stay.`;
   static override examples = [

@@ -20,6 +20,7 @@ export default class LbSync extends SessionCommand<SyncResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Update load balancers to match the registered instances.';
   static override description = `Updates the load balancers on this engine that follow this registry: all of them, or those of the services or containers that you name. The exit code is 9 if one cannot be updated, and 6 if the registry cannot be reached; then nothing is changed.
 Servers are changed while HAProxy runs. HAProxy reloads only if there are more servers than slots. Servers that disappear all at once are kept for some time: see --hold in "zkd help lb up".

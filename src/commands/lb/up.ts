@@ -43,6 +43,7 @@ export default class LbUp extends SessionCommand<LbUpResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Put a load balancer in front of a registered service.';
   static override description = `Runs HAProxy in a container, with the available instances of the service as its servers. Containers on the same network reach it at NAME:8080. It is published on the host only if you give --publish. The command waits until HAProxy answers and has all servers; a service without instances is not an error. To keep the servers up to date, run "zkd containers agent" or "zkd lb sync".
 You can repeat the command: settings that you do not give keep their values. A changed setting of HAProxy, or a higher number of slots, reloads HAProxy without closing connections, and is undone if HAProxy does not start with it. A new address, network or image replaces the container. If the name or port is already in use, the exit code is 4, and what this run has created is removed.

@@ -29,6 +29,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Ask the leader of an election to resign.';
   static override description = `A leader that was started with "zkd leader run" stops its command or container, gives up the leadership, and queues again behind the other candidates. This command waits until the leader has resigned, but no longer than --wait (exit code 7). Other programs cannot be asked (exit code 12). The request is the text __REVOKE__ in the leader's znode, as Curator's Revoker writes it.`;
   static override examples = [

@@ -20,6 +20,7 @@ export default class LeaderRun extends HoldCommand<HoldResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Run a command or a container only while this candidate leads.';
   static override usage = 'leader run PATH (-- COMMAND... | --container NAME)';
   static override description = `Takes part in an election, and runs the command while this candidate is the leader. When the command has ended or the leadership is lost, the candidate queues again behind the others. With --once zkd ends after the first term, with exit code 8 if the leadership was lost. A signal to zkd is passed on to the command, and both end; the exit code is the command's. If the leadership is lost, the command is stopped in time, even if zkd itself is killed or stopped: see "zkd help lock run".

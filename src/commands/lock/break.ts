@@ -24,6 +24,7 @@ export default class LockBreak extends SessionCommand<BreakResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Release a lock whose holder is certainly gone.';
   static override description = `Removes the znodes of the holders, so that the next contender gets the lock before the old session expires.
 zkd does this only if it is certain that the holder is gone: its container on this engine has stopped since it queued, and no member of the ensemble has a connection of its session. Otherwise the exit code is 12: wait until the session expires, or use --force.

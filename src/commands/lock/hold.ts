@@ -22,6 +22,7 @@ export default class LockHold extends HoldCommand<Streamed> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Acquire a lock, and hold it until this command is stopped.';
   static override description = `This command is for scripts that cannot run inside "zkd lock run". Use "zkd lock run" where you can: it stops your command if the lock is lost.
 The command waits for the lock and prints the znode that holds it. With --json it prints a document {"path","node","session","token","acquiredMs"}. It holds the lock until it gets SIGINT or SIGTERM (exit code 130 or 143), or until the process given with --pid has ended (exit code 0).

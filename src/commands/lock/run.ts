@@ -20,6 +20,7 @@ export default class LockRun extends HoldCommand<HoldResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Run a command while holding a lock.';
   static override usage = 'lock run PATH -- COMMAND...';
   static override description = `Waits for the lock, runs the command, and releases the lock when the command has ended. zkd ends with the command's exit code.

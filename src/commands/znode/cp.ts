@@ -14,6 +14,7 @@ export default class ZnodeCp extends WriteTreeCommand {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Copy a tree, also to another ensemble.';
   static override description = `Copies FROM and everything below it to TO, with data, ACLs and node kinds. Missing parents of TO are created. TO is in the same ensemble, unless --to-connect or --to-cluster names another one.
 --mode create leaves existing nodes as they are, overwrite changes those that differ, and mirror also removes nodes that are not in FROM. A mirror needs --prune.

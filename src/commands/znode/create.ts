@@ -46,6 +46,7 @@ function withoutTtl(error: unknown): unknown {
 
 export default class ZnodeCreate extends SessionCommand<CreateResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override changes = true;
   static override summary = 'Create a znode and print its path.';
   static override description = `Without DATA the node is empty. "-" reads the data from stdin, and --file from a file, byte for byte. If the node exists already, the exit code is 4.
 An ephemeral node exists as long as the session that created it. With --ephemeral, the command prints the path and keeps the node until you press Ctrl-C (exit code 130). It ends with exit code 6 if the session is lost, and with 3 if somebody removes the node.

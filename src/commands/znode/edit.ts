@@ -14,6 +14,7 @@ export default class ZnodeEdit extends SessionCommand<EditResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = "Edit a znode's data in an editor.";
   static override description = `Opens the data in the editor that VISUAL or EDITOR names, or else in vi, and writes what you save. The data has to be text, and only you can read the temporary file.
 Nothing is written if you change nothing, or if the editor fails. Nothing is written either if somebody else has changed the node in the meantime (exit code 4). If your text cannot be written, it stays in a file that the error names.

@@ -14,6 +14,7 @@ export default class ZnodeImport extends WriteTreeCommand {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Import a tree from a file.';
   static override description = `Writes the data, ACLs and node kinds from an export that "znode export" has written. The servers set new versions and times. Without PATH, the tree goes to where it was exported from.
 --mode create leaves existing nodes as they are, overwrite changes those that differ, and mirror also removes nodes that are not in the file. A mirror needs --prune, and removes nothing before it has read the whole file.

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { FOLDERS, openData, readPastTree } from '../../backup/index.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
-import { yesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { filesFlags, filesOfEnsemble, momentFlag, namedFiles } from '../../cli/flags/data-origin.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { renderDifference } from '../../cli/render/znode.js';
@@ -27,6 +27,7 @@ export default class ZnodeRestore extends WriteTreeCommand {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Put a tree back as it was before a moment.';
   static override description = `Reads the tree from the ensemble's snapshots and logs, shows how it differs from today's, asks, and writes it with data and ACLs. The ensemble works on. "+" comes back, "~" gets its old value, and "-" is newer and goes, but only with --prune.
 
@@ -47,7 +48,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
   static override flags = {
     before: momentFlag({ summary: 'Restore the state just before this change or time.' }),
     prune: boolean({ summary: 'Also remove znodes that did not exist then.' }),
-    'dry-run': boolean({ default: false, summary: 'Only show the difference.' }),
+    ...dryRunFlag,
     ...yesFlag,
     'accept-data-loss': boolean({ summary: 'Take damaged files as far as they are whole.' }),
     ...filesFlags,

@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRemovalFlag, yesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { pathArgument, versionFlag } from '../../cli/flags/znode.js';
 import { counted, trackNodes } from '../../cli/terminal/node-progress.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
@@ -24,6 +24,7 @@ export default class ZnodeRm extends SessionCommand<RmResult> {
     'denied',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Remove a znode, or a whole tree.';
   static override description = `A node with children is removed only with --recursive; otherwise the exit code is 4. With --recursive, the command counts the nodes and asks before it removes them, unless you give --yes.
 A tree is removed node by node, the deepest first, so other clients can see a part of it in the meantime. After an interruption, run the same command again. Nodes that you may not remove are listed at the end (exit code 9).
@@ -45,7 +46,7 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
       summary: 'Remove everything below it, too.',
     }),
     ...versionFlag('the data'),
-    ...dryRemovalFlag,
+    ...dryRunFlag,
     ...yesFlag,
   };
 

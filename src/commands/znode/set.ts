@@ -9,6 +9,7 @@ import { asShellWord } from '../../runtime/text/encode-text.js';
 
 export default class ZnodeSet extends SessionCommand<WriteResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override changes = true;
   static override summary = "Write a znode's data.";
   static override description = `Replaces all of the data. DATA is text; "-" reads it from stdin, and --file from a file, byte for byte. Use one of these if the data begins with a dash. An empty DATA ("") empties the node.
 The node has to exist, unless you give --create. With --version, nothing is written if somebody else has written in between (exit code 4).`;

@@ -24,9 +24,16 @@ export const inOneField = (text: string): string => onOneLine(text).replaceAll('
 /** For a shell: the text as exactly one word, in which nothing is expanded. */
 export const inShellQuotes = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** The same on one line, without quotes that are not needed. */
-export const asShellWord = (text: string): string =>
-  /^[\w@%+=:,./-]+$/.test(text) ? text : inShellQuotes(onOneLine(text));
+/** The same on one line, without quotes that are not needed. Control characters are written as in `$'\033'`. */
+export function asShellWord(text: string): string {
+  // zsh expands a word that starts with "=".
+  if (/^(?!=)[\w@%+=:,./-]+$/.test(text)) return text;
+  if (inOneField(text) === text) return inShellQuotes(text);
+  return `$'${text.replace(/[\\'!\t]/g, asOctalEscapes).replace(UNSAFE, asOctalEscapes)}'`;
+}
+
+const asOctalEscapes = (character: string): string =>
+  Array.from(new TextEncoder().encode(character), (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
 
 /**
  * For JSON parsers: the text stays exact. Also escapes characters that `JSON.stringify` leaves alone although they

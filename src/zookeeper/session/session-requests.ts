@@ -8,6 +8,7 @@ import type { SessionReason } from '../../reasons.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { within } from '../../runtime/async/within.js';
 import { debugLog } from '../../runtime/debug.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { codeError, sessionError, timeoutError, type Asked, type Outcome } from '../errors.js';
 import { SASL_PROBLEMS } from '../sasl-problems.js';
 import { NOT_EXECUTED, type Reply, type Send, type SessionConnection } from './session-connection.js';
@@ -183,7 +184,7 @@ export class SessionRequests {
   }
 
   /** Returns what is known about the end of the session besides its reason. */
-  #endCause(): { readonly why?: string; readonly suggestion?: string } {
+  #endCause(): { readonly why?: string; readonly suggestion?: Suggestion } {
     const { saslProblem } = this.#connection;
     return saslProblem === undefined ? {} : SASL_PROBLEMS[saslProblem];
   }

@@ -229,7 +229,9 @@ describe('a connection that fails', () => {
   it('suggests what fits the kind of engine', () => {
     const cause = Object.assign(new Error('x'), { code: 'ECONNREFUSED' });
     const of = (kind: EngineEndpoint['kind'], url: string): string =>
-      toZkdError(cause, { ...attempt, platform: 'linux', endpoint: { ...endpoint, kind, url } }).suggestions[0] ?? '';
+      toZkdError(cause, { ...attempt, platform: 'linux', endpoint: { ...endpoint, kind, url } }).suggestions.map(
+        String,
+      )[0] ?? '';
     expect(of('unix', 'unix:///x')).toContain('systemctl start docker');
     expect(of('tcp', 'tcp://far:2376')).toContain('DOCKER_TLS_VERIFY');
     expect(of('ssh', 'ssh://ann@far')).toBe('ssh ann@far docker version');

@@ -25,7 +25,7 @@ describe('text of somebody else', () => {
       "'a b'",
       `'it'\\''s; $(id)'`,
       "''",
-      "'a\\u000ab'",
+      "$'a\\012b'",
     ]);
   });
 

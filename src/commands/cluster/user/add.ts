@@ -17,6 +17,7 @@ export default class UserAdd extends ClusterCommand<UserChange<AddedUser>> {
     'timeout',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Let users into a secure ensemble, and write their files.';
   static override description = `DIR/NAME gets ca.pem, user.pem with the user's key and certificate, and settings: zkd.env, java.properties and kafka.properties. zkd keeps no copy of the key.
 

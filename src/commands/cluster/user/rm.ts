@@ -15,6 +15,7 @@ export default class UserRm extends ClusterCommand<UserChange> {
     'timeout',
     'refused',
   ];
+  static override changes = true;
   static override summary = 'Lock a user out of a secure ensemble.';
   static override description = `The members restart one by one, and stopped ones are started. That ends the user's open connections, too; other sessions live on. Its ephemeral znodes go when its sessions expire.`;
   static override examples = [

@@ -13,6 +13,7 @@ interface AclSetResult {
 
 export default class ZnodeAclSet extends SessionCommand<AclSetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
+  static override changes = true;
   static override summary = "Replace a znode's access control list (ACL).";
   static override description = `Replaces the whole ACL of this node; the nodes below it keep theirs. Entries have the form scheme:id:permissions and are separated by commas. The permissions are c (create), d (delete), r (read), w (write) and a (admin).
 The entry auth::cdrwa stands for the user of this session (ZKD_AUTH or --auth-file). A digest entry has the hash of the password, never the password itself.

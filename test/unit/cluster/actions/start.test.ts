@@ -219,7 +219,7 @@ describe('start', () => {
       await world.up({ given: { size } });
       await world.stop();
       await world.up({ name: 'other', given: { size: 1, clientPort: 2181 } });
-      return (await failureOf(world.start({ members: [1] }))).suggestions;
+      return (await failureOf(world.start({ members: [1] }))).suggestions.map(String);
     };
     expect(await suggestionsFor(1)).toEqual(['zkd cluster up zk --client-port PORT']);
     expect(await suggestionsFor(3)).toEqual(['zkd cluster stop other', 'zkd cluster up zk']);

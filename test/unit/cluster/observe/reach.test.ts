@@ -122,7 +122,7 @@ describe('what is said before anything is made', () => {
     if (reach.kind !== 'none') throw new Error('reached');
     const { code, suggestions } = sayHowToReach('zk', reach, vantage);
     expect(code).toBe('usage');
-    return [...suggestions];
+    return suggestions.map(String);
   };
 
   it('is a network zkd’s container is on already', () => {

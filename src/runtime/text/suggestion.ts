@@ -1,0 +1,95 @@
+/**
+ * Suggestions as data. A suggested command keeps its arguments as a list, so that flags can be added to it safely. It
+ * is quoted for a shell only when it is rendered. Pure.
+ */
+import { asShellWord } from './encode-text.js';
+
+/** A program and its arguments, unquoted. */
+export type CommandLine = readonly string[];
+
+/** Text that contains commands. */
+export class Advice {
+  constructor(readonly parts: readonly (string | CommandLine)[]) {}
+
+  get commands(): CommandLine[] {
+    return this.parts.filter((part) => typeof part !== 'string');
+  }
+
+  /** Returns the same text with other commands. */
+  mapCommands(replace: (command: CommandLine) => CommandLine): Advice {
+    return new Advice(this.parts.map((part) => (typeof part === 'string' ? part : replace(part))));
+  }
+
+  toString(): string {
+    return this.parts.map((part) => (typeof part === 'string' ? part : part.map(asShellWord).join(' '))).join('');
+  }
+
+  toJSON(): string {
+    return this.toString();
+  }
+}
+
+/** What to do next. A string is a sentence or a flag, and never contains a command. */
+export type Suggestion = string | Advice;
+
+type Argument = string | number;
+
+/**
+ * Builds a command: cmd`zkd znode rm ${path}`. Only the spaces of the template separate arguments, so a value is never
+ * split. A list adds one argument for each of its items.
+ */
+export function cmd(template: TemplateStringsArray, ...values: readonly (Argument | readonly Argument[])[]): Advice {
+  const words: string[] = [];
+  let isWordOpen = false;
+  const append = (text: string): void => {
+    const start = isWordOpen ? (words.pop() ?? '') : '';
+    words.push(start + text);
+    isWordOpen = true;
+  };
+  for (const [index, literal] of template.entries()) {
+    for (const piece of literal.match(/\s+|\S+/g) ?? []) {
+      if (piece.trim() === '') isWordOpen = false;
+      else append(piece);
+    }
+    const value = values[index];
+    if (typeof value === 'object') {
+      words.push(...value.map(String));
+      isWordOpen = false;
+    } else if (value !== undefined) {
+      append(String(value));
+    }
+  }
+  return new Advice([words]);
+}
+
+/** Builds text around commands: advice`To keep the data: ${cmd`zkd cluster stop ${name}`}`. */
+export function advice(template: TemplateStringsArray, ...values: readonly (Suggestion | number)[]): Advice {
+  const parts = template.flatMap((literal, index) => {
+    const value = values[index] ?? '';
+    return value instanceof Advice ? [literal, ...value.parts] : [literal, String(value)];
+  });
+  return new Advice(parts.filter((part) => part !== ''));
+}
+
+/** Joins suggestions into one, like `Array.join`. */
+export function joinSuggestions(suggestions: readonly Suggestion[], separator: string): Advice {
+  const joined = suggestions.map((one, index) => advice`${index === 0 ? '' : separator}${one}`);
+  return new Advice(joined.flatMap(({ parts }) => parts));
+}
+
+/** Removes repetitions, and keeps the order. */
+export function uniqueSuggestions(suggestions: readonly Suggestion[]): Suggestion[] {
+  return [...new Map(suggestions.map((one) => [String(one), one])).values()];
+}
+
+/** Rewrites the text of a suggestion, and leaves its commands as they are. */
+export function rewordSuggestion(suggestion: Suggestion, reword: (text: string) => string): Suggestion {
+  if (typeof suggestion === 'string') return reword(suggestion);
+  return new Advice(suggestion.parts.map((part) => (typeof part === 'string' ? reword(part) : part)));
+}
+
+/** Whether one of its commands has all these arguments. */
+export function suggestsCommand(suggestion: Suggestion, ...words: readonly string[]): boolean {
+  if (typeof suggestion === 'string') return false;
+  return suggestion.commands.some((command) => words.every((word) => command.includes(word)));
+}
