@@ -39,7 +39,13 @@ export {
 export type { ActionResult } from './actions/member-actions.js';
 export { readSpecFile } from './model/spec-file.js';
 export { startMembers } from './actions/start.js';
-export { checkStatus, readStatus, type StatusCheck, type StatusResult } from './observe/status.js';
+export {
+  checkStatus,
+  readStatus,
+  withRenderedSuggestions,
+  type StatusCheck,
+  type StatusResult,
+} from './observe/status.js';
 export { stopMembers } from './actions/stop.js';
 export { AS_STORED, bringUp, type UpResult } from './actions/up.js';
 export type { UpContext, UpRequest } from './plan/up-request.js';

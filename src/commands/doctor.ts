@@ -9,7 +9,7 @@ import { unlessAborted } from '../runtime/process/interruption.js';
 import { formatServer } from '../zookeeper/index.js';
 
 interface DoctorResult {
-  readonly checks: readonly CheckResult[];
+  readonly checks: readonly CheckResult<string>[];
 }
 
 export default class Doctor extends SessionCommand<DoctorResult> {

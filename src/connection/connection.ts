@@ -1,6 +1,6 @@
 /** One ZooKeeper and how to get in: sessions and four-letter words take the same way. Opens nothing by itself. */
 import { hasReason, ZkdError } from '../errors.js';
-import { asShellWord } from '../runtime/text/encode-text.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import {
   formatHex,
   formatServer,
@@ -91,10 +91,10 @@ export class Connection {
     const { chroot } = session;
     if (chroot === null || !hasReason(error, 'no-node')) return error;
     if ((await session.exists('/').catch(() => undefined)) !== null) return error;
-    const servers = asShellWord(this.servers.map(formatServer).join());
+    const servers = this.servers.map(formatServer).join();
     return new ZkdError('not-found', `The chroot "${chroot}" of the connection string does not exist`, {
       cause: error,
-      suggestions: [`zkd znode create ${asShellWord(chroot)} --parents --connect ${servers}`],
+      suggestions: [cmd`zkd znode create ${chroot} --parents --connect ${servers}`],
       details: { reason: 'no-node', path: chroot },
     });
   }

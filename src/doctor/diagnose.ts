@@ -6,6 +6,7 @@ import * as tree from './checks/tree.js';
 import * as upkeep from './checks/upkeep.js';
 import type { Facts } from './facts.js';
 import type { Check, Finding } from './finding.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
 
 /** Scripts rely on the ids. */
 const CHECKS: Readonly<Record<string, Check>> = {
@@ -33,7 +34,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   monitoring: upkeep.monitoring,
 };
 
-export interface CheckResult extends Finding {
+export interface CheckResult<Text = Suggestion> extends Finding<Text> {
   readonly id: string;
 }
 

@@ -5,6 +5,7 @@ import { loadServerInsight, type Connection, type InsightOptions } from '../conn
 import type { Engine } from '../engine/index.js';
 import { pause } from '../runtime/async/pause.js';
 import { pemBlocks } from '../runtime/text/pem.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import { parseDump } from '../sessions/index.js';
 import { parseConnectString, type Address, type ServerAddress, type ServerProbe } from '../zookeeper/index.js';
 import { askWord, examineServer, type Examination } from './examine-server.js';
@@ -95,7 +96,7 @@ async function certificatesOf(
 ): Promise<Certificate[] | undefined> {
   const tls = connection.addresses[0]?.tls;
   if (!tls) return undefined;
-  const cure = own ? `zkd cluster up ${own.name}` : 'Renew it';
+  const cure = own ? cmd`zkd cluster up ${own.name}` : 'Renew it';
   const ofMembers = view.members.flatMap(({ id, health: { expiresAt } }) =>
     expiresAt ? [{ of: `member ${id}`, expiresAt, cure }] : [],
   );
@@ -106,7 +107,7 @@ async function certificatesOf(
       ...[...newest].map(([name, expiresAt]) => ({
         of: `user ${name}`,
         expiresAt,
-        cure: `zkd cluster user add ${name} --renew --out DIR --cluster ${own.name}`,
+        cure: cmd`zkd cluster user add ${name} --renew --out DIR --cluster ${own.name}`,
       })),
     ];
   }

@@ -2,6 +2,7 @@
 import type { ContainerDetails } from '../engine/index.js';
 import type { ClientConnection } from '../sessions/index.js';
 import type { ServerStatus } from '../zookeeper/index.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
 
 export interface ServerFacts {
   /** `host:port` */
@@ -74,7 +75,7 @@ export interface TreeFacts {
 export interface Certificate {
   readonly of: string;
   readonly expiresAt: string;
-  readonly cure: string;
+  readonly cure: Suggestion;
 }
 
 export interface Facts {
@@ -83,7 +84,7 @@ export interface Facts {
   /** Of the whole ensemble, named or not. */
   readonly voters: number;
   /** Those of `cluster status`, for an ensemble of zkd. */
-  readonly cures: readonly string[];
+  readonly cures: readonly Suggestion[];
   readonly ephemeralBytes: ReadonlyMap<string, number> | undefined;
   /** Ephemeral znodes whose session does not exist. */
   readonly orphans: readonly string[] | undefined;

@@ -1,23 +1,23 @@
 /** What a check says, and the parts that checks share. Pure. */
-import { asShellWord } from '../runtime/text/encode-text.js';
 import type { Facts, ServerFacts } from './facts.js';
+import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
 
 /** The worst first. What is unknown never counts as passed. */
 export const STATUSES = ['fail', 'warn', 'unknown', 'pass'] as const;
 
-export interface Finding {
+export interface Finding<Text = Suggestion> {
   readonly status: (typeof STATUSES)[number];
   /** With the evidence. */
   readonly message: string;
   /** For `unknown`: what would allow the check. */
-  readonly cures: readonly string[];
+  readonly cures: readonly Text[];
 }
 
 export type Check = (facts: Facts) => Finding;
 
 const finding =
   (status: Finding['status']) =>
-  (message: string, ...cures: readonly string[]): Finding => ({ status, message, cures });
+  (message: string, ...cures: readonly Suggestion[]): Finding => ({ status, message, cures });
 export const [fail, warn, unknown, pass] = [finding('fail'), finding('warn'), finding('unknown'), finding('pass')];
 
 /** All failures and warnings, or else all that is unknown, or else all that has passed. */
@@ -27,7 +27,7 @@ export function together(findings: readonly Finding[]): Finding {
   return {
     status,
     message: [...new Set(shown.map(({ message }) => message))].join('; '),
-    cures: [...new Set(shown.flatMap(({ cures }) => cures))],
+    cures: uniqueSuggestions(shown.flatMap(({ cures }) => cures)),
   };
 }
 
@@ -60,10 +60,10 @@ export function ticks(server: ServerFacts, limit: 'initLimit' | 'syncLimit'): nu
 /** A cure in the user's terms: flags of `cluster up`, a variable of the official image, or else `other`. */
 export function cure(
   { container }: ServerFacts,
-  ways: { readonly flags: string; readonly variable?: string; readonly other: string },
-): string {
+  ways: { readonly flags: readonly string[]; readonly variable?: string; readonly other: string },
+): Suggestion {
   const cluster = container?.labels['zkd.cluster'];
-  if (cluster !== undefined) return `zkd cluster up ${asShellWord(cluster)} ${ways.flags}`;
+  if (cluster !== undefined) return cmd`zkd cluster up ${cluster} ${ways.flags}`;
   return ways.variable && container?.env['ZOO_CONF_DIR'] ? `Create the container with ${ways.variable}` : ways.other;
 }
 
@@ -73,14 +73,14 @@ export const setTo = (
   key: string,
   value: string | number,
   variable = `ZOO_CFG_EXTRA=${key}`,
-): string =>
+): Suggestion =>
   cure(server, {
-    flags: `--set ${key}=${value}`,
+    flags: ['--set', `${key}=${value}`],
     variable: `${variable}=${value}`,
     other: `In zoo.cfg: ${key}=${value}`,
   });
 
-export const allowWords = (server: ServerFacts): string =>
+export const allowWords = (server: ServerFacts): Suggestion =>
   setTo(server, '4lw.commands.whitelist', 'srvr,mntr,conf,cons,dump', 'ZOO_4LW_COMMANDS_WHITELIST');
 
 export const NO_ANSWER = unknown('no answer');
@@ -96,4 +96,4 @@ export const needsContainer = ({ container }: ServerFacts): Finding =>
 export const needsTree = ({ tree }: Facts, known: string): Finding =>
   tree
     ? unknown(`${known}; ACLs hide a part of the tree`, 'Give credentials with --auth-file')
-    : unknown(`${known}; the rest needs the whole tree`, 'zkd doctor --deep');
+    : unknown(`${known}; the rest needs the whole tree`, cmd`zkd doctor --deep`);

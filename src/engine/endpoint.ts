@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { ZkdError, messageOf } from '../errors.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import type { EngineEndpoint } from './engine.js';
 
 /** The options of the command line. */
@@ -120,7 +121,7 @@ function unknownContext(name: string, contexts: string, machine: Machine): ZkdEr
     .filter((known): known is string => typeof known === 'string');
   const names = ['default', ...known.sort()];
   return new ZkdError('usage', `There is no docker context "${name}"; known here: ${names.join(', ')}`, {
-    suggestions: ['docker context ls'],
+    suggestions: [cmd`docker context ls`],
     details: { context: name, known: names },
   });
 }
@@ -210,7 +211,7 @@ function malformed(source: string, why: string): ZkdError {
   return new ZkdError('usage', `The engine's URL (${source}) cannot be used: ${why}`, {
     suggestions: [
       `Give it as unix:///var/run/docker.sock, tcp://host:2376 or ssh://user@host (also: http, https, npipe)`,
-      'docker context ls',
+      cmd`docker context ls`,
     ],
     details: { source },
   });

@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { storedFields } from '../runtime/stored-format.js';
 import { readAtMost } from '../runtime/streams/read-at-most.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import type { Ground } from './ground.js';
 import { Monitor } from './monitor.js';
 import { trackSessions } from './own-sessions.js';
@@ -131,7 +132,10 @@ async function openTab(response: ServerResponse, { shared, tabs }: Site): Promis
     JSON.stringify({
       tab: id,
       name: shared.name,
-      target: shared.onTarget(['zkd doctor']).join().replace('zkd doctor', ''),
+      target: shared
+        .onTarget([cmd`zkd doctor`])
+        .join()
+        .replace('zkd doctor', ''),
       isOwn: shared.own !== undefined,
       mayWrite: shared.mayWrite,
     } satisfies Greeting),

@@ -3,10 +3,9 @@
  * that reason the client library's own messages are not used: they contain the arguments.
  */
 import { ZkdError } from '../errors.js';
+import { cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../exit-codes.js';
 import type { SessionReason } from '../reasons.js';
-import { asShellWord } from '../runtime/text/encode-text.js';
-import type { Suggestion } from '../runtime/text/suggestion.js';
 import { parentPath } from './paths.js';
 
 /** The request that failed. */
@@ -89,17 +88,17 @@ const WHY: Readonly<Partial<Record<SessionReason, string>>> = {
 };
 
 /** Reasons with the exit code `usage` have none here, because commands add their help to these. */
-const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => string>>> = {
-  'no-node': (path) => `zkd znode ls ${asShellWord(parentPath(path) ?? '/')}`,
-  'node-exists': (path) => `zkd znode stat ${asShellWord(path)}`,
-  'bad-version': (path) => `zkd znode stat ${asShellWord(path)}`,
-  'not-empty': (path) => `zkd znode ls ${asShellWord(path)}`,
-  'no-children-for-ephemerals': (path) => `zkd znode stat ${asShellWord(parentPath(path) ?? '/')}`,
+const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => Suggestion>>> = {
+  'no-node': (path) => cmd`zkd znode ls ${parentPath(path) ?? '/'}`,
+  'node-exists': (path) => cmd`zkd znode stat ${path}`,
+  'bad-version': (path) => cmd`zkd znode stat ${path}`,
+  'not-empty': (path) => cmd`zkd znode ls ${path}`,
+  'no-children-for-ephemerals': (path) => cmd`zkd znode stat ${parentPath(path) ?? '/'}`,
   'no-auth': () => 'Give credentials with --auth-file or ZKD_AUTH',
   'auth-failed': () => 'Check the credentials in ZKD_AUTH or --auth-file: scheme:credential',
   unsupported: () => 'Check the version and the settings of the servers',
-  'connection-lost': () => 'zkd cluster status',
-  'session-expired': () => 'zkd cluster status',
+  'connection-lost': () => cmd`zkd cluster status`,
+  'session-expired': () => cmd`zkd cluster status`,
 };
 
 /** Creates the error of a session about a node. */
@@ -118,21 +117,21 @@ export function sessionError(
   const suggestions = suggestion === undefined ? [] : [suggestion];
   return new ZkdError(EXIT_CODES[reason], isUnknown ? `${message}; whether it was done is not known` : message, {
     details: { reason, path, ...(options.outcome !== undefined && { outcome: options.outcome }) },
-    suggestions: isUnknown ? [...suggestions, `zkd znode stat ${asShellWord(path)}`] : suggestions,
+    suggestions: isUnknown ? [...suggestions, cmd`zkd znode stat ${path}`] : suggestions,
   });
 }
 
 /** Codes that say more than their reason, or have none here, with what to do about them. */
-const CAUSES: ReadonlyMap<number, readonly [why: string, suggestion: string]> = new Map([
-  [-1, ['the server has an internal error', 'zkd cluster logs']],
-  [-3, ['the server finds its data inconsistent', 'zkd cluster logs']],
-  [-5, ['the server cannot read the request', 'zkd cluster logs']],
-  [-13, ['the new members would have no quorum', 'zkd cluster status']],
+const CAUSES = new Map<number, readonly [why: string, suggestion: Suggestion]>([
+  [-1, ['the server has an internal error', cmd`zkd cluster logs`]],
+  [-3, ['the server finds its data inconsistent', cmd`zkd cluster logs`]],
+  [-5, ['the server cannot read the request', cmd`zkd cluster logs`]],
+  [-13, ['the new members would have no quorum', cmd`zkd cluster status`]],
   [-14, ['the members of the ensemble are being changed', 'Run the command again when that has ended']],
-  [-100, ['the server reports a wrong use of its interface', 'zkd cluster logs']],
-  [-113, ['the server reports a wrong callback', 'zkd cluster logs']],
+  [-100, ['the server reports a wrong use of its interface', cmd`zkd cluster logs`]],
+  [-113, ['the server reports a wrong callback', cmd`zkd cluster logs`]],
   [-118, ['the session has moved to another server', 'Run the command again']],
-  [-119, ['the server is read-only, because it has no quorum', 'zkd cluster status']],
+  [-119, ['the server is read-only, because it has no quorum', cmd`zkd cluster status`]],
   [
     -120,
     [
@@ -141,7 +140,7 @@ const CAUSES: ReadonlyMap<number, readonly [why: string, suggestion: string]> = 
     ],
   ],
   [-121, ['the server has no such watch', 'Run the command again']],
-  [-122, ['the servers did not complete the request in time', 'zkd cluster status']],
+  [-122, ['the servers did not complete the request in time', cmd`zkd cluster status`]],
   [-123, ['the servers do not allow changes of their members', 'Set reconfigEnabled=true on the servers']],
   [-124, ['the servers require SASL', 'Give credentials with ZKD_AUTH=sasl:user:password, or --auth-file']],
   [-125, ['the quota of the tree is exceeded', 'Remove znodes, or raise the quota: setquota in "zkd cluster shell"']],
@@ -156,7 +155,7 @@ export function codeError(code: number, asked: Asked, outcome?: Outcome): ZkdErr
     return sessionError(reason, asked, { outcome, ...(cause && { why: cause[0], suggestion: cause[1] }) });
   const [why, suggestion] = cause ?? [
     `the server answers with error ${code}, which zkd does not know`,
-    'zkd cluster logs',
+    cmd`zkd cluster logs`,
   ];
   return new ZkdError('failure', `Cannot ${asked.verb} znode "${asked.path}": ${why}`, {
     details: { reason: 'unsupported', path: asked.path, code },

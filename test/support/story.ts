@@ -5,7 +5,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
-import { readStatus } from '../../src/cluster/index.js';
+import { readStatus, withRenderedSuggestions } from '../../src/cluster/index.js';
 import { openEngine, type Engine } from '../../src/engine/index.js';
 import { askServer } from '../../src/zookeeper/index.js';
 import { clearTree } from './clear-tree.js';
@@ -191,7 +191,7 @@ export async function look(name: string): Promise<StatusDocument> {
   if (isZkdElsewhere()) return status(name);
   const engine = await openEngine();
   try {
-    return await readStatus(engine, name, askServer);
+    return withRenderedSuggestions(await readStatus(engine, name, askServer), (all) => all.map(String));
   } finally {
     await engine.close();
   }

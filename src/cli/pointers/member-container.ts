@@ -2,6 +2,7 @@
 import { findMemberByContainer, noSuchEnsemble, type NamedMember } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { FailedCommand } from './table.js';
 
 /** Returns a better error if the ensemble that does not exist is a member's container, else the same one. */
@@ -15,8 +16,8 @@ export async function pointToEnsemble(error: ZkdError, command: FailedCommand, e
   return new ZkdError(error.code, message, { details: error.details, suggestions: [suggest(member, command)] });
 }
 
-function suggest({ cluster, id }: NamedMember, { name, flags }: FailedCommand): string {
+function suggest({ cluster, id }: NamedMember, { name, flags }: FailedCommand): Suggestion {
   if (!flags.includes('member')) return `Use "${cluster}" as the name of the ensemble`;
-  const suggestion = `zkd ${name} ${cluster} --member ${id}`;
-  return name === 'cluster exec' ? `${suggestion} -- COMMAND` : suggestion;
+  const child = name === 'cluster exec' ? ['--', 'COMMAND'] : [];
+  return cmd`zkd ${name.split(' ')} ${cluster} --member ${id} ${child}`;
 }

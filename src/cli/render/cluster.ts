@@ -71,7 +71,10 @@ const statusColumns = (style: Style): Column<Member>[] => [
 ];
 
 /** The heading, the members as ZooKeeper reports them, and one line per cause. */
-export function renderStatus({ cluster, healthy, causes, warnings = [] }: StatusResult, layout: TableLayout): string[] {
+export function renderStatus(
+  { cluster, healthy, causes, warnings = [] }: StatusResult<string>,
+  layout: TableLayout,
+): string[] {
   const { style } = layout;
   const word = healthy ? style.good('healthy') : style.bad('unhealthy');
   const leads =

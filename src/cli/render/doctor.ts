@@ -6,10 +6,10 @@ const LOOKS = { fail: 'bad', warn: 'warning', unknown: 'faint', pass: 'good' } a
 const WORDS = { fail: 'failed', warn: 'with a warning', unknown: 'not checked', pass: 'passed' };
 
 /** The worst comes last, next to the prompt. What would allow further checks is said once. */
-export function renderChecks(checks: readonly CheckResult[], style: Style): string[] {
+export function renderChecks(checks: readonly CheckResult<string>[], style: Style): string[] {
   const width = Math.max(...checks.map(({ id }) => id.length));
   const cureLine = (text: string): string => `${' '.repeat(width + 11)}${style.faint(`→ ${text}`)}`;
-  const having = (status: string): CheckResult[] => checks.filter((check) => check.status === status);
+  const having = (status: string): CheckResult<string>[] => checks.filter((check) => check.status === status);
   const said = new Set<string>();
   const lines = STATUSES.toReversed()
     .flatMap(having)
@@ -41,7 +41,7 @@ function figuresOf({ status, monitor, isAtLimit }: ServerFacts): [string, number
 
 /** The text format, for a textfile collector. A figure that is unknown is left out. */
 export function renderMetrics(
-  checks: readonly CheckResult[],
+  checks: readonly CheckResult<string>[],
   servers: readonly ServerFacts[],
   ensemble: string,
 ): string[] {

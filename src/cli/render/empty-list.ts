@@ -1,17 +1,18 @@
 /** What to say of an empty list. Those that several commands print are here. */
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 export interface EmptyList {
   readonly why: string;
   /** The command that would add to the list. */
-  readonly next: string;
+  readonly next: Suggestion;
 }
 
 export const NO_LOCKS: EmptyList = {
   why: 'No lock was found. One exists only while it is held or awaited',
-  next: 'zkd lock run /locks/demo -- sleep 60',
+  next: cmd`zkd lock run /locks/demo -- sleep 60`,
 };
 
 export const NO_ELECTIONS: EmptyList = {
   why: 'No election was found. One exists only while it has a candidate',
-  next: 'zkd leader run /leaders/demo -- sleep 60',
+  next: cmd`zkd leader run /leaders/demo -- sleep 60`,
 };

@@ -16,7 +16,7 @@ export interface StatusScreen {
   /** Aborts when the reader has gone. */
   readonly closed: AbortSignal;
   /** Displays the result of a poll; `isNew`: something has changed. */
-  show(status: StatusResult, isNew: boolean): void;
+  show(status: StatusResult<string>, isNew: boolean): void;
   /** Calls `say`, which may write to stderr, so that it does not disturb the display on the same terminal. */
   aside(say: () => void): void;
   /** Ends the display and leaves its content on the screen. Safe to repeat. */
@@ -26,7 +26,7 @@ export interface StatusScreen {
 const inTurn = (say: () => void): void => say();
 
 /** Formats the status for the current width of the output, which may have changed since the last poll. */
-function statusLines(status: StatusResult, output: Output, style: Style): string[] {
+function statusLines(status: StatusResult<string>, output: Output, style: Style): string[] {
   const width = widthOf(output);
   return renderStatus(status, { style, width }).map((line) => wrapLine(line, width));
 }

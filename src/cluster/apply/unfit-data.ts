@@ -5,6 +5,7 @@
  */
 import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { suggestsCommand } from '../../runtime/text/suggestion.js';
 import { quorumOf } from '../model/members.js';
 import { viewAfterElection } from '../observe/await-election.js';
 import { awaitReady } from '../observe/await-ready.js';
@@ -123,7 +124,7 @@ function noSources(view: EnsembleView, ids: readonly number[]): ZkdError {
   const readiness = judge(view.members);
   const causes = readiness.causes.map(({ member, cause }) => `\n  member ${member}: ${cause}`).join('');
   const why = 'the other members are no quorum that is in sync and has the same data';
-  const cures = curesFor(view, readiness).filter((command) => !command.includes('--rebuild'));
+  const cures = curesFor(view, readiness).filter((command) => !suggestsCommand(command, '--rebuild'));
   return new ZkdError('refused', `Cannot rebuild member ${ids.join(', ')} of ensemble "${name}": ${why}${causes}`, {
     suggestions: cures.length > 0 ? cures : [`zkd cluster status ${name}`],
     details: { cluster: name, members: ids, causes: readiness.causes },

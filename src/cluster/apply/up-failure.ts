@@ -2,6 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
+import { uniqueSuggestions } from '../../runtime/text/suggestion.js';
 import { tellingLog } from '../observe/container-problems.js';
 import { curesFor } from '../observe/cures.js';
 import type { AwaitResult } from '../observe/await-ready.js';
@@ -38,7 +39,7 @@ export function notReady(
     [`  member ${member}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
   return new ZkdError('timeout', [`Ensemble "${name}" ${why}`, ...words].join('\n'), {
-    suggestions: [...new Set([...first, ...curesFor(ensemble, readiness)])],
+    suggestions: uniqueSuggestions([...first, ...curesFor(ensemble, readiness)]),
     details: { cluster: name, causes: members },
   });
 }

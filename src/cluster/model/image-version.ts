@@ -1,6 +1,7 @@
 /** Determines the ZooKeeper version of an image, and whether an ensemble may change to another version. Pure. */
 import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { IMAGE_VERSION_LABEL } from './names.js';
 
 const LEADING_NUMBERS = /(\d+)\.(\d+)(?:\.(\d+))?/;
@@ -50,7 +51,7 @@ export function upgradeQuestions(name: string, from: string | null, to: string |
       'refused',
       `Ensemble "${name}" runs ZooKeeper ${from}, and ${to} is older: it may not be able to read its data`,
       {
-        suggestions: [`zkd cluster up ${name}`],
+        suggestions: [cmd`zkd cluster up ${name}`],
         details: { cluster: name, from, to },
       },
     );

@@ -7,6 +7,7 @@ import { messageOf, type ZkdError } from '../../errors.js';
 import { decodeText, linesOf, NOT_UTF8 } from '../../runtime/text/decode-text.js';
 import { readAtMost, readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { checkStructure, otherFormatOf, syntaxErrorIn, wrongFile } from '../../runtime/text/yaml-problems.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { parseZooSetting } from './further-settings.js';
 import { parseClusterName } from './names.js';
 import type { ValueKind } from './setting-values.js';
@@ -104,8 +105,8 @@ function composeFileError(source: string): ZkdError {
   return wrongFile(source, [
     'it is a compose file; --file takes the settings of one ensemble, such as "size: 3"',
   ]).suggesting([
-    'To give a compose project an ensemble (see docs/compose.md): zkd cluster up --alias zookeeper',
-    'To check the ZooKeeper that compose runs: zkd cluster status --connect HOST:PORT',
+    advice`To give a compose project an ensemble (see docs/compose.md): ${cmd`zkd cluster up --alias zookeeper`}`,
+    advice`To check the ZooKeeper that compose runs: ${cmd`zkd cluster status --connect HOST:PORT`}`,
   ]);
 }
 

@@ -2,6 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { type ServerProbe } from '../../zookeeper/index.js';
 import type { Hosts } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -75,7 +76,7 @@ function noneIsFit(name: string, hasQuorum: boolean, causes: readonly MemberCaus
     : `Ensemble "${name}" has no quorum, so no member is known to have all data`;
   const lines = causes.map(({ member, cause }) => `  member ${member}: ${cause}`);
   return new ZkdError('zookeeper-unavailable', [what, ...lines].join('\n'), {
-    suggestions: [`zkd cluster status ${name}`],
+    suggestions: [cmd`zkd cluster status ${name}`],
     details: { cluster: name },
   });
 }

@@ -1,5 +1,6 @@
 /** Selects the members a command applies to: the given ones, or all. Pure. */
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { membersOf } from './view.js';
 import type { ObservedEnsemble, ObservedMember } from './observe.js';
 
@@ -21,7 +22,7 @@ export function noSuchMember(observed: ObservedEnsemble, id: number): ZkdError {
   const { name } = observed;
   const isMember = membersOf(observed).some((member) => member.id === id);
   return new ZkdError('not-found', `Ensemble "${name}" has no ${isMember ? 'container for ' : ''}member ${id}`, {
-    suggestions: isMember ? [`zkd cluster up ${name}`, `zkd cluster ps ${name}`] : [`zkd cluster ps ${name}`],
+    suggestions: isMember ? [cmd`zkd cluster up ${name}`, cmd`zkd cluster ps ${name}`] : [cmd`zkd cluster ps ${name}`],
     details: { cluster: name, member: id },
   });
 }

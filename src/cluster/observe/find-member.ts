@@ -1,5 +1,6 @@
 /** Checks and finds the members that the user named. */
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { noSuchEnsemble, type ObservedEnsemble, type ObservedMember } from './observe.js';
 import { membersOf } from './view.js';
 
@@ -13,7 +14,7 @@ export function checkMembers(observed: ObservedEnsemble, ids: readonly number[])
   const unknown = ids.find((id) => !isKnown(observed, id));
   if (unknown === undefined) return;
   throw new ZkdError('not-found', `Ensemble "${observed.name}" has no member ${unknown}`, {
-    suggestions: [`zkd cluster ps ${observed.name}`],
+    suggestions: [cmd`zkd cluster ps ${observed.name}`],
     details: { cluster: observed.name, member: unknown },
   });
 }
@@ -28,7 +29,7 @@ export function runningMember(observed: ObservedEnsemble, id: number): ObservedM
   const about = { cluster: observed.name, member: id };
   if (!member) {
     throw new ZkdError('not-found', `The container of member ${id} of ensemble "${observed.name}" is gone`, {
-      suggestions: [`zkd cluster up ${observed.name}`],
+      suggestions: [cmd`zkd cluster up ${observed.name}`],
       details: { ...about, reason: 'no-such-container' },
     });
   }
@@ -39,7 +40,7 @@ export function runningMember(observed: ObservedEnsemble, id: number): ObservedM
     `Member ${id} of ensemble "${observed.name}" is not running: its container is ${state}`,
     {
       suggestions: [
-        state === 'paused' ? `docker unpause ${member.container.name}` : `zkd cluster start ${observed.name}`,
+        state === 'paused' ? cmd`docker unpause ${member.container.name}` : cmd`zkd cluster start ${observed.name}`,
       ],
       details: { ...about, reason: 'not-running', state },
     },

@@ -10,6 +10,7 @@ import { proveServers, type ProofOptions } from './prove.js';
 import { judge } from './readiness.js';
 import type { StatusCheck, StatusResult } from './status.js';
 import { PROBE_TIMEOUT_MS } from './view.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface Asked {
   readonly address: Address;
@@ -130,7 +131,7 @@ function describe(
     },
     healthy: ready,
     causes,
-    suggestions: ready ? [] : ['zkd doctor'],
+    suggestions: ready ? [] : [cmd`zkd doctor`],
     warnings: unnamed.length === 0 ? [] : [`not named, so not checked: ${nameMembers(unnamed)}`],
   };
 }

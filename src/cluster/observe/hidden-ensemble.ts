@@ -1,6 +1,7 @@
 /** Ensembles on a swarm that this engine cannot see. They must not count as absent. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { parseVolumeName } from '../model/names.js';
 
 /**
@@ -28,7 +29,7 @@ export async function refuseLocked(engine: Engine, name: string): Promise<void> 
     if (!hasReason(cause, 'swarm-locked')) return;
     throw new ZkdError('refused', `Ensemble "${name}" may be on the swarm, which is locked`, {
       cause,
-      suggestions: ['docker swarm unlock'],
+      suggestions: [cmd`docker swarm unlock`],
       details: { reason: 'swarm-locked', cluster: name },
     });
   });

@@ -1,6 +1,7 @@
 /** Reads the keys of a secure ensemble through the engine: those who may use the engine are its administrators. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { TlsOptions } from '../../zookeeper/index.js';
 import { keysSecretName, parseKeys, TLS_FILE, type Keys } from '../model/keys.js';
 import { VOLUME_KINDS, volumeTarget } from '../model/names.js';
@@ -66,7 +67,7 @@ export async function demandKeys(engine: Engine, observed: ObservedEnsemble): Pr
   const [keys, { name }] = [await keysOf(engine, observed), observed];
   if (keys) return keys;
   throw new ZkdError('zookeeper-unavailable', `No container of ensemble "${name}" has its keys`, {
-    suggestions: [`zkd cluster up ${name}`],
+    suggestions: [cmd`zkd cluster up ${name}`],
     details: { cluster: name },
   });
 }

@@ -1,8 +1,8 @@
 /** Members on a swarm whose hosts are lost, and what to do about them. Pure. */
 import { isAway, type SwarmHost } from '../../engine/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { wantedMembers, type MemberHost, type WantedMember } from '../model/members.js';
 import type { ObservedEnsemble } from './observe.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 export interface LostHost {
   readonly member: WantedMember;
@@ -47,27 +47,28 @@ export function successorsOf(
 }
 
 /** The commands that declare hosts which are down as lost for good. Their names may belong to new hosts too. */
-export function howToGiveUp(seen: Seen): string[] {
+export function howToGiveUp(seen: Seen): Suggestion[] {
   const down = lostHosts(seen)
     .filter(({ isGone }) => !isGone)
     .map(({ host }) => host);
-  const [names, ids] = [down.map(({ name }) => name).join(', '), down.map(({ id }) => id).join(' ')];
+  const names = down.map(({ name }) => name).join(', ');
+  const ids = down.map(({ id }) => id);
   return down.length === 0
     ? []
-    : [`If ${names} will not come back:`, `docker node demote ${ids}`, `docker node rm --force ${ids}`];
+    : [`If ${names} will not come back:`, cmd`docker node demote ${ids}`, cmd`docker node rm --force ${ids}`];
 }
 
-export function howToReplace(lost: readonly LostHost[], seen: ObservedEnsemble): string[] {
+export function howToReplace(lost: readonly LostHost[], seen: ObservedEnsemble): Suggestion[] {
   const successors = successorsOf(
     lost.map(({ host }) => host),
     seen,
   );
   return lost.flatMap(({ host, isGone }) => {
     const to = successors.get(host.id)?.name;
-    const command = `zkd cluster up ${seen.name} --replace-host ${asShellWord(`${host.name}=${to ?? 'NEW'}`)}`;
+    const command = cmd`zkd cluster up ${seen.name} --replace-host ${host.name}=${to ?? 'NEW'}`;
     return [
       ...(isGone ? [] : [`If ${host.name} will not come back:`]),
-      to ? command : `Add a host to the swarm, then: ${command}`,
+      to ? command : advice`Add a host to the swarm, then: ${command}`,
     ];
   });
 }

@@ -10,6 +10,7 @@ import type {
 } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { compareText } from '../../runtime/text/compare-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoredByFirstRelease } from '../model/ignored-settings.js';
 import type { Role } from '../model/members.js';
 import {
@@ -223,13 +224,14 @@ function recordOfContainers(containers: readonly ContainerSummary[], name: strin
   const strange = containers.filter(({ labels }) => labels[LABEL.ensemble] !== ensemble);
   const record = latestRecord(containers.map(({ labels }) => labels));
   if (record && ensemble !== undefined && strange.length === 0) return record;
-  const odd = (ensemble === undefined ? containers.slice(0, 1) : strange).map((container) => container.name).join(', ');
+  const names = (ensemble === undefined ? containers.slice(0, 1) : strange).map((container) => container.name);
+  const odd = names.join(', ');
   throw new ZkdError(
     'refused',
     ensemble === undefined
       ? `The labels of container ${odd} cannot be read`
       : `Two ensembles are called "${name}": ${odd} do not belong to the same one as ${first?.name ?? ''}`,
-    { suggestions: [`docker inspect ${odd.replaceAll(',', '')}`], details: { cluster: name } },
+    { suggestions: [cmd`docker inspect ${names}`], details: { cluster: name } },
   );
 }
 
@@ -259,7 +261,7 @@ function recordOf(
 /** Exit 3: nothing of this name is on the engine. */
 export function noSuchEnsemble(name: string): ZkdError {
   return new ZkdError('not-found', `Ensemble "${name}" does not exist`, {
-    suggestions: ['zkd cluster ls', `zkd cluster up ${name}`],
+    suggestions: [cmd`zkd cluster ls`, cmd`zkd cluster up ${name}`],
     details: { cluster: name },
   });
 }

@@ -3,6 +3,7 @@ import type { ContainerSummary } from '../../engine/index.js';
 import { wantedMembers } from '../model/members.js';
 import { LABEL } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { cmd, type Advice } from '../../runtime/text/suggestion.js';
 
 const EVERYWHERE = '0.0.0.0';
 
@@ -21,11 +22,13 @@ export function findPortHolder(
  * Suggests how an ensemble that exists can run again. Several members can get other ports only while all of them run,
  * and an ephemeral one would lose its data.
  */
-export function waysToRun(record: EnsembleRecord, holder: ContainerSummary | undefined): string[] {
+export function waysToRun(record: EnsembleRecord, holder: ContainerSummary | undefined): Advice[] {
   const { cluster, settings } = record;
   if (wantedMembers(record).length === 1 && !settings.ephemeral)
-    return [`zkd cluster up ${cluster} --client-port PORT`];
-  const other = holder?.labels[LABEL.cluster];
-  const stop = other === undefined ? `docker stop ${holder?.name}` : `zkd cluster stop ${other}`;
-  return [...(holder ? [stop] : []), `zkd cluster up ${cluster}`];
+    return [cmd`zkd cluster up ${cluster} --client-port PORT`];
+  const up = cmd`zkd cluster up ${cluster}`;
+  if (!holder) return [up];
+  const other = holder.labels[LABEL.cluster];
+  const stop = other === undefined ? cmd`docker stop ${holder.name}` : cmd`zkd cluster stop ${other}`;
+  return [stop, up];
 }

@@ -7,6 +7,7 @@
  */
 import type { ContainerDetails, EngineEndpoint } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { cmd, type Advice } from '../../runtime/text/suggestion.js';
 import { internalPortOf, type MemberSource, type WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
@@ -36,7 +37,7 @@ export type Reach =
    * Not reachable. `host` is the address for others; `remedy` is a command that makes the members reachable, if there
    * is one.
    */
-  | { readonly kind: 'none'; readonly host: string; readonly why: string; readonly remedy: string | null };
+  | { readonly kind: 'none'; readonly host: string; readonly why: string; readonly remedy: Advice | null };
 
 const EVERYWHERE = '0.0.0.0';
 const isLoopback = (address: string): boolean => address.startsWith('127.');
@@ -85,7 +86,7 @@ export function reachOf(vantage: Vantage, { network, bind, isOnSwarm = false }: 
     kind: 'none',
     host: bind === EVERYWHERE ? '127.0.0.1' : bind,
     why: `zkd runs in container "${own}", which is not on network "${network}"`,
-    remedy: `docker network connect ${network} ${own}`,
+    remedy: cmd`docker network connect ${network} ${own}`,
   };
 }
 
@@ -103,7 +104,7 @@ export const portOf = (reach: Reach, record: MemberSource, id: number): number =
  */
 export function outOfReach(reach: Reach): string | null {
   if (reach.kind !== 'none') return null;
-  return `cannot be reached from here: ${reach.why}${reach.remedy === null ? '' : ` (${reach.remedy})`}`;
+  return `cannot be reached from here: ${reach.why}${reach.remedy === null ? '' : ` (${String(reach.remedy)})`}`;
 }
 
 /** Exit 6: zkd has to query the members of an existing ensemble and cannot reach them. */
@@ -141,9 +142,9 @@ export function sayHowToReach(
   const joined = own ?? `${name}-net`;
   const suggestions = [
     ...(own === undefined
-      ? [`docker network create ${joined}`, `docker network connect ${joined} ${ownContainer.name}`]
+      ? [cmd`docker network create ${joined}`, cmd`docker network connect ${joined} ${ownContainer.name}`]
       : []),
-    `zkd cluster up ${name} --network ${joined}`,
+    cmd`zkd cluster up ${name} --network ${joined}`,
     'Or run the container of zkd with --network host, or use --no-wait and connect that container to the network of the ensemble afterwards',
   ];
   return new ZkdError('usage', `Ensemble "${name}" could not be reached from here: ${why}`, { suggestions, details });

@@ -7,6 +7,7 @@ import { DAY_MS, isDue, isTlsOnly, userChanges, type Security } from '../model/s
 import { keysOf } from './keys.js';
 import type { ObservedEnsemble } from './observe.js';
 import type { EnsembleView } from './view.js';
+import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
 
 /** `converting`: it accepts TLS or is about to, but a member still accepts plain connections. */
 export type SecurityState = 'plain' | 'converting' | 'secure';
@@ -44,25 +45,24 @@ export async function findOtherUsers(
 }
 
 /** What is no fault yet, each with its cure. */
-export async function securityWarnings(engine: Engine, view: EnsembleView): Promise<string[]> {
+export async function securityWarnings(engine: Engine, view: EnsembleView): Promise<Advice[]> {
   const { name, record } = view.observed;
   if (!record?.security) return [];
-  const up = `zkd cluster up ${name}`;
+  const up = cmd`zkd cluster up ${name}`;
+  const secure = cmd`zkd cluster up ${name} --secure`;
+  const renew = (user: string): Advice => cmd`zkd cluster user add ${user} --renew --out DIR --cluster ${name}`;
   const ends = (time: string): string =>
     `${Date.parse(time) < Date.now() ? 'has expired' : 'expires'} on ${time.slice(0, 10)}`;
   const behind = await findOtherUsers(engine, view.observed, record.security);
   const newest = new Map(record.security.users.map((user) => [user.name, user.expiresAt]));
   return [
-    ...(securityOf(view) === 'secure' ? [] : [`not secure yet, plain clients still get in: ${up} --secure`]),
-    ...(behind.length === 0 ? [] : [`a change of the users has not reached ${nameMembers(behind)}: ${up}`]),
+    ...(securityOf(view) === 'secure' ? [] : [advice`not secure yet, plain clients still get in: ${secure}`]),
+    ...(behind.length === 0 ? [] : [advice`a change of the users has not reached ${nameMembers(behind)}: ${up}`]),
     ...view.members.flatMap(({ id, health: { expiresAt } }) =>
-      expiresAt && isDue(expiresAt) ? [`the certificate of member ${id} ${ends(expiresAt)}: ${up}`] : [],
+      expiresAt && isDue(expiresAt) ? [advice`the certificate of member ${id} ${ends(expiresAt)}: ${up}`] : [],
     ),
     ...[...newest]
       .filter(([, time]) => Date.parse(time) - Date.now() < USER_WARNING_MS)
-      .map(
-        ([user, time]) =>
-          `the certificate of user ${user} ${ends(time)}: zkd cluster user add ${user} --renew --out DIR --cluster ${name}`,
-      ),
+      .map(([user, time]) => advice`the certificate of user ${user} ${ends(time)}: ${renew(user)}`),
   ];
 }

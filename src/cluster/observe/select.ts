@@ -2,6 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { listClusters } from './list.js';
 import { DEFAULT_CLUSTER, LABEL, parseClusterName, parseContainerName, type NamedMember } from '../model/names.js';
 
@@ -53,7 +54,7 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
   if (only !== undefined && names.length === 1) return only;
   if (only === undefined)
     throw new ZkdError('usage', 'There is no ensemble on this engine', {
-      suggestions: ['zkd cluster up'],
+      suggestions: [cmd`zkd cluster up`],
       details: { clusters: [] },
     });
   if (selection.ask) return selection.ask(names);

@@ -14,17 +14,27 @@ import { proveMembers } from './prove.js';
 import { judge, type MemberCause } from './readiness.js';
 import { securityWarnings } from './security.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from './view.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 
-export interface StatusResult {
+/** `Text` is `string` once the suggestions are rendered. */
+export interface StatusResult<Text = Suggestion> {
   readonly cluster: Cluster;
   readonly healthy: boolean;
   readonly causes: readonly MemberCause[];
   /** Commands that cure the causes. */
-  readonly suggestions: readonly string[];
+  readonly suggestions: readonly Text[];
   /** For a secure ensemble: what needs attention soon, each with a command. For other servers: what was not checked. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Text[];
   /** A fault of the network that is in force. */
   readonly fault?: Cut;
+}
+
+/** Returns the status with its suggestions and warnings as text. */
+export function withRenderedSuggestions(
+  { warnings, ...status }: StatusResult,
+  render: (suggestions: readonly Suggestion[]) => string[],
+): StatusResult<string> {
+  return { ...status, suggestions: render(status.suggestions), ...(warnings && { warnings: render(warnings) }) };
 }
 
 /** No other command can start the members then. */

@@ -4,6 +4,7 @@ import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { ENVIRONMENT_FORMATS, formatEnvironment, readEnvironment, type Environment } from '../../cluster/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 async function append(path: string, text: string): Promise<void> {
@@ -57,7 +58,7 @@ Apache Curator by default connects to the members by their container names. For 
     if (format === 'shell' && this.context.stdout.isTTY) {
       if (environment.HOSTS_ENTRY !== '')
         this.talk(`Java clients on this machine: add HOSTS_ENTRY to /etc/hosts, or use ensembleTracker(false)`);
-      this.next(`eval "$(zkd cluster env ${name})"`);
+      this.next(advice`eval "$(${cmd`zkd cluster env ${name}`})"`);
     }
     return environment;
   }

@@ -10,12 +10,19 @@ import {
   createLiveScreen,
   type StatusScreen,
 } from '../../cli/terminal/status-screen.js';
-import { checkServers, checkStatus, watchStatus, type StatusResult, type StatusUpdate } from '../../cluster/index.js';
+import {
+  checkServers,
+  checkStatus,
+  watchStatus,
+  withRenderedSuggestions,
+  type StatusResult,
+  type StatusUpdate,
+} from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 type Check = Parameters<typeof watchStatus>[0];
 
-export default class ClusterStatus extends ClusterCommand<StatusResult> {
+export default class ClusterStatus extends ClusterCommand<StatusResult<string>> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'negative', 'refused'];
   static override summary = 'Show the members as ZooKeeper sees them.';
   static override description = `Asks every member on its client port for its mode, version, zxid, lag, connections and latency. Then sends a write through each member that changes no znode, and compares their data. Prints one cause for each member that is not healthy, and the commands that help.
@@ -45,7 +52,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     await super.init();
   }
 
-  async run(): Promise<StatusResult> {
+  async run(): Promise<StatusResult<string>> {
     const parsed = await this.parse(ClusterStatus);
     const { watch, interval } = parsed.flags;
     const servers = await otherServers(
@@ -67,19 +74,15 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     return this.#shown(result);
   }
 
-  #shown(status: StatusResult): StatusResult {
-    return {
-      ...status,
-      suggestions: this.onTarget(status.suggestions),
-      ...(status.warnings && { warnings: this.onTarget(status.warnings) }),
-    };
+  #shown(status: StatusResult): StatusResult<string> {
+    return withRenderedSuggestions(status, (suggestions) => this.onTarget(suggestions));
   }
 
   /** Runs until there is an error or the reader has gone. Returns the last status. */
-  async #watch(check: Check, intervalMs: number): Promise<StatusResult> {
+  async #watch(check: Check, intervalMs: number): Promise<StatusResult<string>> {
     this.runsUntilInterrupted = true;
     const screen = await this.#screen();
-    let last: StatusResult | undefined;
+    let last: StatusResult<string> | undefined;
     try {
       for await (const update of watchStatus(check, {
         intervalMs,
@@ -92,7 +95,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     } finally {
       screen.close();
     }
-    return last as StatusResult;
+    return last as StatusResult<string>;
   }
 
   #screen(): Promise<StatusScreen> | StatusScreen {

@@ -1,5 +1,6 @@
 /** Checks of what clients do to the servers. Pure. */
 import { formatDurationMs, formatSize } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { eachServer, fail, figure, needsTree, needsWord, pass, setting, setTo, warn, type Check } from '../finding.js';
 import { hostOf } from '../../sessions/index.js';
 import { bufferLimit, largerBuffer } from './tree.js';
@@ -27,7 +28,7 @@ export const watches = eachServer((server) => {
   const count = figure(server, 'watch_count');
   if (count === undefined) return needsWord(server, 'mntr');
   return count > MANY_WATCHES
-    ? warn(`${count} watches, which is normal only for some systems`, 'zkd session ls --watches')
+    ? warn(`${count} watches, which is normal only for some systems`, cmd`zkd session ls --watches`)
     : pass(`at most ${MANY_WATCHES}`);
 });
 

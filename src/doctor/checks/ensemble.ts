@@ -1,6 +1,6 @@
 /** Checks of the members as a whole. Pure. */
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { epochOf } from '../../zookeeper/index.js';
 import type { Facts, ServerFacts } from '../facts.js';
 import {
@@ -25,11 +25,11 @@ const RECENT_MS = 300_000;
 
 const causesOf = (servers: readonly ServerFacts[]): string =>
   servers.map(({ name, cause }) => `${name}: ${cause ?? 'no write succeeds'}`).join('; ');
-const repairs = ({ cures }: Facts, servers: readonly ServerFacts[]): readonly string[] =>
+const repairs = ({ cures }: Facts, servers: readonly ServerFacts[]): readonly Suggestion[] =>
   cures.length > 0
     ? cures
     : servers.map(({ name, container }) =>
-        container ? `docker logs --tail 50 ${container.name}` : `Read the log of ${name}, and start it again`,
+        container ? cmd`docker logs --tail 50 ${container.name}` : `Read the log of ${name}, and start it again`,
       );
 
 export const quorum: Check = (facts) => {
@@ -47,7 +47,7 @@ export const quorum: Check = (facts) => {
   const size = Math.max(voters + 1, 3);
   const grow = servers
     .slice(0, 1)
-    .map((one) => cure(one, { flags: `--size ${size} --yes`, other: `Run ${size} voting members` }));
+    .map((one) => cure(one, { flags: ['--size', String(size), '--yes'], other: `Run ${size} voting members` }));
   if (voters < 3) return warn(`with ${voters} voting member${voters > 1 ? 's' : ''}, none may fail`, ...grow);
   return voters % 2 === 0
     ? warn(`${voters} voting members outlast no more failures than ${voters - 1}`, ...grow)
@@ -119,7 +119,7 @@ export const sameData: Check = ({ servers, orphans, cures }) => {
   if (orphan !== undefined)
     return fail(
       `ephemeral znodes without a session: ${orphans?.length}, such as ${orphan}`,
-      `zkd znode rm ${asShellWord(orphan)}`,
+      cmd`zkd znode rm ${orphan}`,
     );
   if (!servers.every((server) => server.sameData)) return unknown('not all members could be compared with the leader');
   return orphans

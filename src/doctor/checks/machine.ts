@@ -74,12 +74,12 @@ export const memory = eachServer((server) => {
     Math.ceil(bytes / MB),
   );
   const largerHeap = cure(server, {
-    flags: `--heap ${moreHeap}m`,
+    flags: ['--heap', `${moreHeap}m`],
     variable: `ZK_SERVER_HEAP=${moreHeap}`,
     other: `Start Java with -Xmx${moreHeap}m`,
   });
   const largerLimit = cure(server, {
-    flags: `--memory ${moreMemory}m`,
+    flags: ['--memory', `${moreMemory}m`],
     other: `Create the container with --memory ${moreMemory}m, or with a smaller heap`,
   });
   if (container?.outOfMemory) return fail(`the engine has killed it at its limit of ${formatSize(limit)}`, largerLimit);

@@ -1,5 +1,6 @@
 /** Checks of the znodes. Pure. */
 import { formatSize } from '../../runtime/text/quantities.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';
 import { cure, fail, figure, needsTree, NO_ANSWER, pass, setting, together, warn, type Check } from '../finding.js';
 
@@ -7,11 +8,11 @@ import { cure, fail, figure, needsTree, NO_ANSWER, pass, setting, together, warn
 export const bufferLimit = ({ servers }: Facts): number =>
   Math.min(...servers.map((server) => setting(server, 'jute.maxbuffer') ?? 0xfffff));
 
-export function largerBuffer({ servers }: Facts, bytes: number): string[] {
+export function largerBuffer({ servers }: Facts, bytes: number): Suggestion[] {
   const option = `jute.maxbuffer=${2 ** Math.ceil(Math.log2(2 * bytes))}`;
   return servers.slice(0, 1).map((one) =>
     cure(one, {
-      flags: `--set ${option}`,
+      flags: ['--set', option],
       variable: `JVMFLAGS=-D${option}`,
       other: `Start all servers with -D${option}`,
     }),
@@ -27,7 +28,7 @@ export const treeSize: Check = (facts) => {
   if (nodes === undefined) return NO_ANSWER;
   const most = tree ? `, ${tree.largestSubtree.value} of them in ${tree.largestSubtree.path}` : '';
   const message = `${nodes} znodes${bytes === undefined ? '' : ` with ${formatSize(bytes)}`}${most}`;
-  if (nodes >= 1_000_000 || (bytes ?? 0) >= 1024 ** 3) return warn(message, 'zkd znode du / --count');
+  if (nodes >= 1_000_000 || (bytes ?? 0) >= 1024 ** 3) return warn(message, cmd`zkd znode du / --count`);
   return bytes === undefined ? needsTree(facts, message) : pass(message);
 };
 
@@ -37,7 +38,7 @@ export const largeZnodes: Check = (facts) => {
   const ofLimit = (bytes: number): string => `${bytes} bytes, of a jute.maxbuffer of ${limit}`;
   if (!tree)
     return answered > 0.8 * limit
-      ? warn(`an answer had ${ofLimit(answered)}`, 'zkd doctor --deep')
+      ? warn(`an answer had ${ofLimit(answered)}`, cmd`zkd doctor --deep`)
       : needsTree(facts, 'no large answer is known');
   const near = [
     { what: 'data', ...tree.largestData },

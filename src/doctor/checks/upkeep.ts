@@ -28,7 +28,7 @@ export const openAccess = eachServer((server) => {
   const other = 'Publish the port on 127.0.0.1 only, close it with a firewall, or demand TLS with client certificates';
   return warn(
     'every machine that reaches its port can write, without credentials',
-    cure(server, { flags: '--secure', other }),
+    cure(server, { flags: ['--secure'], other }),
   );
 });
 
@@ -73,7 +73,7 @@ export const release = eachServer((server) => {
   const issues = known.map(({ id }) => `ZOOKEEPER-${id}`).join(', ');
   return warn(
     `a member of ${version} can lose writes in rare cases (${issues})`,
-    cure(server, { flags: '--image zookeeper:3.9 --pull always', other: 'Upgrade to 3.9.4 or later' }),
+    cure(server, { flags: ['--image', 'zookeeper:3.9', '--pull', 'always'], other: 'Upgrade to 3.9.4 or later' }),
   );
 });
 

@@ -4,6 +4,7 @@
  * here. Messages contain the engine's text, but never what was sent to it.
  */
 import { ZkdError, messageOf } from '../../errors.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { EngineErrorReason } from '../../reasons.js';
 import type { EngineEndpoint } from '../engine.js';
@@ -226,13 +227,13 @@ function suggestions(
   reason: EngineErrorReason,
   details: Readonly<Record<string, unknown>>,
   { endpoint, platform = process.platform }: Attempt,
-): string[] {
+): Suggestion[] {
   switch (reason) {
     case 'unreachable':
       if (endpoint.kind === 'unix')
         return [
           suggestEngineStart(endpoint.url, platform),
-          'docker context ls',
+          cmd`docker context ls`,
           'Name another engine with --docker-host or --context',
         ];
       if (endpoint.kind === 'ssh')
@@ -242,15 +243,15 @@ function suggestions(
         'Name another engine with --docker-host or --context',
       ];
     case 'permission-denied':
-      return endpoint.kind === 'unix' ? suggestSocketAccess(platform) : ['docker context ls'];
+      return endpoint.kind === 'unix' ? suggestSocketAccess(platform) : [cmd`docker context ls`];
     case 'port-taken':
       return typeof details['port'] === 'number'
-        ? [`docker ps --filter publish=${details['port']}`, suggestPortLookup(details['port'], platform)]
+        ? [cmd`docker ps --filter publish=${details['port']}`, suggestPortLookup(details['port'], platform)]
         : [];
     case 'subnet-taken':
-      return ['docker network ls'];
+      return [cmd`docker network ls`];
     case 'disk-full':
-      return ['docker system df'];
+      return [cmd`docker system df`];
     default:
       return [];
   }

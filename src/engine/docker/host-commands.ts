@@ -1,5 +1,6 @@
 /** Suggests commands for the machine that zkd runs on. They depend on its system and on the kind of engine. Pure. */
 import { asShellWord } from '../../runtime/text/encode-text.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 /** Engines that can be recognized by the path of their socket, on any system. */
 const BY_SOCKET: readonly (readonly [RegExp, string])[] = [
@@ -30,9 +31,9 @@ function colimaStart(profile = 'default'): string {
 }
 
 /** Returns how to get permission for the engine's local socket. Only Linux has a group for it. */
-export function suggestSocketAccess(platform: NodeJS.Platform): string[] {
+export function suggestSocketAccess(platform: NodeJS.Platform): Suggestion[] {
   if (platform === 'linux') return ['sudo usermod -aG docker "$USER"', 'newgrp docker'];
-  return ['Run zkd as the user who started the container engine', 'docker context ls'];
+  return ['Run zkd as the user who started the container engine', cmd`docker context ls`];
 }
 
 /** Returns a command that shows which process listens on a port. */

@@ -5,6 +5,7 @@ import type { FoundCredentials } from '../registry-credentials.js';
 import type { DockerClient } from './client.js';
 import { NO_CREDENTIALS } from './client.js';
 import { EngineRefusal } from './errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { DockerLink } from './link.js';
 import { PullTracker, type PullMessage } from './pull-progress.js';
 import { filters, imageSummary, pullQuery, type DockerImage } from './resources.js';
@@ -68,11 +69,11 @@ export function withCredentialsHint(error: unknown, { registry, credentials, pro
   if (typeof words !== 'string') return error;
   const isRateLimit = RATE_LIMIT.test(words);
   if (!isRateLimit && !NEEDS_CREDENTIALS.test(words)) return error;
-  const login = registry === 'docker.io' ? 'docker login' : `docker login ${registry}`;
+  const login = registry === 'docker.io' ? cmd`docker login` : cmd`docker login ${registry}`;
   const missing = `zkd has no credentials for ${registry}${problem === null ? '' : `: ${problem}`}`;
   const sent = credentials ? `zkd sent the credentials that are stored for ${registry}` : missing;
   // The warning about a fallback shows this text, but no suggestions.
-  const hint = isRateLimit && !credentials ? `${sent}; "${login}" may raise the limit` : sent;
+  const hint = isRateLimit && !credentials ? `${sent}; "${String(login)}" may raise the limit` : sent;
   return new ZkdError(error.code, `${error.message} (${hint})`, {
     cause: error,
     details: { ...error.details, engine: `${words} (${hint})` },

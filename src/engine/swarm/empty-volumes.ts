@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, ZkdError } from '../../errors.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { KeptData } from './kept-volumes.js';
 import type { Services } from './services.js';
 
@@ -87,5 +88,5 @@ export class VolumeEmptier {
 
 const away = (name: string, obstacle: string): ZkdError =>
   new ZkdError('failure', `its data is on host ${name}, which is ${obstacle}`, {
-    suggestions: [`If the host is gone for good: docker node rm --force ${name}`],
+    suggestions: [advice`If the host is gone for good: ${cmd`docker node rm --force ${name}`}`],
   });

@@ -2,6 +2,7 @@
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { NO_CREDENTIALS } from '../docker/client.js';
 import { EngineRefusal, isRefused, unlessRefused } from '../docker/errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { FindCredentials } from '../docker/images.js';
 import type { DockerLink } from '../docker/link.js';
 import { type Request } from '../docker/link.js';
@@ -116,6 +117,6 @@ const withoutSwarm = (error: unknown): never => {
 const noMajority = (what: string, why: string, cause: unknown): ZkdError =>
   new ZkdError('engine-unavailable', `Cannot ${what}: ${why}. More than half of them have to run`, {
     cause,
-    suggestions: ['docker node ls', 'Name another manager with --docker-host'],
+    suggestions: [cmd`docker node ls`, 'Name another manager with --docker-host'],
     details: { reason: 'unreachable' },
   });

@@ -1,6 +1,7 @@
 /** A feed yields one part of a view: at once, and again when it may have changed. */
 import { ZkdError } from '../../errors.js';
 import { retryUntil, systemClock } from '../../runtime/async/retry-until.js';
+import type { Advice } from '../../runtime/text/suggestion.js';
 import type { Inquiry } from '../../sessions/index.js';
 import type { Watch, ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Ground } from '../ground.js';
@@ -17,7 +18,7 @@ export interface FeedContext extends Ground {
 
 export interface Feed<Data> {
   /** The command that gives the same answer. */
-  readonly command: (about: string, ground: Ground) => string;
+  readonly command: (about: string, ground: Ground) => Advice;
   readonly follow: (about: string, context: FeedContext) => AsyncIterable<Data>;
 }
 

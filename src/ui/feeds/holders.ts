@@ -1,12 +1,12 @@
 /** Locks, elections and sessions. */
 import { loadLooking } from '../../recipes/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { reportSessions } from '../../sessions/index.js';
 import { checkPath } from '../../zookeeper/index.js';
 import { onTreeChange, repeat, type FeedContext } from './feed.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export const locks = {
-  command: (root: string) => `zkd lock ls ${asShellWord(root)}`,
+  command: (root: string) => cmd`zkd lock ls ${root}`,
   follow: (root: string, context: FeedContext) =>
     onTreeChange(
       checkPath(root),
@@ -20,7 +20,7 @@ export const locks = {
 };
 
 export const leaders = {
-  command: (root: string) => `zkd leader ls ${asShellWord(root)}`,
+  command: (root: string) => cmd`zkd leader ls ${root}`,
   follow: (root: string, context: FeedContext) =>
     onTreeChange(
       checkPath(root),
@@ -30,7 +30,7 @@ export const leaders = {
 };
 
 export const sessions = {
-  command: () => 'zkd session ls',
+  command: () => cmd`zkd session ls`,
   follow: (_: string, { inquire, signal, ownSessions }: FeedContext) =>
     repeat(
       async () => {

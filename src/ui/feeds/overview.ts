@@ -1,21 +1,22 @@
 /** The status, its figures over time, the doctor's findings and the last election. */
-import { traceEnsemble, type TraceEvent } from '../../cluster/index.js';
+import { traceEnsemble, type TraceEvent, withRenderedSuggestions } from '../../cluster/index.js';
 import { diagnose, examine } from '../../doctor/index.js';
 import { repeat, type FeedContext } from './feed.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export const status = {
-  command: () => 'zkd cluster status',
+  command: () => cmd`zkd cluster status`,
   async *follow(_: string, { monitor, signal, onTarget }: FeedContext) {
     for (;;) {
       const now = await monitor.read(signal);
-      yield { ...now, suggestions: onTarget(now.suggestions) };
+      yield withRenderedSuggestions(now, onTarget);
       await monitor.next(signal);
     }
   },
 };
 
 export const samples = {
-  command: () => 'zkd doctor --output prometheus',
+  command: () => cmd`zkd doctor --output prometheus`,
   async *follow(_: string, { monitor, signal }: FeedContext) {
     for (;;) {
       yield monitor.samples;
@@ -31,7 +32,7 @@ async function* onStatusChange<Data>(read: () => Promise<Data>, everyMs: number,
 }
 
 export const doctor = {
-  command: () => 'zkd doctor',
+  command: () => cmd`zkd doctor`,
   follow(_: string, context: FeedContext) {
     const { insight, own, ask, signal, connection, onTarget } = context;
     const read = async () =>
@@ -43,7 +44,7 @@ export const doctor = {
 };
 
 export const election = {
-  command: () => 'zkd cluster trace',
+  command: () => cmd`zkd cluster trace`,
   follow(_: string, context: FeedContext) {
     const { own, signal, insight } = context;
     const read = async (): Promise<readonly TraceEvent[]> => {

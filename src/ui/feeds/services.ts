@@ -3,13 +3,13 @@ import { listBalancers } from '../../balancer/index.js';
 import { noteOf } from '../../cli/render/registration.js';
 import { readDeliveryStatus } from '../../configuration/index.js';
 import { DEFAULT_ROOT, listRegistrations, viewEngine } from '../../registry/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { Ground } from '../ground.js';
 import { onTreeChange, repeat, type FeedContext } from './feed.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export const instances = {
   command: (_: string, { registry }: Ground) =>
-    `zkd containers ls${registry === DEFAULT_ROOT ? '' : ` --root ${asShellWord(registry)}`}`,
+    cmd`zkd containers ls ${registry === DEFAULT_ROOT ? [] : ['--root', registry]}`,
   follow: (_: string, context: FeedContext) =>
     onTreeChange(
       context.registry,
@@ -28,7 +28,7 @@ export const instances = {
 };
 
 export const balancers = {
-  command: () => 'zkd lb ls',
+  command: () => cmd`zkd lb ls`,
   follow: (_: string, { engine, insight, signal }: FeedContext) =>
     repeat(async () => listBalancers(await engine(), ({ message }) => insight.caution(message)), {
       signal,
@@ -37,7 +37,7 @@ export const balancers = {
 };
 
 export const deliveries = {
-  command: () => 'zkd config status',
+  command: () => cmd`zkd config status`,
   follow: (_: string, { inquire, signal }: FeedContext) =>
     repeat(
       async () => {

@@ -6,7 +6,7 @@ import { dataDocument, hexView, renderPretty } from '../../cli/render/znode.js';
 import { findSecrets } from '../../configuration/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeclaration, readOwners, type Inquiry } from '../../sessions/index.js';
 import { contentOf, findNodes } from '../../znodes/index.js';
 import { checkPath, formatAclEntry, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -16,7 +16,7 @@ const MOST_FOUND = 200;
 const MOST_HEX_BYTES = 65_536;
 
 export const children = {
-  command: (path: string) => `zkd znode ls ${asShellWord(path)}`,
+  command: (path: string) => cmd`zkd znode ls ${path}`,
   async *follow(path: string, { inquire, signal }: FeedContext) {
     const [changes, { session }] = [new Changes(), await inquire()];
     const read = async (): Promise<readonly string[]> => {
@@ -30,7 +30,7 @@ export const children = {
 
 /** For the rows on the screen, one path in each line. */
 export const rows = {
-  command: () => 'zkd znode tree /',
+  command: () => cmd`zkd znode tree /`,
   async *follow(paths: string, { inquire, signal }: FeedContext) {
     const { session } = await inquire();
     const describe = async (path: string) => {
@@ -81,7 +81,7 @@ function describeData(path: string, stored: Buffer, { caution }: Inquiry) {
 }
 
 export const node = {
-  command: (path: string) => `zkd znode get ${asShellWord(path)} --pretty`,
+  command: (path: string) => cmd`zkd znode get ${path} --pretty`,
   async *follow(path: string, context: FeedContext) {
     const [changes, inquiry] = [new Changes(), await context.inquire()];
     const { session } = inquiry;
@@ -95,7 +95,7 @@ export const node = {
 };
 
 export const history = {
-  command: (path: string) => `zkd znode history ${asShellWord(path)}`,
+  command: (path: string) => cmd`zkd znode history ${path}`,
   async *follow(path: string, { own, ask, signal, engine, inquire }: FeedContext) {
     const inquiry = await inquire();
     const { caution } = inquiry;
@@ -124,7 +124,7 @@ export const history = {
 const asPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 const search = (field: 'name' | 'data') => ({
-  command: (text: string) => `zkd znode find / --${field} ${asShellWord(asPattern(text))}`,
+  command: (text: string) => cmd`zkd znode find / --${field} ${asPattern(text)}`,
   async *follow(text: string, context: FeedContext) {
     const { session, caution } = await context.inquire();
     const paths: string[] = [];

@@ -6,8 +6,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { Lazy } from '../../runtime/async/lazy.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { digestId, OPEN_ACL } from '../acl.js';
 import type { AclEntry } from '../port.js';
 import type { CreationSteps, WriteOptions } from '../session/writes.js';
@@ -42,7 +42,7 @@ async function removed(steps: CreationSteps, path: string, error: unknown): Prom
     if (!(error instanceof ZkdError)) return error;
     return new ZkdError(error.code, `${error.message}; the znode "${path}" is left behind`, {
       cause: error,
-      suggestions: [...error.suggestions, `zkd znode rm ${asShellWord(path)}`],
+      suggestions: [...error.suggestions, cmd`zkd znode rm ${path}`],
       details: { ...error.details, left: path },
     });
   }

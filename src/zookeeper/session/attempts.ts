@@ -1,6 +1,7 @@
 /** One attempt to get a connection from any of the servers, and the error that says why none gives one. */
 import { ZkdError } from '../../errors.js';
 import { whenPatienceEnds } from '../../runtime/async/patience.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Client, EndReason, KnownAddress, OpenClient, SessionPass } from '../client.js';
 import { formatServer } from '../connect-string.js';
 import type { ServerAddress, SessionOptions } from '../port.js';
@@ -106,10 +107,10 @@ export function unreachable(servers: readonly ServerAddress[], verdicts: Verdict
   });
 }
 
-function suggestions(problems: readonly string[]): string[] {
-  if (problems.includes('no-quorum')) return ['zkd cluster status'];
+function suggestions(problems: readonly string[]): Suggestion[] {
+  if (problems.includes('no-quorum')) return [cmd`zkd cluster status`];
   if (problems.includes('tls-only'))
     return ['--tls-ca FILE, with the authority that has signed the certificates of the servers'];
   if (problems.includes('no-tls')) return ["Connect without TLS, or use the server's secure client port"];
-  return ['Check --connect, or ZKD_CONNECT', 'zkd cluster ls'];
+  return ['Check --connect, or ZKD_CONNECT', cmd`zkd cluster ls`];
 }

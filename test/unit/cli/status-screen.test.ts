@@ -5,7 +5,7 @@ import { PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
 import type { StatusResult } from '../../../src/cluster/index.js';
 import { linesOnScreen } from '../../support/screen.js';
 
-const status = (name: string, healthy = true): StatusResult => ({
+const status = (name: string, healthy = true): StatusResult<string> => ({
   cluster: {
     name,
     size: 1,

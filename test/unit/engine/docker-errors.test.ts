@@ -129,7 +129,7 @@ describe('an error of the engine', () => {
       details: { reason: 'port-taken', port: 2181, address: '127.0.0.1' },
     });
     expect(error.message).toBe('Cannot start container "zkd-dev-1": port 127.0.0.1:2181 is taken');
-    expect(error.suggestions).toContain('docker ps --filter publish=2181');
+    expect(error.suggestions).toContainEqual('docker ps --filter publish=2181');
   });
 
   it('means what the attempt means, unless the disk is full or what answers is no engine', () => {

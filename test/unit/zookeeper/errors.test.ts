@@ -33,7 +33,7 @@ describe('errors of a session', () => {
     for (const code of codes) {
       const { message, suggestions } = codeError(code, { verb: 'read', path: '/a' });
       expect([code, message]).toEqual([code, expect.not.stringMatching(/\d{2}|unknown|does not know/)]);
-      expect([code, suggestions]).toEqual([code, [expect.any(String)]]);
+      expect([code, suggestions.length]).toEqual([code, 1]);
     }
     expect(codeError(-119, ASKED).message).toContain('the server is read-only');
   });

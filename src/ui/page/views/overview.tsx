@@ -34,7 +34,7 @@ function MemberTile({ member, leads }: { readonly member: Member; readonly leads
 
 const TONES = { fail: 'bad', warn: 'warn', unknown: 'plain', pass: 'good' } as const;
 
-function Findings({ checks }: { readonly checks: readonly CheckResult[] }) {
+function Findings({ checks }: { readonly checks: readonly CheckResult<string>[] }) {
   const list = (status: CheckResult['status']) =>
     checks
       .filter((check) => check.status === status)

@@ -12,6 +12,7 @@ import {
   listUsers,
   parseUserName,
   readStatus,
+  withRenderedSuggestions,
   removeUser,
   type UpContext,
   type UpRequest,
@@ -51,7 +52,8 @@ const contextOf = ({ engine, zooKeeper, observer }: World): UpContext => ({
   observer,
   signal: new AbortController().signal,
 });
-const statusOf = (world: World) => readStatus(world.engine, 'zk', world.zooKeeper.ask);
+const statusOf = async (world: World) =>
+  withRenderedSuggestions(await readStatus(world.engine, 'zk', world.zooKeeper.ask), (all) => all.map(String));
 const filesOf = (world: World, path: string): Promise<string[]> =>
   Promise.all(MEMBERS.map(async (name) => String(await world.engine.readFile(name, path))));
 const add = (context: UpContext, further: Partial<AddRequest> = {}) =>

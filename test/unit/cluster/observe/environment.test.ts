@@ -100,7 +100,7 @@ describe('reading it', () => {
     await world.runIn('bridge');
     const failure = await failureOf(readEnvironment(world.engine, 'zk'));
     expect(failure).toMatchObject({ code: 'zookeeper-unavailable', details: { reason: 'out-of-reach' } });
-    expect(failure.suggestions[0]).toBe('docker network connect zkd-zk ci');
+    expect(failure.suggestions[0]).toEqual('docker network connect zkd-zk ci');
   });
 
   it('tells 127.0.0.1 where members are published everywhere, and the engine’s host where that is elsewhere', async () => {
