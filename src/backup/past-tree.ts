@@ -3,7 +3,7 @@
  * have a time to live, and would remove them meanwhile.
  */
 import { ZkdError } from '../errors.js';
-import { comparePaths, isReserved, isWithin, relativePath, type TreeRecord } from '../znodes/index.js';
+import { comparePaths, isReserved, isWithin, relativePath, type PastTree } from '../znodes/index.js';
 import { formatHex } from '../zookeeper/index.js';
 import { toAcl } from '../zookeeper/jute/index.js';
 import type { LoggedChange, StoredNode } from './formats/changes.js';
@@ -11,6 +11,7 @@ import { loadData, type DataVisitor, type LoadRequest } from './load-data.js';
 import { formatStamp } from './log-point.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
 
+/** Collects a tree and the parents of its root. */
 class Subtree implements DataVisitor {
   readonly nodes = new Map<string, StoredNode>();
 
@@ -18,7 +19,8 @@ class Subtree implements DataVisitor {
 
   visit(change: LoggedChange): void {
     const { path } = change;
-    if (!isWithin(this.root, path) || isReserved(path, null)) return;
+    const isRelated = isWithin(this.root, path) || isWithin(path, this.root);
+    if (!isRelated || isReserved(path, null)) return;
     // A znode that was deleted while the snapshot was written may be missing already.
     const node = change.type === 'created' ? change : this.nodes.get(path);
     if (change.type === 'deleted' || !node) this.nodes.delete(path);
@@ -33,7 +35,7 @@ export async function readPastTree(
   root: string,
   request: LoadRequest,
   context: ReadContext,
-): Promise<{ readonly records: readonly TreeRecord[]; readonly zxid: string }> {
+): Promise<PastTree & { readonly zxid: string }> {
   const state = await loadData(source, request, () => new Subtree(root), context);
   const { nodes } = state.visitor;
   const own = nodes.get(root);
@@ -42,17 +44,25 @@ export async function readPastTree(
       'not-found',
       `Znode "${root}" ${own ? 'was ephemeral' : 'did not exist'} at ${formatStamp(state)}`,
       {
-        suggestions: ['"zkd znode history" shows when it was created and deleted'],
+        suggestions: ['Use "znode history" with the same files to see when it was created and deleted'],
         details: { path: root },
       },
     );
-  const records = Array.from(nodes.values(), ({ path, data, acl, kind, ttlMs }) => ({
-    path: relativePath(root, path),
-    data,
-    acl: toAcl(acl),
-    kind,
-    ttlMs,
-    stat: null,
-  }));
-  return { records: records.sort((a, b) => comparePaths(a.path, b.path)), zxid: formatHex(state.zxid) };
+  const all = [...nodes.values()];
+  const parents = all.filter(({ path }) => !isWithin(root, path));
+  const records = all
+    .filter(({ path }) => isWithin(root, path))
+    .map(({ path, data, acl, kind, ttlMs }) => ({
+      path: relativePath(root, path),
+      data,
+      acl: toAcl(acl),
+      kind,
+      ttlMs,
+      stat: null,
+    }));
+  return {
+    records: records.sort((a, b) => comparePaths(a.path, b.path)),
+    parentAcls: new Map(parents.map(({ path, acl }) => [path, toAcl(acl)])),
+    zxid: formatHex(state.zxid),
+  };
 }

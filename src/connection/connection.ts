@@ -36,6 +36,11 @@ export class Connection {
     this.#network = network;
   }
 
+  /** Whether the sessions have an identity, which the ACL scheme `auth` stands for. */
+  get hasCredentials(): boolean {
+    return (this.#access.auth ?? []).length > 0 || this.#access.tls?.cert !== undefined;
+  }
+
   get addresses(): Address[] {
     return this.servers.map((server) => ({ ...server, tls: this.#access.tls }));
   }

@@ -1,5 +1,6 @@
 /** The one way to write a file of the user's. */
-import { open, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { access, constants, open, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { dirname } from 'node:path';
 
 export interface Replacement {
   /** The path of the unfinished file, in the folder of `target`. */
@@ -40,6 +41,15 @@ export async function replaceFile<T>(
     await handle.close();
     await discard();
   }
+}
+
+/** Rejects where {@link replaceFile} could not open the file, and changes nothing. For dry runs. */
+export async function checkReplaceable(path: string, { unwritable }: Pick<Replacement, 'unwritable'>): Promise<void> {
+  const target = await realpath(path).catch(() => path);
+  const existing = await stat(path).catch(() => undefined);
+  if (existing?.isDirectory()) throw unwritable(Object.assign(new Error('It is a folder'), { code: 'EISDIR' }), 'open');
+  const written = existing?.isFile() === false ? path : `${dirname(target)}/`;
+  await access(written, constants.W_OK).catch((error: unknown) => Promise.reject(unwritable(error, 'open')));
 }
 
 export const isFolderError = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EISDIR';

@@ -4,11 +4,13 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
+import { executeChange, type ChangeOptions } from '../runtime/change.js';
 import type { Stat, ZooKeeperSession } from '../zookeeper/index.js';
-import { asShellWord } from '../runtime/text/encode-text.js';
+import { advice, cmd } from '../runtime/text/suggestion.js';
 import { contentOf } from './compressed.js';
+import { previewWrite } from './write.js';
 
-export interface EditContext {
+export interface EditContext extends ChangeOptions {
   /** Opens a session. Called again before writing, because the user may edit for longer than a session lives. */
   readonly open: () => Promise<ZooKeeperSession>;
   /** Runs the editor on the file until it exits. */
@@ -19,12 +21,15 @@ export interface EditResult {
   readonly path: string;
   readonly changed: boolean;
   readonly stat: Stat;
+  /** Only in a dry run with a change: the text before and after, and the file that keeps the new data. */
+  readonly unsaved?: { readonly before: string; readonly after: string; readonly file: string };
 }
 
 /**
  * Reads the data, lets the user edit it in a file that only this user can read, and writes it back if nobody has
  * changed the node meanwhile (else `conflict`). If it cannot be written, the file stays, and the error names it.
- * Rejects with `usage` if the data is not text. Removes a final line break that the editor has added.
+ * Rejects with `usage` if the data is not text. Removes a final line break that the editor has added. A dry run
+ * writes nothing to ZooKeeper, and keeps the file.
  */
 export async function editNode(path: string, context: EditContext): Promise<EditResult> {
   const stored = await inSession(context, (session) => session.get(path));
@@ -32,8 +37,8 @@ export async function editNode(path: string, context: EditContext): Promise<Edit
   if (!isUtf8(before.data)) {
     throw new ZkdError('usage', `The data of "${path}" is not text`, {
       suggestions: [
-        `zkd znode get ${asShellWord(path)} >FILE`,
-        `zkd znode set ${asShellWord(path)} --file FILE --version ${before.stat.version}`,
+        advice`${cmd`zkd znode get ${path}`} >FILE`,
+        cmd`zkd znode set ${path} --file FILE --version ${before.stat.version}`,
       ],
     });
   }
@@ -48,7 +53,10 @@ export async function editNode(path: string, context: EditContext): Promise<Edit
       'failure',
       `The editor failed (${why}): nothing was written${isChanged ? `; the text is in ${file}` : ''}`,
       {
-        suggestions: startError === null ? [] : [`VISUAL=nano zkd znode edit ${asShellWord(path)}`],
+        suggestions:
+          startError === null
+            ? []
+            : [advice`VISUAL=nano ${cmd`zkd znode edit ${path} ${context.dryRun ? ['--dry-run'] : []}`}`],
         details: { path, ...(isChanged && { file }) },
       },
     );
@@ -58,17 +66,33 @@ export async function editNode(path: string, context: EditContext): Promise<Edit
     return { path, changed: false, stat: before.stat };
   }
   const packed = before.pack(after);
-  const stat = await inSession(context, (session) => writeBack(session, path, packed, before.stat)).catch(
-    async (error: unknown) => {
+  const { czxid, version } = before.stat;
+  const dataFile = packed === after ? file : `${file}.compressed`;
+  const saveText = async (): Promise<void> => {
+    await writeFile(file, after);
+    if (dataFile !== file) await writeFile(dataFile, packed, { mode: 0o600 });
+  };
+  const onSameNode = <T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T> =>
+    inSession(context, async (session) => {
+      await checkSameNode(session, path, czxid);
+      return work(session);
+    }).catch(async (error: unknown) => {
       // If this fails, the file still has the edited text, perhaps with an added line break.
-      await writeFile(file, after).catch(() => undefined);
-      const toWrite = packed === after ? file : `${file}.compressed`;
-      if (toWrite !== file) await writeFile(toWrite, packed, { mode: 0o600 }).catch(() => undefined);
-      throw kept(error, path, file, toWrite);
-    },
-  );
-  await discard(file);
-  return { path, changed: true, stat };
+      await saveText().catch(() => undefined);
+      throw kept(error, path, file, dataFile);
+    });
+  const preview = async (): Promise<EditResult> => {
+    await onSameNode((session) => previewWrite(session, { path, data: packed, version, create: false }));
+    await saveText();
+    const unsaved = { before: before.data.toString(), after: after.toString(), file: dataFile };
+    return { path, changed: true, stat: before.stat, unsaved };
+  };
+  const apply = async (): Promise<EditResult> => {
+    const stat = await onSameNode((session) => session.set(path, packed, { version }));
+    await discard(file);
+    return { path, changed: true, stat };
+  };
+  return executeChange({ preview, apply }, context);
 }
 
 async function inSession<T>({ open }: EditContext, work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
@@ -90,16 +114,6 @@ export async function checkSameNode(session: ZooKeeperSession, path: string, czx
   }
 }
 
-async function writeBack(
-  session: ZooKeeperSession,
-  path: string,
-  data: Buffer,
-  { czxid, version }: Stat,
-): Promise<Stat> {
-  await checkSameNode(session, path, czxid);
-  return session.set(path, data, { version });
-}
-
 async function newFile(path: string, data: Buffer): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-edit-'));
   const file = join(folder, path.slice(path.lastIndexOf('/') + 1).replace(/[^\w.-]/g, '_') || 'root');
@@ -119,10 +133,10 @@ function kept(error: unknown, path: string, file: string, toWrite: string): ZkdE
   const isRaced = code === 'conflict' || code === 'not-found';
   const why = isRaced ? `somebody else changed "${path}" in between` : messageOf(error);
   const again = hasReason(error, 'no-node')
-    ? [`zkd znode create ${path} --file ${toWrite}`]
+    ? [cmd`zkd znode create ${path} --file ${toWrite}`]
     : [
-        `zkd znode get ${path}${toWrite === file ? '' : ' --pretty'} | diff - ${file}`,
-        `zkd znode set ${path} --file ${toWrite} --version VERSION`,
+        advice`${cmd`zkd znode get ${path} ${toWrite === file ? [] : ['--pretty']}`} | ${cmd`diff - ${file}`}`,
+        cmd`zkd znode set ${path} --file ${toWrite} --version VERSION`,
       ];
   const what = details['outcome'] === 'unknown' ? 'The text may not have been written' : 'Nothing was written';
   return new ZkdError(isRaced ? 'conflict' : code, `${what}: ${why}. Your text is in ${file}`, {

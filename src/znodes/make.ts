@@ -1,7 +1,7 @@
 /** Creates a node, with its parents if requested. */
 import { hasReason, ZkdError } from '../errors.js';
 import { parentPath, type CreateOptions, type ZooKeeperSession } from '../zookeeper/index.js';
-import { asShellWord } from '../runtime/text/encode-text.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
 
 export interface MakeRequest extends CreateOptions {
   readonly path: string;
@@ -23,18 +23,18 @@ export async function makeNode(
     return await session.create(path, data, options);
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;
-    if (!parents) throw noParent(path, error);
+    if (!parents) throw noParent(path, '--parents', error);
   }
   await makeParents(session, path);
   return session.create(path, data, options);
 }
 
 /** The error for a node that cannot be created because its parent is missing. */
-export function noParent(path: string, cause: unknown): ZkdError {
+export function noParent(path: string, suggestion: Suggestion, cause?: unknown): ZkdError {
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
   return new ZkdError('not-found', `Cannot create "${path}": there is no "${parent}"`, {
     cause,
-    suggestions: [`zkd znode create ${asShellWord(path)} --parents`],
+    suggestions: [suggestion],
     details: { reason: 'no-node', path: parent },
   });
 }

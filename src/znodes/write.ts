@@ -1,8 +1,10 @@
 /** Writes the data of a single node. */
 import { hasReason, ZkdError } from '../errors.js';
-import type { Stat, ZooKeeperSession } from '../zookeeper/index.js';
+import { parentPath, requestSize, tooLarge, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
 import { noParent } from './make.js';
-import { asShellWord } from '../runtime/text/encode-text.js';
+import { cmd } from '../runtime/text/suggestion.js';
+import { readStat } from './tree/removal-guard.js';
+import { checkVersion } from './tree/revision.js';
 
 export interface WriteRequest {
   readonly path: string;
@@ -36,21 +38,60 @@ export async function writeNode(
       return { path, created: false, stat: await session.set(path, data, version === undefined ? {} : { version }) };
     } catch (error) {
       if (!hasReason(error, 'no-node') || (create && round === ROUNDS)) throw error;
-      if (!create) throw notThere(path, error);
+      if (!create) throw notThere(path, version, error);
     }
     try {
       return { path, created: true, stat: await session.createWithStat(path, data) };
     } catch (error) {
-      if (hasReason(error, 'no-node')) throw noParent(path, error);
+      if (hasReason(error, 'no-node')) throw missingParent(path, error);
       if (!hasReason(error, 'node-exists')) throw error;
     }
   }
 }
 
-function notThere(path: string, cause: unknown): ZkdError {
+/**
+ * Rejects where {@link writeNode} would, except for missing permissions, and writes nothing. The result has the current
+ * stat, or a placeholder if the node would be created.
+ */
+export async function previewWrite(
+  session: ZooKeeperSession,
+  { path, data, version, create }: WriteRequest,
+): Promise<WriteResult> {
+  const size = requestSize(`${session.chroot ?? ''}${path}`, data);
+  if (!(await session.takes(size))) throw tooLarge({ verb: 'set', path }, size);
+  const stat = await session.exists(path);
+  if (stat) {
+    checkVersion(path, version, stat.version);
+    return { path, created: false, stat };
+  }
+  if (!create) throw notThere(path, version);
+  const parent = await readStat(session, parentPath(path) ?? '/');
+  if (parent === null) throw missingParent(path);
+  if (parent !== 'denied' && parent.kind === 'ephemeral') {
+    throw new ZkdError('conflict', `Znode "${path}" cannot be created: its parent is ephemeral`, {
+      details: { reason: 'no-children-for-ephemerals', path },
+    });
+  }
+  return { path, created: true, stat: placeholderStat(data.length) };
+}
+
+/** Returns the stat of a new node, without the zxids that only a server can assign. */
+function placeholderStat(dataLength: number): Stat {
+  const now = new Date().toISOString();
+  const zxids = { czxid: '0x0', mzxid: '0x0', pzxid: '0x0' };
+  const versions = { version: 0, cversion: 0, aversion: 0 };
+  const kind = { ephemeralOwner: null, kind: 'persistent', ttlMs: null } as const;
+  return { ...zxids, ctime: now, mtime: now, ...versions, ...kind, dataLength, numChildren: 0 };
+}
+
+function missingParent(path: string, cause?: unknown): ZkdError {
+  return noParent(path, cmd`zkd znode create ${parentPath(path) ?? '/'} --parents`, cause);
+}
+
+function notThere(path: string, version: number | undefined, cause?: unknown): ZkdError {
   return new ZkdError('not-found', `There is no znode "${path}" to write to`, {
     cause,
-    suggestions: [`zkd znode set ${asShellWord(path)} --create`, `zkd znode create ${asShellWord(path)}`],
+    suggestions: [version === undefined ? '--create' : 'To create it, use --create instead of --version'],
     details: { reason: 'no-node', path },
   });
 }

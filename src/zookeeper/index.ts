@@ -36,7 +36,14 @@ export {
   sharesServer,
   type ConnectTarget,
 } from './connect-string.js';
-export { LARGEST_TRANSACTION, stepSize, transactionSize } from './session/request-checks.js';
+export {
+  checkAcl,
+  LARGEST_TRANSACTION,
+  requestSize,
+  stepSize,
+  tooLarge,
+  transactionSize,
+} from './session/request-checks.js';
 export { withManagedFipsAdvice } from './sasl-problems.js';
 export { compareSequence, SEQUENCE_NUMBER } from './sequence-numbers.js';
 export { checkPath, joinPath, nodeName, parentPath } from './paths.js';

@@ -2,11 +2,11 @@
 import {
   SequenceCollisions,
   type NodeAction,
-  type WriteTreeMode,
   type WriteTreeOptions,
   type WriteTreeResult,
 } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { describeParent } from '../render/znode.js';
 import { trackNodes } from '../terminal/node-progress.js';
 import { SessionCommand } from './session-command.js';
 
@@ -21,51 +21,86 @@ export interface WriteTreeCommandResult extends WriteTreeResult {
   readonly plan?: readonly Step[];
 }
 
-interface Wanted {
-  readonly mode: WriteTreeMode;
-  readonly dryRun: boolean;
-  readonly ephemerals: boolean;
-}
+type Write = (options: Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode'>>) => Promise<WriteTreeResult>;
+
+/** The number of kept znodes that the text names. The JSON document has all. */
+const LISTED = 10;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
+  /** Writes the tree without a question, or shows what that would do. */
+  protected writeTree(step: string, target: ZooKeeperSession, write: Write): Promise<WriteTreeCommandResult> {
+    return this.execute({
+      preview: () => this.#previewWrite(step, write),
+      apply: () => this.applyWrite(step, target, write),
+    });
+  }
+
   /** Writes the tree with a progress display, and reports the outcome. */
-  protected async writeTree(
-    step: string,
-    wanted: Wanted,
-    target: ZooKeeperSession,
-    work: (options: WriteTreeOptions) => Promise<WriteTreeResult>,
-  ): Promise<WriteTreeCommandResult> {
-    const { onProgress, done } = trackNodes(await this.progress(), step);
-    const plan: Step[] = [];
+  protected async applyWrite(step: string, target: ZooKeeperSession, write: Write): Promise<WriteTreeCommandResult> {
     const collisions = new SequenceCollisions();
+    const result = await this.#track(step, write, (path, action) => {
+      if (action !== 'removed') collisions.note(path);
+    });
+    const warning = await collisions.describe(target);
+    if (warning !== undefined) this.caution(warning);
+    for (const parent of result.parents) this.talk(`Created ${describeParent(parent)}`);
+    this.#summarize(result);
+    return { ...result, dryRun: false };
+  }
+
+  /** Names the extra znodes that are not removed. */
+  protected reportKept({ keptEphemerals, keptParents }: WriteTreeResult): void {
+    const report = (what: string, paths: readonly string[]): void => {
+      const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
+      if (paths.length > 0) this.talk(`${what}: ${paths.slice(0, LISTED).join(', ')}${more}`);
+    };
+    report('Ephemeral or unreadable znodes are kept', keptEphemerals);
+    report('Their parents are kept', keptParents);
+  }
+
+  async #previewWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {
+    const steps: Step[] = [];
+    const result = await this.#track(step, write, (path, action) => {
+      if (action !== 'unchanged') steps.push({ path, action });
+    });
+    this.print(result.parents.map((parent) => `created ${describeParent(parent)}`));
+    for (const { path, action } of steps) this.print(`${action} ${path}`);
+    this.#summarize(result);
+    const parents = result.parents.map(({ path }): Step => ({ path, action: 'created' }));
+    return { ...result, dryRun: true, plan: [...parents, ...steps] };
+  }
+
+  async #track(step: string, write: Write, onNode: Required<WriteTreeOptions>['onNode']): Promise<WriteTreeResult> {
+    const { onProgress, done } = trackNodes(await this.progress(), step);
     let nodes = 0;
-    const result = await work({
-      ...wanted,
+    const result = await write({
+      dryRun: this.isDryRun,
       signal: this.interruption(),
       onNode: (path, action) => {
-        onProgress((nodes += 1));
-        if (!wanted.dryRun && action !== 'removed') collisions.note(path);
-        if (wanted.dryRun && action !== 'unchanged') plan.push({ path, action });
+        nodes += 1;
+        onProgress(nodes);
+        onNode(path, action);
       },
     });
     done();
-    const warning = await collisions.describe(target);
-    if (warning !== undefined) this.caution(warning);
-    this.#show(result, plan, wanted.dryRun);
-    return { ...result, dryRun: wanted.dryRun, ...(wanted.dryRun && { plan }) };
+    return result;
   }
 
-  #show(
-    { target, created, changed, unchanged, kept, removed, leftOut }: WriteTreeResult,
-    plan: readonly Step[],
-    isDryRun: boolean,
-  ): void {
-    for (const { path, action } of plan) this.print(`${action} ${path}`);
-    const counts = { created, changed, removed, unchanged, 'kept as they were': kept, 'ephemeral, left out': leftOut };
+  #summarize(result: WriteTreeResult): void {
+    const { target, created, changed, unchanged, kept, removed, leftOut, keptEphemerals, keptParents } = result;
+    const counts = {
+      created,
+      changed,
+      removed,
+      unchanged,
+      'kept as they were': kept,
+      'ephemeral, left out': leftOut,
+      'extra but kept': keptEphemerals.length + keptParents.length,
+    };
     const words = Object.entries(counts).flatMap(([word, count]) => (count > 0 ? `${count} ${word}` : []));
-    this.print(
-      `${target}: ${words.length > 0 ? words.join(', ') : 'nothing to do'}${isDryRun ? ' (dry run: nothing was done)' : ''}`,
-    );
+    const outcome = words.length > 0 ? words.join(', ') : 'nothing to do';
+    this.summarize(`${target}: ${this.isDryRun ? 'dry run, ' : ''}${outcome}`);
+    this.reportKept(result);
     if (kept > 0) this.talk('Existing nodes that differ were not changed; --mode overwrite writes them, too');
   }
 }

@@ -29,7 +29,9 @@ interface WriteTreeFlagValues {
 }
 
 /** Returns the options that the flags select. Throws `usage` if nodes would be deleted without confirmation. */
-export function writeTreeOptions(flags: WriteTreeFlagValues): Required<Omit<WriteTreeOptions, 'signal' | 'onNode'>> {
+export function writeTreeOptions(
+  flags: WriteTreeFlagValues,
+): Required<Pick<WriteTreeOptions, 'mode' | 'dryRun' | 'ephemerals' | 'ignoreAcl'>> {
   const { mode, prune, 'dry-run': dryRun, ephemerals, 'ignore-acl': ignoreAcl } = flags;
   if (mode === 'mirror' && !prune && !dryRun) {
     throw new ZkdError(

@@ -1,8 +1,8 @@
 /** Formats znodes for people, and their data as JSON. */
 import { isUtf8 } from 'node:buffer';
 import { formatJson, isOneLine } from '../../runtime/text/encode-text.js';
-import type { Difference } from '../../znodes/index.js';
-import type { Stat } from '../../zookeeper/index.js';
+import type { Difference, MissingParent } from '../../znodes/index.js';
+import { formatAclEntry, type Stat } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 
 export interface DataDocument {
@@ -72,4 +72,24 @@ export function renderStat(stat: Stat, style: Style): string[] {
 export function renderDifference({ path, kind, fields }: Difference, style: Style): string {
   if (kind === 'missing') return style.bad(`- ${path}`);
   return kind === 'extra' ? style.good(`+ ${path}`) : `${style.warning(`~ ${path}`)}  ${fields.join(', ')}`;
+}
+
+export function describeParent({ path, acl }: MissingParent): string {
+  return `${path}  parent, empty, ACL ${acl.map(formatAclEntry).join(',')}`;
+}
+
+/** Shows the lines from the first difference to the last: the old ones with `-`, then the new ones with `+`. */
+export function renderTextChange(before: string, after: string, style: Style): string[] {
+  const oldLines = before.split('\n');
+  const newLines = after.split('\n');
+  const shared = Math.min(oldLines.length, newLines.length);
+  let head = 0;
+  while (head < shared && oldLines[head] === newLines[head]) head += 1;
+  let tail = 0;
+  while (head + tail < shared && oldLines.at(-1 - tail) === newLines.at(-1 - tail)) tail += 1;
+  return [
+    style.faint(`@@ line ${head + 1}`),
+    ...oldLines.slice(head, oldLines.length - tail).map((line) => style.bad(`- ${line}`)),
+    ...newLines.slice(head, newLines.length - tail).map((line) => style.good(`+ ${line}`)),
+  ];
 }

@@ -16,8 +16,9 @@ export default class ZnodeCp extends WriteTreeCommand {
   ];
   static override changes = true;
   static override summary = 'Copy a tree, also to another ensemble.';
-  static override description = `Copies FROM and everything below it to TO, with data, ACLs and node kinds. Missing parents of TO are created. TO is in the same ensemble, unless --to-connect or --to-cluster names another one.
---mode create leaves existing nodes as they are, overwrite changes those that differ, and mirror also removes nodes that are not in FROM. A mirror needs --prune.
+  static override description = `Copies FROM and everything below it to TO, with data, ACLs and node kinds. TO is in the same ensemble, unless --to-connect or --to-cluster names another one.
+Missing parents of TO are created without data. A parent that FROM has, too, gets the ACL that it has there; others are open to everybody.
+--mode create leaves existing nodes as they are, overwrite changes those that differ, and mirror also removes nodes that are not in FROM. A mirror needs --prune, and never removes ephemeral nodes or their parents.
 Ephemeral nodes are left out; --ephemerals copies them as persistent nodes. Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; their copies are persistent.
 The copy is not atomic. After an interruption, run the same command again: it continues where it stopped. Nodes that cannot be read or written are listed at the end (exit code 9). A tree cannot be copied into itself (exit code 12).`;
   static override examples = [
@@ -39,8 +40,8 @@ The copy is not atomic. After an interruption, run the same command again: it co
     const wanted = writeTreeOptions(flags);
     return this.inSession(flags, async (session) => {
       const target = { session: (await this.otherSession(flags)) ?? session, path: to };
-      return this.writeTree(`Copy ${from}`, wanted, target.session, (options) =>
-        copyTree({ session, path: from }, target, options),
+      return this.writeTree(`Copy ${from}`, target.session, (options) =>
+        copyTree({ session, path: from }, target, { ...wanted, ...options }),
       );
     });
   }

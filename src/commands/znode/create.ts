@@ -5,6 +5,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { CreateMode } from '../../zookeeper/index.js';
 import { holdNode, makeNode } from '../../znodes/index.js';
 
@@ -38,7 +39,7 @@ function withoutTtl(error: unknown): unknown {
     'These servers do not allow nodes with a time to live: extendedTypesEnabled is not set',
     {
       cause: error,
-      suggestions: ['zkd cluster up --set extendedTypesEnabled=true'],
+      suggestions: [cmd`zkd cluster up --set extendedTypesEnabled=true`],
       details: error.details,
     },
   );
@@ -115,6 +116,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
         throw flags.ttl === undefined ? error : withoutTtl(error);
       });
       this.print(path);
+      if (!this.jsonEnabled()) this.talk(this.withTarget(`${path}: created`));
       if (!flags.ephemeral) return { path };
       // Print the document now, because the command only ends after a signal or a failure.
       this.isStream = true;

@@ -8,7 +8,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { diffTrees, readExport, readTree, type Difference, type TreeRecord } from '../../znodes/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface DiffResult {
   readonly different: readonly Difference[];
@@ -68,7 +68,7 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
         else if (!(await this.writeLines(renderDifference(difference, this.style.stdout)))) return;
       }
     }).catch(async (error: unknown) => {
-      throw await orFile(error, [args.a, args.b]);
+      throw await orFile(error, [args.a, args.b], ephemerals);
     });
     return { different };
   }
@@ -85,7 +85,7 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
 }
 
 /** If there is no such znode but a file with this path, suggests the prefix `file:`. */
-async function orFile(error: unknown, words: readonly string[]): Promise<unknown> {
+async function orFile(error: unknown, words: readonly string[], ephemerals: boolean): Promise<unknown> {
   if (!(error instanceof ZkdError) || !hasReason(error, 'no-node')) return error;
   const { code, message, cause, details } = error;
   const { path } = details;
@@ -94,7 +94,7 @@ async function orFile(error: unknown, words: readonly string[]): Promise<unknown
   return new ZkdError(code, message, {
     cause,
     details,
-    suggestions: [`zkd znode diff ${meant.map(asShellWord).join(' ')}`],
+    suggestions: [cmd`zkd znode diff ${meant} ${ephemerals ? ['--ephemerals'] : []}`],
   });
 }
 

@@ -1,12 +1,20 @@
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { refuseOnWindows } from '../../cli/native-windows.js';
+import { renderTextChange } from '../../cli/render/znode.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { runChild } from '../../runtime/process/run-child.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { editNode, type EditResult } from '../../znodes/index.js';
 
-export default class ZnodeEdit extends SessionCommand<EditResult> {
+interface Edited extends Omit<EditResult, 'unsaved'> {
+  readonly dryRun: boolean;
+  /** Only in a dry run with a change: the file that keeps the new data. */
+  readonly file?: string;
+}
+
+export default class ZnodeEdit extends SessionCommand<Edited> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'conflict',
@@ -18,7 +26,8 @@ export default class ZnodeEdit extends SessionCommand<EditResult> {
   static override summary = "Edit a znode's data in an editor.";
   static override description = `Opens the data in the editor that VISUAL or EDITOR names, or else in vi, and writes what you save. The data has to be text, and only you can read the temporary file.
 Nothing is written if you change nothing, or if the editor fails. Nothing is written either if somebody else has changed the node in the meantime (exit code 4). If your text cannot be written, it stays in a file that the error names.
-If the last line had no line end and the editor adds one, that line end is not written.`;
+If the last line had no line end and the editor adds one, that line end is not written.
+With --dry-run, the command shows the difference after the editor ends, and keeps your text in a file.`;
   static override examples = [
     { description: 'Choose the editor', command: 'VISUAL=nano <%= config.bin %> znode edit /app/config' },
     {
@@ -27,22 +36,30 @@ If the last line had no line end and the editor adds one, that line end is not w
     },
   ];
   static override args = pathArgument;
-  static override flags = idleYesFlag;
+  static override flags = { ...dryRunFlag, ...idleYesFlag };
 
-  async run(): Promise<EditResult> {
+  async run(): Promise<Edited> {
     const { args, flags } = await this.parse(ZnodeEdit);
     const { env, platform } = this.context;
     refuseOnWindows(platform, '"zkd znode edit"', 'shell');
     // An empty variable counts as unset. As in other programs, the value may contain arguments.
     const editor = env['VISUAL'] || env['EDITOR'] || 'vi';
     const result = await editNode(args.path, {
+      ...this.changeOptions,
       open: () => this.session(flags),
       runEditor: (file) =>
         this.inFront(() => runChild({ command: ['/bin/sh', '-c', `${editor} "$1"`, 'sh', file], env })),
     });
-    const { path, changed, stat } = result;
-    this.print(changed ? `${path}: written, version ${stat.version}, ${stat.dataLength} bytes` : '');
-    if (!changed) this.talk(`${path}: nothing changed, nothing written`);
-    return result;
+    const { path, changed, stat, unsaved } = result;
+    if (unsaved) {
+      this.print(renderTextChange(unsaved.before, unsaved.after, this.style.stdout));
+      this.summarize(`${path}: would be written; the new data is in ${unsaved.file}`);
+      this.next(cmd`zkd znode set ${path} --file ${unsaved.file} --version ${stat.version}`);
+    } else if (changed) {
+      this.summarize(`${path}: written, version ${stat.version}, ${stat.dataLength} bytes`);
+    } else {
+      this.talk(this.withTarget(`${path}: nothing changed, nothing written`));
+    }
+    return { path, changed, stat, dryRun: this.isDryRun, ...(unsaved && { file: unsaved.file }) };
   }
 }

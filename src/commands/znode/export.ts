@@ -1,24 +1,26 @@
 import { string as stringArg } from '@oclif/core/args';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { ephemeralsFlag, pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
 import { counted, trackNodes } from '../../cli/terminal/node-progress.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { isFolderError, replaceFile } from '../../runtime/replace-file.js';
+import { checkReplaceable, isFolderError, replaceFile, type Replacement } from '../../runtime/replace-file.js';
 import { exportTree, type ExportResult } from '../../znodes/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 
 interface Written extends ExportResult {
   readonly file: string | null;
+  readonly dryRun: boolean;
 }
+
+type ExportTo = (write: (text: string) => Promise<void>) => Promise<ExportResult>;
 
 export default class ZnodeExport extends SessionCommand<Written> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
   static override changes = ['file'];
   static override summary = 'Export a tree to a file.';
   static override description = `Writes JSON Lines: a header, one line for each node with its data (text or base64), ACL, kind and versions, and a last line with the number of nodes and the newest change. See docs/export-format.md.
-Without FILE, or with "-", the export goes to stdout. FILE appears only when the export is complete, and only you can read it.
+Without FILE, or with "-", the export goes to stdout. FILE appears only when the export is complete, and only you can read it. With --dry-run, the tree is read and FILE is not written.
 An export is not a snapshot: changes made during the export may be in it or not. Ephemeral nodes are included only with --ephemerals, and ZooKeeper's own nodes never. Memory use does not grow with the tree.
 Nodes that you may not read are listed at the end (exit code 9); everything else is in the file.
 Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; in the file, these are persistent.`;
@@ -30,20 +32,31 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     ...pathArgument,
     file: stringArg({ description: 'File to write; by default stdout.', ignoreStdin: true }),
   };
-  static override flags = { ...ephemeralsFlag('Export ephemeral nodes, too.'), ...readOnlyFlag, ...idleYesFlag };
+  static override flags = {
+    ...ephemeralsFlag('Export ephemeral nodes, too.'),
+    ...readOnlyFlag,
+    ...dryRunFlag,
+    ...idleYesFlag,
+  };
+
+  #hasFile = false;
+
+  /** The file "-" is stdout, so nothing is changed. */
+  protected override get isChanging(): boolean {
+    return this.#hasFile;
+  }
 
   async run(): Promise<Written> {
     const { args, flags } = await this.parse(ZnodeExport);
     const { path } = args;
     const file = args.file === '-' ? undefined : args.file;
+    this.#hasFile = file !== undefined;
     if (file === undefined && this.jsonEnabled()) {
-      throw new ZkdError('usage', 'With --json, stdout is for the result: give a FILE for the export', {
-        suggestions: [`zkd znode export ${asShellWord(path)} FILE --json`],
-      });
+      throw new ZkdError('usage', 'With --json, stdout is for the result: give a FILE for the export');
     }
     const { ephemerals } = flags;
     const gone = new AbortController();
-    const exportTo = (write: (text: string) => Promise<void>) =>
+    const exportTo: ExportTo = (write) =>
       this.inSession(flags, async (session, interrupted, connection) => {
         const { onProgress, done } = trackNodes(await this.progress(), `Export ${path}`);
         const signal = AbortSignal.any([interrupted, gone.signal]);
@@ -61,6 +74,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
         return {
           ...(await exportTo(async (text) => ((await this.writeFile(text)) ? undefined : gone.abort()))),
           file: null,
+          dryRun: false,
         };
       } catch (error) {
         // The reader has gone.
@@ -68,19 +82,34 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
         throw error;
       }
     }
-    const result = await replaceFile(
-      file,
-      { partOf: (target) => `${target}.part`, unwritable: (...failed) => unwritable(file, ...failed) },
-      (write) =>
-        exportTo(write).catch((error: unknown) => {
-          // What could be read is kept.
-          if (hasCode(error, 'partial')) return error as ZkdError;
-          throw error;
-        }),
-    );
-    if (result instanceof ZkdError) throw result;
-    this.print(`${path}: ${counted(result.nodes)}, ${result.bytes} bytes of data in ${file}`);
-    return { ...result, file };
+    const result = await this.#exportToFile(file, exportTo);
+    const verb = this.isDryRun ? 'would be written to' : 'in';
+    this.summarize(`${path}: ${counted(result.nodes)}, ${result.bytes} bytes of data ${verb} ${file}`);
+    return { ...result, file, dryRun: this.isDryRun };
+  }
+
+  #exportToFile(file: string, exportTo: ExportTo): Promise<ExportResult> {
+    const replacement: Replacement = {
+      partOf: (target) => `${target}.part`,
+      unwritable: (...failed) => unwritable(file, ...failed),
+    };
+    return this.execute({
+      preview: async () => {
+        await checkReplaceable(file, replacement);
+        return exportTo(() => Promise.resolve());
+      },
+      apply: async () => {
+        const result = await replaceFile(file, replacement, (write) =>
+          exportTo(write).catch((error: unknown) => {
+            // What could be read is kept.
+            if (hasCode(error, 'partial')) return error as ZkdError;
+            throw error;
+          }),
+        );
+        if (result instanceof ZkdError) throw result;
+        return result;
+      },
+    });
   }
 }
 

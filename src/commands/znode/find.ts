@@ -5,6 +5,7 @@ import { kindWord } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { parseBytes, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { findNodes, type FoundNode } from '../../znodes/index.js';
 
@@ -82,7 +83,8 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     if (owner !== undefined && id === undefined) {
       throw new ZkdError(
         'usage',
-        `Invalid --owner ${JSON.stringify(owner)}: give a session id such as 0x100a3b8c5d40000, as "zkd znode find / --kind ephemeral --long" shows it`,
+        `Invalid --owner ${JSON.stringify(owner)}: give a session id such as 0x100a3b8c5d40000`,
+        { suggestions: [advice`To list the owners: ${cmd`zkd znode find / --kind ephemeral --long`}`] },
       );
     }
     const query = {

@@ -14,7 +14,7 @@ import { pathArgument } from '../../cli/flags/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { readOwners } from '../../sessions/index.js';
 
 /** The command streams its result, so `run()` returns nothing to print. */
@@ -72,7 +72,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
         historyDocument(entry, flags.data, owners),
       );
       if (deletion && flags.recursive && 'cluster' in from)
-        this.next(`zkd znode restore ${asShellWord(args.path)} --before ${deletion.zxid}`);
+        this.next(cmd`zkd znode restore ${args.path} --before ${deletion.zxid}`);
     });
     return {};
   }

@@ -4,14 +4,14 @@ import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/wr
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { filesFlags, filesOfEnsemble, momentFlag, namedFiles } from '../../cli/flags/data-origin.js';
 import { pathArgument } from '../../cli/flags/znode.js';
-import { renderDifference } from '../../cli/render/znode.js';
+import { describeParent, renderDifference } from '../../cli/render/znode.js';
 import { counted } from '../../cli/terminal/node-progress.js';
 import { readSuperCredential } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
-import { absolutePath, isReserved, planPutBack, type Difference } from '../../znodes/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { absolutePath, isReserved, planPutBack, type Difference, type PutBack } from '../../znodes/index.js';
 
 interface Restored extends WriteTreeCommandResult {
   /** The last change of the state that is restored. */
@@ -29,7 +29,9 @@ export default class ZnodeRestore extends WriteTreeCommand {
   ];
   static override changes = true;
   static override summary = 'Put a tree back as it was before a moment.';
-  static override description = `Reads the tree from the ensemble's snapshots and logs, shows how it differs from today's, asks, and writes it with data and ACLs. The ensemble works on. "+" comes back, "~" gets its old value, and "-" is newer and goes, but only with --prune.
+  static override description = `Reads the tree from the ensemble's snapshots and logs, shows how it differs from today's, asks, and writes it with data and ACLs. The ensemble works on. "+" comes back, "~" gets its old value, and "-" is newer and goes, but only with --prune. Missing parents are created without data, with the ACLs that they had.
+
+Only the znodes that were shown are changed. Those that somebody else changes in the meantime are left alone and listed at the end (exit code 9). --prune never removes ephemeral znodes or their parents.
 
 "znode history" shows the moments. A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m. With --backup or the files of another server, --before can be left out, and the target can be any ZooKeeper.
 
@@ -59,11 +61,11 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       args: { path },
       flags,
     } = await this.parse(ZnodeRestore);
-    const { before, prune, 'dry-run': dryRun } = flags;
+    const { before, prune } = flags;
     const files = namedFiles(flags);
     if (!files && !before)
       throw new ZkdError('usage', 'No moment is named: give --before ZXID or --before TIME', {
-        suggestions: [`zkd znode history ${asShellWord(path)} --recursive`],
+        suggestions: [cmd`zkd znode history ${path} --recursive`],
       });
     const cluster = await this.ownCluster(flags);
     const from = files ?? filesOfEnsemble(cluster);
@@ -78,7 +80,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const { session } = await this.connect(flags, credential === undefined ? [] : [{ scheme: 'digest', credential }]);
     if (isReserved(path, session.chroot))
       throw new ZkdError('refused', `Znode "${path}" is not restored: ZooKeeper keeps its own data there`);
-    const { records, zxid } = await withCleanUp(async (later) => {
+    const past = await withCleanUp(async (later) => {
       const { source } = await openData(from, FOLDERS, { ...context, later });
       return readPastTree(
         source,
@@ -87,30 +89,37 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
         context,
       );
     });
-    const { different, write } = await planPutBack(session, path, records, signal);
-    const changes = this.#show(different, prune);
-    if (changes > 0 && !dryRun) await this.consent(flags.yes, `Change ${counted(changes)} in "${path}"?`);
-    // Nothing was confirmed if nothing differs.
-    const wanted = {
-      mode: prune ? 'mirror' : 'overwrite',
-      dryRun: dryRun || changes === 0,
-      ephemerals: false,
-    } as const;
-    if (!wanted.dryRun)
-      return { ...(await this.writeTree(`Restore ${path}`, wanted, session, write)), zxid, different };
-    this.print(
-      `${path}: ${changes === 0 ? 'nothing to do' : `${counted(changes)} to change (dry run: nothing was done)`}`,
-    );
-    return { ...(await write({ ...wanted, signal })), dryRun, zxid, different };
+    const plan = await planPutBack(session, path, past, { prune, signal });
+    const { different, changes, parents, write } = plan;
+    const count = changes.length + parents.length;
+    const steps = this.#describe(plan);
+    const newer = prune ? 0 : different.length - changes.length;
+    if (newer > 0) this.talk(`Newer, and kept without --prune: ${counted(newer)}`);
+    const preview = async (): Promise<WriteTreeCommandResult> => {
+      const result = await write({ dryRun: true, signal });
+      this.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${counted(count)} would be changed`}`);
+      this.reportKept(result);
+      return { ...result, dryRun: this.isDryRun };
+    };
+    // Much can happen while a question waits for its answer.
+    const apply = (): Promise<WriteTreeCommandResult> =>
+      this.applyWrite(`Restore ${path}`, session, (options) => write({ ...options, reportsDrift: !flags.yes }));
+    const result = await this.execute({
+      steps,
+      questions: count === 0 ? [] : [{ text: `Change ${counted(count)} in "${path}"?` }],
+      preview,
+      apply: count === 0 ? preview : apply,
+    });
+    return { ...result, zxid: past.zxid, different };
   }
 
-  /** Returns how many znodes are to change. */
-  #show(different: readonly Difference[], prune: boolean): number {
-    const changes = different.filter(({ kind }) => prune || kind !== 'extra');
+  /** Returns one line for each change of the plan. */
+  #describe({ changes, parents }: PutBack): string[] {
+    const style = this.style.stdout;
     const undone = { missing: 'extra', extra: 'missing', changed: 'changed' } as const;
-    this.print(changes.map((one) => renderDifference({ ...one, kind: undone[one.kind] }, this.style.stdout)));
-    if (changes.length < different.length)
-      this.talk(`Newer, and kept without --prune: ${counted(different.length - changes.length)}`);
-    return changes.length;
+    return [
+      ...parents.map((parent) => style.good(`+ ${describeParent(parent)}`)),
+      ...changes.map((one) => renderDifference({ ...one, kind: undone[one.kind] }, style)),
+    ];
   }
 }

@@ -6,14 +6,19 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { countTree, refuseToRemove, removeTree } from '../../znodes/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { checkNodeRemoval, planTreeRemoval, refuseToRemove, removeTree, type RemovalPlan } from '../../znodes/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface RmResult {
   readonly path: string;
   /** Number of removed nodes. */
   readonly removed: number;
+  /** How many of the counted nodes are ephemeral. Only with `--recursive`. */
+  readonly ephemerals?: number;
+  readonly dryRun: boolean;
 }
+
+type Removed = Pick<RmResult, 'removed' | 'ephemerals'>;
 
 export default class ZnodeRm extends SessionCommand<RmResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -26,7 +31,7 @@ export default class ZnodeRm extends SessionCommand<RmResult> {
   ];
   static override changes = true;
   static override summary = 'Remove a znode, or a whole tree.';
-  static override description = `A node with children is removed only with --recursive; otherwise the exit code is 4. With --recursive, the command counts the nodes and asks before it removes them, unless you give --yes.
+  static override description = `A node with children is removed only with --recursive; otherwise the exit code is 4. With --recursive, the command counts the nodes and asks before it removes them, unless you give --yes. After a question it removes only the nodes that it has counted: those that somebody else creates or changes in the meantime are left alone and listed at the end (exit code 9).
 A tree is removed node by node, the deepest first, so other clients can see a part of it in the meantime. After an interruption, run the same command again. Nodes that you may not remove are listed at the end (exit code 9).
 "/" and "/zookeeper" are never removed (exit code 12).`;
   static override examples = [
@@ -59,42 +64,52 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     refuseToRemove(path, flags.connect?.chroot ?? null);
     if (recursive && !isDryRun && !flags.yes && !this.terminal.interactive) {
       throw new ZkdError('usage', `Removing "${path}" with everything below it needs your consent: give --yes`, {
-        suggestions: [`zkd znode rm ${asShellWord(path)} --recursive --yes`],
+        suggestions: [cmd`zkd znode rm ${path} --recursive --yes`],
       });
     }
-    const removed = await this.inSession(flags, async (session, signal) => {
-      if (isDryRun)
-        return recursive ? (await countTree(session, path, { signal })).nodes : foresee(session, path, version);
-      if (recursive) return this.#removeTree(session, path, flags.yes, signal);
-      await session.delete(path, version === undefined ? {} : { version });
-      return 1;
-    });
-    this.print(`${path}: ${isDryRun ? 'would be ' : ''}removed${recursive ? `, ${counted(removed)}` : ''}`);
-    return { path, removed };
+    const result = await this.inSession(flags, (session, signal) =>
+      recursive ? this.#removeTree(session, path, flags.yes, signal) : this.#removeNode(session, path, version),
+    );
+    return { path, ...result, dryRun: isDryRun };
   }
 
-  async #removeTree(session: ZooKeeperSession, path: string, isAgreed: boolean, signal: AbortSignal): Promise<number> {
-    const { nodes, ephemerals } = await countTree(session, path, { signal });
-    const what = `${counted(nodes)}${ephemerals > 0 ? `, ${ephemerals} of them ephemeral` : ''}`;
-    this.talk(`"${path}": ${what}`);
-    await this.consent(isAgreed, `Remove "${path}" with everything below it (${what})?`);
-    const { onProgress, done } = trackNodes(await this.progress(), `Remove ${path}`, nodes);
-    const { removed } = await removeTree(session, path, { signal, onProgress });
-    done();
-    return removed;
+  #removeNode(session: ZooKeeperSession, path: string, version: number | undefined): Promise<Removed> {
+    return this.execute<Removed>({
+      preview: async () => {
+        await checkNodeRemoval(session, path, version);
+        this.summarize(`${path}: would be removed`);
+        return { removed: 1 };
+      },
+      apply: async () => {
+        await session.delete(path, version === undefined ? {} : { version });
+        this.summarize(`${path}: removed`);
+        return { removed: 1 };
+      },
+    });
+  }
+
+  async #removeTree(session: ZooKeeperSession, path: string, yes: boolean, signal: AbortSignal): Promise<Removed> {
+    // With --yes, the whole tree is confirmed, whatever it contains by the time of its removal.
+    const plan = await planTreeRemoval(session, path, { signal, withRevisions: !yes && !this.isDryRun });
+    const { nodes, ephemerals, revisions } = plan;
+    if (!this.isDryRun) this.talk(`"${path}": ${describeCount(plan)}`);
+    return this.execute({
+      questions: [{ text: `Remove "${path}" with everything below it (${describeCount(plan)})?` }],
+      preview: () => {
+        this.summarize(`${path}: would be removed, ${describeCount(plan)}`);
+        return { removed: nodes, ephemerals };
+      },
+      apply: async () => {
+        const { onProgress, done } = trackNodes(await this.progress(), `Remove ${path}`, nodes);
+        const { removed } = await removeTree(session, path, { signal, onProgress, planned: revisions });
+        done();
+        this.summarize(`${path}: removed, ${counted(removed)}`);
+        return { removed, ephemerals };
+      },
+    });
   }
 }
 
-async function foresee(session: ZooKeeperSession, path: string, version: number | undefined): Promise<number> {
-  const { stat } = await session.get(path);
-  if (version !== undefined && version !== stat.version)
-    throw new ZkdError('conflict', `"${path}" has version ${stat.version}`, {
-      details: { reason: 'bad-version', path },
-    });
-  if (stat.numChildren > 0)
-    throw new ZkdError('conflict', `"${path}" has children`, {
-      suggestions: ['--recursive'],
-      details: { reason: 'not-empty', path },
-    });
-  return 1;
+function describeCount({ nodes, ephemerals }: RemovalPlan): string {
+  return ephemerals > 0 ? `${counted(nodes)}, ${ephemerals} of them ephemeral` : counted(nodes);
 }

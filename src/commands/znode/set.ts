@@ -1,18 +1,22 @@
 import { boolean } from '@oclif/core/flags';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { dataArgument, dataFlag, pathArgument, readData, versionFlag } from '../../cli/flags/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { writeNode, type WriteResult } from '../../znodes/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { previewWrite, writeNode, type WriteResult } from '../../znodes/index.js';
 
-export default class ZnodeSet extends SessionCommand<WriteResult> {
+interface SetResult extends WriteResult {
+  readonly dryRun: boolean;
+}
+
+export default class ZnodeSet extends SessionCommand<SetResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'denied'];
   static override changes = true;
   static override summary = "Write a znode's data.";
   static override description = `Replaces all of the data. DATA is text; "-" reads it from stdin, and --file from a file, byte for byte. Use one of these if the data begins with a dash. An empty DATA ("") empties the node.
-The node has to exist, unless you give --create. With --version, nothing is written if somebody else has written in between (exit code 4).`;
+The node has to exist, unless you give --create. With --version, nothing is written if somebody else has written in between (exit code 4).
+With --dry-run, the stat in the JSON document is the current one; for a node that would be created, its zxids are 0x0.`;
   static override examples = [
     { description: 'Write text', command: '<%= config.bin %> znode set /app/config \'{"color":"blue"}\'' },
     {
@@ -29,10 +33,11 @@ The node has to exist, unless you give --create. With --version, nothing is writ
     ...dataFlag,
     ...versionFlag('the data'),
     create: boolean({ env: 'ZKD_CREATE', summary: 'Create the node if it does not exist.' }),
+    ...dryRunFlag,
     ...idleYesFlag,
   };
 
-  async run(): Promise<WriteResult> {
+  async run(): Promise<SetResult> {
     const { args, flags } = await this.parse(ZnodeSet);
     const { path } = args;
     if (flags.create && flags.version !== undefined) {
@@ -44,14 +49,25 @@ The node has to exist, unless you give --create. With --version, nothing is writ
     );
     if (given === undefined) {
       throw new ZkdError('usage', 'There is nothing to write: give DATA, - for stdin, or --file', {
-        suggestions: [`zkd znode set ${asShellWord(path)} DATA`, `zkd znode set ${asShellWord(path)} --file FILE`],
+        suggestions: ['--file FILE'],
       });
     }
     const request = { path, data: given, version: flags.version, create: flags.create };
-    const result = await this.inSession(flags, (session) => writeNode(session, request));
-    this.print(
-      `${path}: ${result.created ? 'created' : 'written'}, version ${result.stat.version}, ${result.stat.dataLength} bytes`,
+    return this.inSession(flags, (session) =>
+      this.execute<SetResult>({
+        preview: async () => {
+          const { created, stat } = await previewWrite(session, request);
+          const action = created ? 'created' : `overwritten (version ${stat.version}, ${stat.dataLength} bytes)`;
+          this.summarize(`${path}: would be ${action} with ${given.length} bytes`);
+          return { path, created, stat, dryRun: true };
+        },
+        apply: async () => {
+          const { created, stat } = await writeNode(session, request);
+          const action = created ? 'created' : 'written';
+          this.summarize(`${path}: ${action}, version ${stat.version}, ${stat.dataLength} bytes`);
+          return { path, created, stat, dryRun: false };
+        },
+      }),
     );
-    return result;
   }
 }

@@ -4,6 +4,7 @@ import { eventDocument, renderEvent, stateBytes } from '../../cli/render/znode-e
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { runChild } from '../../runtime/process/run-child.js';
 import { watchTree, type WatchContext, type ZnodeEvent } from '../../znodes/index.js';
 
@@ -41,7 +42,7 @@ The first command that fails ends the watch with its exit code. If the exit code
     const [file, ...rest] = this.childArgv;
     const { path } = args;
     if (this.isChildTyped && file === undefined) {
-      throw new ZkdError('usage', 'A command is missing after "--"', { suggestions: ['zkd znode watch --help'] });
+      throw new ZkdError('usage', 'A command is missing after "--"', { suggestions: [cmd`zkd znode watch --help`] });
     }
     await this.report.open(flags.result);
     const signal = this.interruption();

@@ -1,6 +1,6 @@
 /** Copies a tree to another path or to another ensemble. */
-import { ZkdError } from '../../errors.js';
-import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
+import { hasReason, ZkdError } from '../../errors.js';
+import { isWholeAcl, OPEN_ACL, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 import { readTree } from './read-tree.js';
@@ -25,7 +25,28 @@ export async function copyTree(
     throw refusal(`Znode "${from.path}" is not copied: ZooKeeper keeps its own data there`, from, to);
   const { ephemerals = false, signal } = options;
   const records = readTree(from.session, from.path, { ephemerals: true, ...(signal && { signal }) });
-  return writeTree(to.session, to.path, records, { ...options, ephemerals });
+  const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] =>
+    options.ignoreAcl !== true && path !== from.path && isWithin(path, from.path)
+      ? readParentAcl(from, path)
+      : OPEN_ACL;
+  return writeTree(to.session, to.path, records, { ...options, ephemerals, parentAcl });
+}
+
+/**
+ * Returns the ACL of a parent of the source, for the parent of the copy that has the same path. Rejects with `denied`
+ * if that ACL cannot be used, because the alternative would be to open a protected znode to everybody.
+ */
+async function readParentAcl({ session }: TreeLocation, path: string): Promise<readonly AclEntry[]> {
+  const found = await session.getAcl(path).catch((error: unknown) => {
+    if (!hasReason(error, 'no-auth')) throw error;
+  });
+  const isReadable = found !== undefined && isWholeAcl(found.acl);
+  if (isReadable && found.acl.some(({ permissions }) => permissions.includes('create'))) return found.acl;
+  const why = isReadable ? 'allows no new children' : 'cannot be read completely';
+  throw new ZkdError('denied', `The parent "${path}" is not created: its ACL in the source ${why}`, {
+    suggestions: [`Create "${path}" first, in the ensemble that gets the copy`, '--ignore-acl'],
+    details: { reason: 'no-auth', path },
+  });
 }
 
 /**

@@ -14,6 +14,7 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { deniedFailure } from '../tree/failures.js';
+import { findChange, StalePlanError, type Revision } from '../tree/revision.js';
 import type { TreeRecord } from './record-format.js';
 import { differingFields, type Field } from './same-node.js';
 
@@ -29,6 +30,8 @@ export interface WriteTreeNodeOptions {
   readonly isExpected?: boolean;
   /** Whether an earlier attempt with an unknown outcome may have created the node. */
   readonly mayBeOurs?: boolean;
+  /** The revision that a plan has seen, or null if the node did not exist. Any other state is left alone. */
+  readonly planned?: Revision | null | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly clock?: Clock;
 }
@@ -82,7 +85,7 @@ export async function writeTreeNode(
 class CreateUnknown extends ZkdError {}
 
 const isWorthAnotherTry = (error: unknown): boolean =>
-  hasReason(error, 'connection-lost', 'timeout', 'bad-version', 'vanished');
+  !(error instanceof StalePlanError) && hasReason(error, 'connection-lost', 'timeout', 'bad-version', 'vanished');
 
 /** `recreated`: replaced a node that an interrupted run, perhaps this one, had left unfinished. */
 type Tried = NodeAction | 'recreated';
@@ -93,22 +96,35 @@ async function tryOnce(
   wanted: Wanted,
   options: WriteTreeNodeOptions,
 ): Promise<Tried> {
-  const { dryRun, isExpected = false } = options;
-  const mayCreate = !dryRun && path !== '/';
+  const { dryRun, isExpected = false, planned } = options;
+  const mayCreate = !dryRun && path !== '/' && !planned;
   if (mayCreate && !isExpected && (await isCreated(session, path, wanted))) return 'created';
   const found = await read(session, path);
   if (!found) {
+    if (planned) throw new StalePlanError(path, 'deleted');
     if (dryRun || (mayCreate && isExpected && (await isCreated(session, path, wanted)))) return 'created';
     throw vanished(path);
   }
   if (found === 'denied') return writeUnseen(session, path, wanted, options);
   const fields = fieldsToWrite(found, wanted);
   if (fields.length === 0) return 'unchanged';
+  // A field that has the wanted value is no conflict: an earlier attempt may have written it.
+  checkPlan(path, options, {
+    czxid: found.stat.czxid,
+    version: planned && !fields.includes('data') ? planned.version : found.stat.version,
+    aversion: planned && !fields.includes('acl') ? planned.aversion : found.aversion,
+  });
   if (isLeftHalf(found, wanted)) return dryRun ? 'changed' : recreate(session, path, wanted, found.stat);
   if (!options.overwrite) return 'kept';
   if (fields.includes('kind')) throw otherKind(path, found, wanted);
   if (!dryRun) await write(session, path, wanted, found);
   return 'changed';
+}
+
+/** Throws if there is a plan, and the existing node is not the one that it has seen. */
+function checkPlan(path: string, { planned }: WriteTreeNodeOptions, current: Revision): void {
+  const change = planned === undefined ? undefined : findChange(planned, current);
+  if (change !== undefined) throw new StalePlanError(path, change);
 }
 
 /** Handles an existing node that may not be read. It counts as different, because it cannot be compared. */
@@ -120,6 +136,7 @@ async function writeUnseen(
 ): Promise<Tried> {
   const stat = await session.exists(path);
   if (!stat) throw vanished(path);
+  checkPlan(path, options, stat);
   const isLeft = isLeftClosed(stat, wanted);
   if (!options.overwrite && !isLeft) return 'kept';
   if (options.overwrite && isLeft) return options.dryRun ? 'changed' : recreate(session, path, wanted, stat);

@@ -1,4 +1,8 @@
 /** What writing a tree takes and returns. */
+import type { PlannedRemovals } from '../tree/removal-guard.js';
+import type { ConcurrentChange, Revision } from '../tree/revision.js';
+import type { Extras, KeptExtras } from './extras.js';
+import type { MissingParent, ParentAcl } from './parents.js';
 import type { NodeAction } from './write-tree-node.js';
 
 /**
@@ -6,6 +10,17 @@ import type { NodeAction } from './write-tree-node.js';
  * nodes that are not in the records.
  */
 export type WriteTreeMode = 'create' | 'overwrite' | 'mirror';
+
+/** The changes that the user has seen. Paths are absolute. */
+export interface WritePlan {
+  readonly parents: readonly MissingParent[];
+  /** The nodes to write, each with the revision that it had; null if it did not exist. */
+  readonly writes: ReadonlyMap<string, Revision | null>;
+  readonly extras: Extras;
+  readonly removals: PlannedRemovals;
+  /** Other nodes, which have changed since the plan was made. They are only reported. */
+  readonly drift: ReadonlyMap<string, ConcurrentChange>;
+}
 
 export interface WriteTreeOptions {
   readonly mode: WriteTreeMode;
@@ -18,13 +33,19 @@ export interface WriteTreeOptions {
   readonly ephemerals?: boolean;
   /** Gives new nodes open access, and keeps the ACLs of existing ones. */
   readonly ignoreAcl?: boolean;
+  /** Returns the ACL for a missing parent of the target. Default: open access. */
+  readonly parentAcl?: ParentAcl;
+  /** Makes only these changes. Records that the plan does not write count as unchanged. */
+  readonly plan?: WritePlan;
   readonly signal?: AbortSignal;
   /** Called for each node, in any order. */
   readonly onNode?: (path: string, action: NodeAction | 'removed') => void;
 }
 
-export interface WriteTreeResult {
+export interface WriteTreeResult extends KeptExtras {
   readonly target: string;
+  /** The parents of the target that were created. They do not count as `created`. */
+  readonly parents: readonly MissingParent[];
   readonly created: number;
   readonly changed: number;
   readonly unchanged: number;

@@ -1,17 +1,25 @@
 /**
- * Writes a whole tree from records with 64 concurrent requests, for `import` and `cp`. Missing nodes are created many
- * at a time in a transaction, and individually if that fails.
+ * Writes a whole tree from records with 64 concurrent requests, for `import`, `cp` and `restore`. Missing nodes are
+ * created many at a time in a transaction, and individually if that fails.
  */
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
-import { OPEN_ACL, parentPath, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import {
+  OPEN_ACL,
+  parentPath,
+  type NodeKind,
+  type TransactionStep,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import { concernsNodeOnly, Failures } from '../tree/failures.js';
-import { makeNode } from '../make.js';
+import { Extras } from './extras.js';
 import { pair } from './pair.js';
+import { findMissingParents, type MissingParent } from './parents.js';
 import { parentFailure, reserved, unreadFailure } from './write-tree-errors.js';
 import { writeTreeNode, type NodeAction } from './write-tree-node.js';
 import type { TreeRecord } from './record-format.js';
-import { removeTrees } from '../tree/remove-tree.js';
+import { StalePlanError } from '../tree/revision.js';
 import { AT_ONCE, BYTES_AT_ONCE, isSessionOver } from '../tree/batch-limits.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { CONCURRENCY, walk } from '../tree/walk.js';
@@ -23,8 +31,7 @@ import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js'
  * where it stopped.
  *
  * In the mode `mirror`, nothing is removed until all records have been read, and nothing below a record that could not
- * be read. Ephemeral nodes, and nodes that may be ephemeral because they cannot be read, are removed only with
- * `ephemerals`, or together with an extra node above them.
+ * be read. Ephemeral nodes and their parents are never removed.
  */
 export async function writeTree(
   session: ZooKeeperSession,
@@ -73,15 +80,17 @@ class TreeWriter {
   #together: Begun[] = [];
   #bytesTogether = 0;
   /** Resolves when the parents of the target exist. */
-  #parents: Promise<void> | undefined;
-  /** The topmost nodes to remove. */
-  readonly #extras: string[] = [];
+  #parentsReady: Promise<void> | undefined;
+  #hasParentFailed = false;
+  readonly #createdParents: MissingParent[] = [];
+  readonly #extras: Extras;
 
   constructor(session: ZooKeeperSession, target: string, options: WriteTreeOptions) {
     this.#session = session;
     this.#target = target;
     this.#options = options;
     this.#pool = new WorkPool(CONCURRENCY, options.signal);
+    this.#extras = options.plan?.extras ?? new Extras({ hasPreview: options.dryRun === true });
   }
 
   readonly #isReserved = (path: string): boolean => isReserved(path, this.#session.chroot);
@@ -97,13 +106,16 @@ class TreeWriter {
       throw error;
     }
     await this.#prune();
+    for (const [path, change] of this.#options.plan?.drift ?? [])
+      this.#failures.add(path, new StalePlanError(path, change));
   }
 
   finish(): WriteTreeResult {
     const { created, changed, unchanged, kept, removed } = this.#done;
     const count = created + changed + unchanged + kept + removed;
-    this.#failures.throwIfAny('written', count, { target: this.#target, ...this.#done });
-    return { target: this.#target, ...this.#done };
+    const result = { target: this.#target, ...this.#done, parents: this.#createdParents, ...this.#extras.kept };
+    this.#failures.throwIfAny('written', count + this.#createdParents.length, result);
+    return result;
   }
 
   /** Adds the number of written nodes to the error if ZooKeeper became unavailable, or the export is not valid. */
@@ -118,7 +130,7 @@ class TreeWriter {
       return new ZkdError('usage', message, { cause: error, suggestions, details });
     }
     if (error.code !== 'zookeeper-unavailable') return error;
-    const suggestions = ['Run the same command again: it continues where it stopped', 'zkd cluster status'];
+    const suggestions = ['Run the same command again: it continues where it stopped', cmd`zkd cluster status`];
     return new ZkdError('zookeeper-unavailable', message, { cause: error, suggestions, details });
   }
 
@@ -138,28 +150,19 @@ class TreeWriter {
       // If the source node could not be read, its children are unknown, so nothing below it counts as extra.
       if (left?.data === null) unseen = path;
       if (left) await this.#begin(left);
-      else if (right.isRemovable && (unseen === undefined || !isWithin(unseen, path)))
-        this.#addExtra(absolutePath(this.#target, path));
+      else if (unseen === undefined || !isWithin(unseen, path))
+        this.#extras.add(absolutePath(this.#target, path), right.kind);
     }
   }
 
-  #addExtra(path: string): void {
-    const last = this.#extras.at(-1);
-    if (last === undefined || !isWithin(last, path)) this.#extras.push(path);
-    if (this.#options.dryRun === true) this.#count(path, 'removed');
-  }
-
-  async *#existing(): AsyncGenerator<{ readonly path: string; readonly isRemovable: boolean }, void, undefined> {
-    const { signal, ephemerals = false } = this.#options;
+  async *#existing(): AsyncGenerator<{ readonly path: string; readonly kind: NodeKind | null }, void, undefined> {
+    const { signal } = this.#options;
     try {
       for await (const { path, stat } of walk(this.#session, this.#target, {
         skip: this.#isReserved,
         ...(signal && { signal }),
       })) {
-        yield {
-          path: relativePath(this.#target, path),
-          isRemovable: ephemerals || (stat !== null && stat.kind !== 'ephemeral'),
-        };
+        yield { path: relativePath(this.#target, path), kind: stat?.kind ?? null };
       }
     } catch (error) {
       if (!hasReason(error, 'no-node')) throw error;
@@ -173,8 +176,13 @@ class TreeWriter {
       this.#done.leftOut += 1;
       return;
     }
+    if (this.#options.plan?.writes.has(path) === false) {
+      if (!this.#options.plan.drift.has(path)) this.#count(path, 'unchanged');
+      return;
+    }
     // Parents are created only when there is something to write below them.
-    if (this.#options.dryRun !== true) await (this.#parents ??= this.#makeParents());
+    this.#parentsReady ??= this.#createParents();
+    await this.#parentsReady;
     const begun = this.#enter(path, record);
     if (!begun.step) {
       await this.#flush();
@@ -201,7 +209,8 @@ class TreeWriter {
    */
   #stepFor(path: string, { data, acl, kind }: TreeRecord): TransactionStep | undefined {
     const isPlain = kind === 'persistent' || kind === 'ephemeral';
-    const { dryRun = false } = this.#options;
+    const { dryRun = false, plan } = this.#options;
+    if (plan?.writes.get(path) || this.#hasParentFailed) return undefined;
     if (this.#wasThere || dryRun || !isPlain || !data || !acl || path === '/' || this.#isReserved(path))
       return undefined;
     return { kind: 'create', path, data, acl };
@@ -263,7 +272,7 @@ class TreeWriter {
 
   /** Returns false if the node cannot be written, and records the failure. */
   async #write(path: string, { data, acl, kind, ttlMs }: TreeRecord, mayBeOurs: boolean): Promise<boolean> {
-    const { mode, dryRun = false, ignoreAcl = false, signal } = this.#options;
+    const { mode, dryRun = false, ignoreAcl = false, plan, signal } = this.#options;
     try {
       if (this.#isReserved(path)) throw reserved(path);
       if (!data || !acl || !kind) throw unreadFailure(path, { data, kind });
@@ -280,6 +289,7 @@ class TreeWriter {
         dryRun,
         isExpected,
         mayBeOurs,
+        planned: plan?.writes.get(path),
         signal,
       });
       this.#wasThere = action !== 'created';
@@ -288,6 +298,8 @@ class TreeWriter {
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;
       this.#failures.add(path, error);
+      // The node exists, so the plan for its children can still be applied.
+      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return true;
       this.#blocked.add(path);
       return false;
     }
@@ -298,25 +310,29 @@ class TreeWriter {
     this.#options.onNode?.(path, action);
   }
 
-  /** Creates missing parents of the target, empty and open to everybody. */
-  async #makeParents(): Promise<void> {
-    const parent = parentPath(this.#target);
-    if (parent === null) return;
-    try {
-      if (await this.#session.exists(parent)) return;
-      await makeNode(this.#session, { path: parent, data: Buffer.alloc(0), parents: true });
-    } catch (error) {
-      // A parent that may not be read exists. If nothing can be created below it, writing the nodes reports that.
-      if (!hasReason(error, 'node-exists', 'no-auth')) throw error;
+  /** Creates the missing parents of the target. If one fails, nothing is written below it. */
+  async #createParents(): Promise<void> {
+    const { dryRun = false, plan, parentAcl = () => OPEN_ACL, signal } = this.#options;
+    const options = { overwrite: false, dryRun, planned: plan ? null : undefined, signal };
+    for (const parent of plan?.parents ?? (await findMissingParents(this.#session, this.#target, parentAcl))) {
+      const wanted = { data: Buffer.alloc(0), acl: parent.acl, kind: 'persistent', ttlMs: null } as const;
+      try {
+        const action = await writeTreeNode(this.#session, parent.path, wanted, options);
+        if (action === 'created') this.#createdParents.push(parent);
+      } catch (error) {
+        if (!concernsNodeOnly(error)) throw error;
+        this.#failures.add(parent.path, error);
+        this.#blocked.add(parentPath(this.#target) ?? '/');
+        this.#hasParentFailed = true;
+        return;
+      }
     }
   }
 
   async #prune(): Promise<void> {
-    if (this.#options.dryRun === true || this.#extras.length === 0) return;
-    const { signal } = this.#options;
-    await removeTrees(this.#session, this.#extras, this.#failures, {
-      ...(signal && { signal }),
-      onRemoved: (path) => this.#count(path, 'removed'),
-    });
+    const { dryRun = false, plan, signal } = this.#options;
+    const onRemoved = (path: string): void => this.#count(path, 'removed');
+    if (dryRun) this.#extras.preview(this.#failures).forEach(onRemoved);
+    else await this.#extras.prune(this.#session, this.#failures, { planned: plan?.removals, signal, onRemoved });
   }
 }

@@ -1,5 +1,6 @@
 /** Collects the failures of single nodes while the others are processed, and reports them together at the end. */
 import { ZkdError } from '../../errors.js';
+import { StalePlanError } from './revision.js';
 
 export interface NodeFailure {
   readonly path: string;
@@ -51,7 +52,9 @@ export class Failures {
    */
   throwIfAny(what: string, done: number, details: Readonly<Record<string, unknown>>): void {
     if (this.#count === 0) return;
-    if (this.#count === 1 && done === 0 && this.#first) throw this.#first;
+    // An outdated plan always has the same exit code and details, however many znodes it had.
+    const isStale = this.#first instanceof StalePlanError;
+    if (this.#count === 1 && done === 0 && this.#first && !isStale) throw this.#first;
     const [first] = this.#listed;
     const more = this.#count > 1 ? `; the first is ${first?.path ?? ''}` : `: ${first?.path ?? ''}`;
     throw new ZkdError('partial', `${this.#count} znode${this.#count === 1 ? '' : 's'} could not be ${what}${more}`, {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { RunOptions } from '../../support/run-command.js';
 import { signalsFromNow } from '../../support/signals.js';
-import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 let world: ZnodeWorld;
 let folder: string;
@@ -97,7 +97,7 @@ describe('znode set', () => {
     await writeFile(join(folder, 'bytes'), bytes);
     const read = async () => (await world.run('get', ['/app/config'])).bytes;
     expect(await world.run('set', ['/app/config', 'green'])).toMatchObject({
-      stdout: '/app/config: written, version 1, 5 bytes\n',
+      stdout: `/app/config: written, version 1, 5 bytes (on ${CONNECT})\n`,
       stderr: '',
       exitCode: 0,
     });
@@ -125,9 +125,7 @@ describe('znode set', () => {
       document: {
         error: {
           code: 'not-found',
-          suggestions: expect.arrayContaining([
-            'zkd znode set /new --create --connect zoo-1:2181,zoo-2:2182',
-          ]) as string[],
+          suggestions: expect.arrayContaining(['--create']) as string[],
         },
       },
     });
@@ -155,7 +153,7 @@ describe('znode set', () => {
       3,
       expect.stringContaining('Cannot create "/none/below": there is no "/none"') as string,
     ]);
-    expect(stderr).toContain('zkd znode create /none/below --parents');
+    expect(stderr).toContain('zkd znode create /none --parents');
   });
 
   it('that is conditional is exit 4 where somebody else wrote', async () => {
@@ -182,7 +180,7 @@ describe('znode create', () => {
   it('prints the path that was made', async () => {
     expect(await world.run('create', ['/app/new', 'hello'])).toMatchObject({
       stdout: '/app/new\n',
-      stderr: '',
+      stderr: `/app/new: created (on ${CONNECT})\n`,
       exitCode: 0,
     });
     expect(world.znodes.text('/app/new')).toBe('hello');
@@ -198,7 +196,7 @@ describe('znode create', () => {
       document: {
         error: {
           message: 'Cannot create "/x/y/z": there is no "/x/y"',
-          suggestions: ['zkd znode create /x/y/z --parents --connect zoo-1:2181,zoo-2:2182'],
+          suggestions: ['--parents'],
         },
       },
     });
@@ -244,7 +242,7 @@ describe('znode create', () => {
       signal('SIGINT');
     };
     const held = await world.run('create', ['/held', 'me', '--ephemeral'], onceShown(pressCtrlC));
-    expect(held).toMatchObject({ stdout: '/held\n', stderr: '', exitCode: 130 });
+    expect(held).toMatchObject({ stdout: '/held\n', stderr: `/held: created (on ${CONNECT})\n`, exitCode: 130 });
     expect(seen).toEqual(['me']);
     expect(world.znodes.text('/held')).toBeUndefined();
     const json = await world.run('create', ['/held', 'me', '--ephemeral', '--json'], onceShown(pressCtrlC));
@@ -294,7 +292,7 @@ describe('znode create', () => {
         setTimeout(() => signal('SIGINT'), 30);
       }),
     );
-    expect(stderr).toMatch(/^Warning: the connection is lost.*\nConnected again\n$/);
+    expect(stderr).toMatch(/\nWarning: the connection is lost.*\nConnected again\n$/);
   });
 
   it.each([

@@ -1,7 +1,8 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { openFakeSession } from '../../fakes/fake-session.js';
 import { flipped, logOf, snapshotOf, stepsOf, writeFolder } from '../../support/data-files.js';
 import { SAMPLE_BACKUP, useFolder } from '../../support/worlds/backup-world.js';
-import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 const inFolder = useFolder();
 const [app, job] = [stepsOf(0xan), stepsOf(0xbn)];
@@ -90,7 +91,7 @@ describe('znode restore', () => {
   it('shows the difference, and writes nothing without consent', async () => {
     expect(await restore('--dry-run', '--prune')).toMatchObject({
       exitCode: 0,
-      stdout: '~ /app  data\n+ /app/config\n- /app/newer\n/app: 3 znodes to change (dry run: nothing was done)\n',
+      stdout: `~ /app  data\n+ /app/config\n- /app/newer\n/app: 3 znodes would be changed (on ${CONNECT})\n`,
     });
     expect(await restore()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--yes') as string });
     expect(paths()).toEqual(['/app/newer']);
@@ -101,9 +102,31 @@ describe('znode restore', () => {
     expect(paths()).toEqual(['/app/config', '/app/newer']);
     expect(await world.run('get', ['/app/config'])).toMatchObject({ stdout: 'green' });
     expect(await world.run('set', ['/app/config', 'x'])).toMatchObject({ exitCode: 11 });
-    expect(await restore()).toMatchObject({ exitCode: 0, stdout: '/app: nothing to do\n' });
+    expect(await restore()).toMatchObject({ exitCode: 0, stdout: `/app: nothing to do (on ${CONNECT})\n` });
     await restore('--yes', '--prune');
     expect(paths()).toEqual(['/app/config']);
+  });
+
+  it('lists a missing parent, and gives it the ACL that it had', async () => {
+    const log = logOf(1n, [app.create('/app/config', 'blue'), app.readOnly('/app'), app.delete('/app/config')]);
+    const folder = await writeFolder(inFolder('parent'), { 'snapshot.0': snapshotOf('old'), 'log.1': log });
+    world.znodes.remove('/app');
+    const argv = ['/app/config', '--before', '0x3', '--from-dir', folder, '--dry-run'];
+    expect((await world.run('restore', argv)).stdout).toContain(
+      '+ /app  parent, empty, ACL world:anyone:r\n+ /app/config\n/app/config: 2 znodes would be changed',
+    );
+    expect(world.znodes.text('/app')).toBeUndefined();
+  });
+
+  it('neither shows nor removes the parent of an ephemeral znode', async () => {
+    const holder = await openFakeSession(world.znodes);
+    await holder.create('/app/newer/lock', Buffer.alloc(0), { mode: 'ephemeral' });
+    const { stdout, stderr, exitCode } = await restore('--yes', '--prune');
+    expect(exitCode).toBe(0);
+    expect(stdout).not.toContain('/app/newer');
+    expect(stderr).toContain('are kept: /app/newer/lock\nTheir parents are kept: /app/newer\n');
+    expect(paths()).toEqual(['/app/config', '/app/newer', '/app/newer/lock']);
+    expect((await restore('--prune')).stdout).toContain('nothing to do');
   });
 
   it.each([

@@ -8,7 +8,7 @@ import { FakeEngine } from '../../fakes/fake-engine.js';
 import { FakeMembers } from '../../fakes/fake-members.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { signalsFromNow } from '../../support/signals.js';
-import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 let world: ZnodeWorld;
 let folder: string;
@@ -36,8 +36,15 @@ const paths = () => world.znodes.tree.paths.filter((path) => path !== '/' && !pa
 
 describe('znode rm', () => {
   it('removes one node, and none with children', async () => {
-    expect(await world.run('rm', ['/app/config'])).toMatchObject({ stdout: '/app/config: removed\n', exitCode: 0 });
-    expect((await world.json('rm', ['/app/jobs/a'])).document).toEqual({ path: '/app/jobs/a', removed: 1 });
+    expect(await world.run('rm', ['/app/config'])).toMatchObject({
+      stdout: `/app/config: removed (on ${CONNECT})\n`,
+      exitCode: 0,
+    });
+    expect((await world.json('rm', ['/app/jobs/a'])).document).toEqual({
+      path: '/app/jobs/a',
+      removed: 1,
+      dryRun: false,
+    });
     expect(await world.json('rm', ['/app'])).toMatchObject({
       exitCode: 4,
       document: { error: { details: { reason: 'not-empty' } } },
@@ -53,7 +60,7 @@ describe('znode rm', () => {
     expect(stderr).toContain('--yes');
     const agreed = await world.run('rm', ['/app', '-r', '--yes']);
     expect(agreed).toMatchObject({
-      stdout: '/app: removed, 7 znodes\n',
+      stdout: `/app: removed, 7 znodes (on ${CONNECT})\n`,
       stderr: '"/app": 7 znodes, 1 of them ephemeral\n',
       exitCode: 0,
     });
@@ -200,7 +207,7 @@ describe('znode export and import', () => {
     expect((await stat(file)).mode & 0o777).toBe(0o600);
     await world.run('rm', ['/app', '-r', '--yes']);
     const imported = await world.run('import', [file]);
-    expect(imported).toMatchObject({ stdout: '/app: 6 created\n', exitCode: 0 });
+    expect(imported).toMatchObject({ stdout: `/app: 6 created (on ${CONNECT})\n`, exitCode: 0 });
     expect(await world.run('diff', [`file:${file}`, '/app'])).toMatchObject({ stdout: '', exitCode: 0 });
     expect((await world.json('import', [file, '/copy/of/it'])).document).toMatchObject({
       target: '/copy/of/it',
@@ -227,7 +234,7 @@ describe('znode export and import', () => {
     expect(lines[0]).toMatchObject({ format: 'zkd-znodes', root: '/app' });
     expect(lines.at(-1)).toMatchObject({ end: true, nodes: 6 });
     expect(await world.run('import', ['-', '/copy'], { input: stdout })).toMatchObject({
-      stdout: '/copy: 6 created\n',
+      stdout: `/copy: 6 created (on ${CONNECT})\n`,
       exitCode: 0,
     });
   });
@@ -276,7 +283,7 @@ describe('znode export and import', () => {
     await world.run('export', ['/app', file]);
     world.znodes.put('/app/config', { data: 'red' });
     world.znodes.put('/app/extra');
-    expect((await world.run('import', [file])).stdout).toBe('/app: 5 unchanged, 1 kept as they were\n');
+    expect((await world.run('import', [file])).stdout).toBe(`/app: 5 unchanged, 1 kept as they were (on ${CONNECT})\n`);
     const dry = await world.json('import', [file, '--mode', 'mirror', '--dry-run']);
     expect(dry.document).toMatchObject({
       dryRun: true,
@@ -286,11 +293,13 @@ describe('znode export and import', () => {
       ]) as object[],
     });
     expect(world.znodes.text('/app/config')).toBe('red');
-    expect((await world.run('import', [file, '--mode', 'overwrite'])).stdout).toBe('/app: 1 changed, 5 unchanged\n');
+    expect((await world.run('import', [file, '--mode', 'overwrite'])).stdout).toBe(
+      `/app: 1 changed, 5 unchanged (on ${CONNECT})\n`,
+    );
     expect(paths()).toContain('/app/extra');
     expect(await world.run('import', [file, '--mode', 'mirror'])).toMatchObject({ exitCode: 2, sessions: [] });
     expect((await world.run('import', [file, '--mode', 'mirror', '--prune'])).stdout).toBe(
-      '/app: 1 removed, 6 unchanged\n',
+      `/app: 1 removed, 6 unchanged (on ${CONNECT})\n`,
     );
     expect(paths()).not.toContain('/app/extra');
   });
@@ -307,7 +316,10 @@ describe('znode export and import', () => {
 
 describe('znode cp', () => {
   it('copies within one ensemble', async () => {
-    expect(await world.run('cp', ['/app', '/copy'])).toMatchObject({ stdout: '/copy: 6 created\n', exitCode: 0 });
+    expect(await world.run('cp', ['/app', '/copy'])).toMatchObject({
+      stdout: `/copy: 6 created (on ${CONNECT})\n`,
+      exitCode: 0,
+    });
     expect(await world.run('diff', ['/app', '/copy'])).toMatchObject({ stdout: '', exitCode: 0 });
     expect(await world.run('cp', ['/app', '/app/inside'])).toMatchObject({ exitCode: 12 });
   });

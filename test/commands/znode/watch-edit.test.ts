@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { stepByStep } from '../../support/run-command.js';
 import { signalsFromNow } from '../../support/signals.js';
-import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 let world: ZnodeWorld;
 let folder: string;
@@ -160,7 +160,7 @@ describe('znode edit', () => {
   it('writes back what was saved, and leaves no file', { tags: ['linux'] }, async () => {
     const env = await editor('[ "$(stat -c %a "$1")" = 600 ] && sed -i s/blue/green/ "$1"');
     expect(await world.run('edit', ['/app/config'], { env })).toMatchObject({
-      stdout: '/app/config: written, version 1, 5 bytes\n',
+      stdout: `/app/config: written, version 1, 5 bytes (on ${CONNECT})\n`,
       exitCode: 0,
     });
     expect(world.znodes.text('/app/config')).toBe('green');
@@ -184,7 +184,10 @@ describe('znode edit', () => {
     await expect.poll(() => readdir(folder), { timeout: 5000 }).toContain('started');
     signal('SIGINT');
     await rm(started);
-    expect(await edited).toMatchObject({ exitCode: 0, stdout: '/app/config: written, version 1, 5 bytes\n' });
+    expect(await edited).toMatchObject({
+      exitCode: 0,
+      stdout: `/app/config: written, version 1, 5 bytes (on ${CONNECT})\n`,
+    });
   });
 
   it('writes nothing where nothing changed or the editor fails', async () => {

@@ -11,6 +11,7 @@ import {
 } from '../../../src/zookeeper/index.js';
 import { IMAGE_3_8 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
+import { answerPrompt } from '../../support/answer-prompt.js';
 import { examplesOf, useTyping, type Typed } from '../../support/stories/help-examples.js';
 import {
   docker,
@@ -143,6 +144,44 @@ it('warns of a copy that can take no sequential znodes', async () => {
     '"/copy" has children up to number 39, and its next number is 39',
   );
   await expect(session.create('/copy/n-', X, { mode: 'persistent-sequential' })).rejects.toThrow('exists');
+});
+
+it('restores only what was confirmed at the terminal, and reports the rest', { tags: ['linux'] }, async () => {
+  for (const path of ['/shop', '/shop/url', '/shop/color', '/shop/balance']) await session.create(path, X);
+  const { mzxid } = await session.set('/shop/url', Buffer.from('wrong'));
+  await session.set('/shop/color', Buffer.from('wrong'));
+  await session.create('/shop/locks', X);
+  const argv = ['znode', 'restore', '/shop', '--before', mzxid, '--prune', '--cluster', cluster.name];
+  const { exitCode, screen } = await answerPrompt(argv, async () => {
+    for (const path of ['/shop/color', '/shop/balance']) await session.set(path, Buffer.from('new'));
+    await session.create('/shop/locks/held', X, { mode: 'ephemeral' });
+    return 'y';
+  });
+  expect(screen).toContain(`On ensemble "${cluster.name}": Change 3 znodes`);
+  expect(screen).toContain('3 znodes could not be written');
+  expect(exitCode).toBe(9);
+  const read = async (name: string): Promise<string> => String((await session.get(`/shop/${name}`)).data);
+  expect(await Promise.all(['url', 'color', 'balance', 'locks/held'].map(read))).toEqual(['x', 'new', 'new', 'x']);
+});
+
+it('removes only the znodes that were counted before the question', { tags: ['linux'] }, async () => {
+  const argv = ['znode', 'rm', '/shop', '--recursive', '--cluster', cluster.name];
+  const { exitCode, screen } = await answerPrompt(argv, async () => {
+    await session.delete('/shop/url');
+    for (const path of ['/shop/url', '/shop/order']) await session.create(path, X);
+    return 'y';
+  });
+  expect(screen).toContain('6 znodes, 1 of them ephemeral');
+  expect(exitCode).toBe(9);
+  expect((await session.children('/shop')).children).toEqual(['order', 'url']);
+});
+
+it('gives a restored parent the ACL that it had', async () => {
+  const { acl } = await session.getAcl('/app/closed');
+  const { mzxid } = await session.set('/app/closed/key', X);
+  for (const path of ['/app/closed/key', '/app/closed']) await session.delete(path);
+  await type(`zkd znode restore /app/closed/key --before ${mzxid} --yes`);
+  expect((await session.getAcl('/app/closed')).acl).toEqual(acl);
 });
 
 it('works as the examples of the help say', async () => {

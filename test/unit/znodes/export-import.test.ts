@@ -239,7 +239,7 @@ describe('import', () => {
     const text = await exported(session, '/app');
     server.requests.length = 0;
     expect(await imported(session, text, '/other/place', { dryRun: true })).toMatchObject({ created: 5 });
-    expect(new Set(server.requests.map(({ method }) => method))).toEqual(new Set(['get']));
+    expect(new Set(server.requests.map(({ method }) => method))).toEqual(new Set(['exists', 'get']));
     expect(server.text('/other')).toBeUndefined();
   });
 

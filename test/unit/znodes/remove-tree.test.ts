@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { countTree, removeTree } from '../../../src/znodes/tree/remove-tree.js';
+import { planTreeRemoval } from '../../../src/znodes/tree/plan-removal.js';
+import { removeTree } from '../../../src/znodes/tree/remove-tree.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
 
@@ -13,7 +14,7 @@ test('counts what would go', async () => {
   const session = await openFakeSession(server);
   server.putAll(['/t/a/1', '/t/b']);
   await session.create('/t/mine', Buffer.from('x'), { mode: 'ephemeral' });
-  expect(await countTree(session, '/t')).toEqual({ nodes: 5, ephemerals: 1, bytes: 11, denied: 0 });
+  expect(await planTreeRemoval(session, '/t')).toEqual({ nodes: 5, ephemerals: 1 });
 });
 
 test('removes a tree from the leaves up, with at most 64 requests under way and one for many leaves', async () => {

@@ -1,14 +1,17 @@
 import { string as stringArg } from '@oclif/core/args';
-import { idleYesFlag } from '../../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../../cli/flags/confirm.js';
 import { pathArgument, versionFlag } from '../../../cli/flags/znode.js';
 import { SessionCommand } from '../../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
-import { parseAcl, type AclEntry, type Stat } from '../../../zookeeper/index.js';
+import { checkVersion } from '../../../znodes/index.js';
+import { checkAcl, formatAclEntry, parseAcl, type AclEntry, type Stat } from '../../../zookeeper/index.js';
 
 interface AclSetResult {
   readonly path: string;
   readonly acl: readonly AclEntry[];
+  /** In a dry run: the current stat. */
   readonly stat: Stat;
+  readonly dryRun: boolean;
 }
 
 export default class ZnodeAclSet extends SessionCommand<AclSetResult> {
@@ -36,18 +39,31 @@ If you take the admin permission from everybody, yourself included, you cannot c
       ignoreStdin: true,
     }),
   };
-  static override flags = { ...versionFlag('the ACL'), ...idleYesFlag };
+  static override flags = { ...versionFlag('the ACL'), ...dryRunFlag, ...idleYesFlag };
 
   async run(): Promise<AclSetResult> {
     const { args, flags } = await this.parse(ZnodeAclSet);
     const { path } = args;
     const wanted = parseAcl(args.acl);
     const { version } = flags;
-    const result = await this.inSession(flags, async (session) => {
-      const stat = await session.setAcl(path, wanted, version === undefined ? {} : { version });
-      return { acl: wanted, stat };
-    });
-    this.print(`${path}: ACL written, version ${result.stat.aversion}`);
-    return { path, ...result };
+    const stat = await this.inSession(flags, (session, _, connection) =>
+      this.execute({
+        preview: async () => {
+          checkAcl({ verb: 'set the ACL of', path }, wanted, connection.hasCredentials);
+          const current = await session.getAcl(path);
+          checkVersion(path, version, current.stat.aversion);
+          this.print(current.acl.map((entry) => `- ${formatAclEntry(entry)}`));
+          this.print(wanted.map((entry) => `+ ${formatAclEntry(entry)}`));
+          this.summarize(`${path}: ACL would be replaced`);
+          return current.stat;
+        },
+        apply: async () => {
+          const written = await session.setAcl(path, wanted, version === undefined ? {} : { version });
+          this.summarize(`${path}: ACL written, version ${written.aversion}`);
+          return written;
+        },
+      }),
+    );
+    return { path, acl: wanted, stat, dryRun: this.isDryRun };
   }
 }

@@ -1,0 +1,277 @@
+/**
+ * Removes trees, the deepest nodes first, with 64 concurrent requests. Nodes that probably have no children are deleted
+ * without listing them first: many in one transaction, and individually if that fails. Only if ZooKeeper reports
+ * children are they listed. Not atomic: other clients can see a partly removed tree.
+ */
+import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
+import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { concernsNodeOnly, deniedFailure, type Failures } from './failures.js';
+import { AT_ONCE, isSessionOver } from './batch-limits.js';
+import type { Clearance, RemovalGuard } from './removal-guard.js';
+import { StalePlanError } from './revision.js';
+import { CONCURRENCY } from './walk.js';
+
+interface RemovalOptions {
+  readonly signal: AbortSignal | undefined;
+  readonly onRemoved: (path: string) => void;
+  /** Decides about each node before it is listed or deleted. Without it, no node is read. */
+  readonly guard: RemovalGuard | undefined;
+}
+
+/**
+ * Removes several trees, none of which is within another, and adds nodes that cannot be removed to `failures`. Does not
+ * check for ZooKeeper's own nodes: callers must do that.
+ */
+export async function removeTrees(
+  session: ZooKeeperSession,
+  roots: readonly string[],
+  failures: Failures,
+  options: RemovalOptions,
+): Promise<void> {
+  if (roots.length === 0) return;
+  // The guard must not read from a server that lags behind.
+  if (options.guard) await session.sync('/');
+  await new Removal(session, failures, options).run(roots);
+}
+
+/** A node whose children are removed first. The top level is not a node; its children are the roots. */
+interface Level {
+  readonly path: string;
+  readonly parent: Level | undefined;
+  names: readonly string[];
+  at: number;
+  /** Number of children that are being removed, or whose own children are. */
+  open: number;
+  /** Whether a child could not be removed. Then this node cannot be removed either, and only the child is reported. */
+  isBlocked: boolean;
+  /** How often new children were found after all known ones had been removed. */
+  rounds: number;
+  /** Whether the previous child had children of its own; the next one probably has, too. */
+  hasInnerChildren: boolean;
+}
+
+/** Limits the rounds for a node that keeps getting new children. */
+const MOST_ROUNDS = 20;
+
+interface Single {
+  readonly path: string;
+  readonly level: Level;
+  /** Whether a transaction with an unknown outcome may have removed it. */
+  readonly mayBeGone: boolean;
+}
+
+/** A node that may be deleted, if it has this version. */
+type Cleared = Single & { readonly version?: number };
+
+class Removal {
+  readonly #session: ZooKeeperSession;
+  readonly #failures: Failures;
+  readonly #signal: AbortSignal | undefined;
+  readonly #onRemoved: (path: string) => void;
+  readonly #guard: RemovalGuard | undefined;
+  /** Levels with children that have not been started yet; the deepest is the last. */
+  readonly #levels: Level[] = [];
+  /** Nodes whose common transaction failed, and which must be removed individually. */
+  readonly #singles: Single[] = [];
+  #underWay = 0;
+  #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined;
+  #isOver = false;
+
+  constructor(session: ZooKeeperSession, failures: Failures, { signal, onRemoved, guard }: RemovalOptions) {
+    this.#session = session;
+    this.#failures = failures;
+    this.#signal = signal;
+    this.#onRemoved = onRemoved;
+    this.#guard = guard;
+  }
+
+  async run(roots: readonly string[]): Promise<void> {
+    const onAbort = (): void => this.#end(this.#signal?.reason);
+    this.#signal?.throwIfAborted();
+    this.#signal?.addEventListener('abort', onAbort);
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#settle = { resolve, reject };
+        this.#open('', undefined, roots);
+        this.#goOn();
+      });
+    } finally {
+      this.#isOver = true;
+      this.#signal?.removeEventListener('abort', onAbort);
+    }
+  }
+
+  #goOn(): void {
+    while (!this.#isOver && this.#underWay < CONCURRENCY) {
+      const single = this.#singles.pop();
+      const level = this.#levels.at(-1);
+      if (single) this.#start(() => this.#removeOne(single));
+      else if (level) this.#begin(level);
+      else return;
+    }
+  }
+
+  #begin(level: Level): void {
+    const count = level.hasInnerChildren || !level.parent ? 1 : AT_ONCE;
+    const names = level.names.slice(level.at, level.at + count);
+    level.at += names.length;
+    level.open += names.length;
+    if (level.at >= level.names.length) this.#levels.pop();
+    const singles = names.map((name) => ({
+      path: level.parent ? joinPath(level.path, name) : name,
+      level,
+      mayBeGone: false,
+    }));
+    const [only] = singles;
+    if (only) this.#start(() => (singles.length === 1 ? this.#removeOne(only) : this.#removeTogether(level, singles)));
+  }
+
+  /** Returns the nodes that the guard lets pass, and closes the others. */
+  async #clear(nodes: readonly Single[]): Promise<readonly Cleared[]> {
+    const guard = this.#guard;
+    if (!guard) return nodes;
+    const cleared = await Promise.all(nodes.map(async (node) => this.#admit(node, await guard(node.path))));
+    return this.#isOver ? [] : cleared.flat();
+  }
+
+  #admit(node: Single, clearance: Clearance): Cleared[] {
+    if (typeof clearance === 'object') return [{ ...node, ...clearance }];
+    if (clearance === 'gone' && node.mayBeGone) this.#onRemoved(node.path);
+    this.#closed(node.level, clearance === 'keep');
+    return [];
+  }
+
+  async #removeTogether(level: Level, candidates: readonly Single[]): Promise<void> {
+    const nodes = await this.#clear(candidates);
+    if (nodes.length === 0) return;
+    try {
+      await this.#session.transact(nodes.map(({ path, version }) => ({ kind: 'delete', path, ...ifVersion(version) })));
+    } catch (error) {
+      if (isSessionOver(error)) throw error;
+      if (hasReason(error, 'not-empty')) level.hasInnerChildren = true;
+      const mayBeGone = mayBeDone(error);
+      this.#singles.push(...nodes.map((node) => ({ ...node, mayBeGone })));
+      return;
+    }
+    for (const { path } of nodes) {
+      this.#onRemoved(path);
+      this.#closed(level, false);
+    }
+  }
+
+  async #removeOne(candidate: Single): Promise<void> {
+    const [node] = await this.#clear([candidate]);
+    if (!node) return;
+    if (node.level.hasInnerChildren) await this.#list(node.path, node.level);
+    else await this.#removeLeaf(node);
+  }
+
+  #start(work: () => Promise<void>): void {
+    if (this.#isOver) return;
+    this.#underWay += 1;
+    work().then(
+      () => {
+        this.#underWay -= 1;
+        this.#goOn();
+      },
+      (error: unknown) => this.#end(error),
+    );
+  }
+
+  #end(error: unknown): void {
+    this.#isOver = true;
+    this.#settle?.reject(error);
+  }
+
+  async #removeLeaf(node: Cleared): Promise<void> {
+    const { path, level: parent } = node;
+    const outcome = await this.#delete(node);
+    if (outcome === 'not-empty') {
+      parent.hasInnerChildren = true;
+      await this.#list(path, parent);
+    } else {
+      this.#closed(parent, outcome === 'denied');
+    }
+  }
+
+  async #list(path: string, parent: Level): Promise<void> {
+    const listed = await this.#childrenOf(path);
+    const names = listed === 'denied' ? [] : listed;
+    if (names.length === 0) parent.hasInnerChildren = false;
+    this.#open(path, parent, names);
+  }
+
+  #open(path: string, parent: Level | undefined, names: readonly string[]): void {
+    const level: Level = { path, parent, names, at: 0, open: 0, isBlocked: false, rounds: 0, hasInnerChildren: false };
+    if (names.length > 0) this.#levels.push(level);
+    else this.#start(() => this.#finish(level));
+  }
+
+  /** Reports that a child was removed or could not be. */
+  #closed(level: Level, isBlocked: boolean): void {
+    level.open -= 1;
+    level.isBlocked ||= isBlocked;
+    if (level.open > 0 || level.at < level.names.length) return;
+    if (!level.parent) this.#settle?.resolve();
+    else if (level.isBlocked) this.#closed(level.parent, true);
+    else this.#start(() => this.#finish(level));
+  }
+
+  /** Deletes the node after all its known children were removed. */
+  async #finish(level: Level): Promise<void> {
+    const { path, parent } = level;
+    if (!parent) return;
+    const [node] = await this.#clear([{ path, level: parent, mayBeGone: false }]);
+    if (!node) return;
+    const outcome = await this.#delete(node);
+    if (outcome !== 'not-empty') {
+      this.#closed(parent, outcome === 'denied');
+      return;
+    }
+    const names = await this.#childrenOf(path);
+    level.rounds += 1;
+    if (names === 'denied' || level.rounds > MOST_ROUNDS) {
+      this.#failures.add(path, names === 'denied' ? deniedFailure('listing the children', path) : neverEmpty(path));
+      this.#closed(parent, true);
+    } else if (names.length === 0) {
+      await this.#finish(level);
+    } else {
+      Object.assign(level, { names, at: 0 });
+      this.#levels.push(level);
+    }
+  }
+
+  async #childrenOf(path: string): Promise<readonly string[] | 'denied'> {
+    try {
+      return (await this.#session.children(path)).children;
+    } catch (error) {
+      if (hasReason(error, 'no-node')) return [];
+      if (hasReason(error, 'no-auth')) return 'denied';
+      throw error;
+    }
+  }
+
+  async #delete({ path, version, mayBeGone }: Cleared): Promise<'removed' | 'not-empty' | 'denied'> {
+    try {
+      await this.#session.delete(path, ifVersion(version));
+    } catch (error) {
+      if (hasReason(error, 'not-empty')) return 'not-empty';
+      if (!hasReason(error, 'no-node')) {
+        if (!concernsNodeOnly(error)) throw error;
+        this.#failures.add(path, hasReason(error, 'bad-version') ? new StalePlanError(path, 'changed') : error);
+        return 'denied';
+      }
+      if (!mayBeGone) return 'removed';
+    }
+    this.#onRemoved(path);
+    return 'removed';
+  }
+}
+
+const ifVersion = (version: number | undefined): { version?: number } => (version === undefined ? {} : { version });
+
+function neverEmpty(path: string): ZkdError {
+  return new ZkdError('conflict', `Znode "${path}" keeps getting new children`, {
+    details: { reason: 'not-empty', path },
+  });
+}

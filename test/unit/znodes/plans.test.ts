@@ -1,0 +1,206 @@
+/** Removals, restores and mirrors while another client changes the tree. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import { copyTree } from '../../../src/znodes/transfer/copy.js';
+import { planPutBack, type PastTree } from '../../../src/znodes/transfer/put-back.js';
+import { readTree } from '../../../src/znodes/transfer/read-tree.js';
+import type { TreeRecord } from '../../../src/znodes/transfer/record-format.js';
+import { planTreeRemoval } from '../../../src/znodes/tree/plan-removal.js';
+import { removeTree } from '../../../src/znodes/tree/remove-tree.js';
+import { digestId, OPEN_ACL, parseAcl, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
+import { failureOf } from '../../support/failure-of.js';
+
+const EMPTY = Buffer.alloc(0);
+const NO_ADMIN = parseAcl('world:anyone:cdrw');
+let server: FakeZooKeeper;
+let session: ZooKeeperSession;
+let other: ZooKeeperSession;
+beforeEach(async () => {
+  server = new FakeZooKeeper();
+  server.putAll(['/app/a', '/app/b', '/app/c']);
+  session = await openFakeSession(server);
+  other = await openFakeSession(server);
+});
+
+const below = (root: string): string[] => server.tree.paths.filter((path) => path.startsWith(`${root}/`));
+const hold = (path: string): Promise<string> => other.create(path, EMPTY, { mode: 'ephemeral' });
+
+async function skippedBy(work: Promise<unknown>): Promise<string[]> {
+  const { code, details } = await failureOf(work);
+  expect(code).toBe('partial');
+  return (details['failed'] as { path: string }[]).map(({ path }) => path).sort();
+}
+
+async function replace(path: string): Promise<void> {
+  const { data, stat } = await other.get(path);
+  await other.delete(path);
+  await other.create(path, data);
+  for (let version = 0; version < stat.version; version += 1) await other.set(path, data);
+}
+
+const CHANGES: readonly (readonly [string, (path: string) => Promise<unknown>])[] = [
+  ['has other data', (path) => other.set(path, Buffer.from('new'))],
+  ['has another ACL', (path) => other.setAcl(path, NO_ADMIN)],
+  ['was created again with the same versions', replace],
+];
+
+describe('a confirmed removal', () => {
+  async function confirm(root = '/app'): Promise<() => Promise<unknown>> {
+    const { revisions } = await planTreeRemoval(session, root, { withRevisions: true });
+    return () => removeTree(session, root, { planned: revisions });
+  }
+
+  it('removes an unchanged tree, and accepts that a znode has gone', async () => {
+    server.putAll(['/app/a/1/x', '/app/a/2', '/app/b/1']);
+    const remove = await confirm();
+    server.remove('/app/c');
+    expect(await remove()).toEqual({ removed: 7 });
+  });
+
+  it.each(CHANGES)('keeps a znode that %s', async (_, change) => {
+    const remove = await confirm();
+    await change('/app/b');
+    expect(await skippedBy(remove())).toEqual(['/app/b']);
+    expect(below('/app')).toEqual(['/app/b']);
+  });
+
+  it('keeps new znodes and their parents', async () => {
+    const remove = await confirm();
+    server.put('/app/a/new');
+    await hold('/app/lock');
+    expect(await skippedBy(remove())).toEqual(['/app/a/new', '/app/lock']);
+    expect(below('/app')).toEqual(['/app/a', '/app/a/new', '/app/lock']);
+  });
+
+  it('keeps a znode that is written between the check and the deletion', async () => {
+    const remove = await confirm('/app/a');
+    server.onRequest = ({ method }) => {
+      if (method === 'delete') server.put('/app/a', { data: 'late' });
+    };
+    expect(await skippedBy(remove())).toEqual(['/app/a']);
+    expect(server.text('/app/a')).toBe('late');
+  });
+});
+
+describe('a confirmed restore', () => {
+  const options = { prune: true, signal: new AbortController().signal };
+  async function remember(root: string): Promise<PastTree> {
+    const records: TreeRecord[] = [];
+    for await (const record of readTree(session, root)) records.push(record);
+    return { records, parentAcls: new Map([['/app', NO_ADMIN]]) };
+  }
+
+  it.each(CHANGES)('neither writes nor removes a znode that %s', async (_, change) => {
+    const past = await remember('/app');
+    for (const path of ['/app/a', '/app/b', '/app/extra']) server.put(path, { data: 'wrong' });
+    const { write } = await planPutBack(session, '/app', past, options);
+    await change('/app/a');
+    await change('/app/extra');
+    expect(await skippedBy(write({}))).toEqual(['/app/a', '/app/extra']);
+    expect(server.text('/app/a')).not.toBe('/app/a');
+    expect(server.text('/app/b')).toBe('/app/b');
+    expect(below('/app')).toContain('/app/extra');
+  });
+
+  it('does not overwrite a znode that has appeared, or create one that was deleted', async () => {
+    const past = await remember('/app');
+    server.remove('/app/a');
+    server.put('/app/b', { data: 'wrong' });
+    const { write } = await planPutBack(session, '/app', past, options);
+    server.put('/app/a', { data: 'theirs' });
+    server.remove('/app/b');
+    expect(await skippedBy(write({}))).toEqual(['/app/a', '/app/b']);
+    expect([server.text('/app/a'), server.text('/app/b')]).toEqual(['theirs', undefined]);
+  });
+
+  it('reports each difference that has arisen since, and leaves it alone', async () => {
+    const past = await remember('/app');
+    server.put('/app/extra');
+    const { write } = await planPutBack(session, '/app', past, options);
+    server.putAll(['/app/new', '/app/extra/new']);
+    server.put('/app/a', { data: 'theirs' });
+    expect(await skippedBy(write({ reportsDrift: true }))).toEqual(['/app/a', '/app/extra/new', '/app/new']);
+    expect(server.text('/app/a')).toBe('theirs');
+  });
+
+  it('finishes a znode after a lost reply, without taking its own write for a conflict', async () => {
+    const past = await remember('/app');
+    server.put('/app/a', { data: 'wrong' });
+    await other.setAcl('/app/a', parseAcl('world:anyone:rwa'));
+    const { write } = await planPutBack(session, '/app', past, options);
+    server.failNext('set', 'connection-lost', { applied: true });
+    expect(await write({})).toMatchObject({ changed: 1, unchanged: 3 });
+  });
+
+  it('creates a parent with its old ACL, but writes nothing below one that somebody else has created', async () => {
+    const past = await remember('/app/a');
+    server.remove('/app');
+    const { write } = await planPutBack(session, '/app/a', past, options);
+    server.put('/app');
+    expect(await skippedBy(write({}))).toEqual(['/app', '/app/a']);
+    server.remove('/app');
+    expect(await write({})).toMatchObject({ created: 1, parents: [{ path: '/app' }] });
+    expect((await session.getAcl('/app')).acl).toEqual(NO_ADMIN);
+  });
+});
+
+describe('a mirror', () => {
+  const mirror = (more = {}) =>
+    copyTree({ session, path: '/app' }, { session, path: '/to' }, { mode: 'mirror', ...more });
+  beforeEach(() => server.putAll(['/to/locks/db', '/to/locks/free']));
+
+  it.each([false, true])('keeps ephemeral znodes and their parents (ephemerals: %s)', async (ephemerals) => {
+    await hold('/to/leader');
+    await hold('/to/locks/db/held');
+    const preview = await mirror({ ephemerals, dryRun: true });
+    expect(preview).toMatchObject({
+      removed: 1,
+      keptEphemerals: ['/to/leader', '/to/locks/db/held'],
+      keptParents: ['/to/locks', '/to/locks/db'],
+    });
+    expect(await mirror({ ephemerals })).toEqual(preview);
+    expect(below('/to/locks')).toEqual(['/to/locks/db', '/to/locks/db/held']);
+  });
+
+  it('keeps a lock that is taken during the removal, and removes a new persistent znode', async () => {
+    server.onRequest = ({ method }) => {
+      if (method !== 'sync') return;
+      void hold('/to/locks/db/held');
+      server.put('/to/locks/new');
+    };
+    expect(await mirror()).toMatchObject({ removed: 2, keptEphemerals: ['/to/locks/db/held'] });
+    expect(below('/to/locks')).toEqual(['/to/locks/db', '/to/locks/db/held']);
+  });
+
+  it('reports an unreadable znode below an extra one, because it may be ephemeral', async () => {
+    server.put('/to/locks/db/hidden', { acl: parseAcl(`digest:${digestId('a:b')}:r`) });
+    expect(await skippedBy(mirror({ dryRun: true }))).toEqual(['/to/locks/db/hidden']);
+    expect(await skippedBy(mirror())).toEqual(['/to/locks/db/hidden']);
+  });
+});
+
+describe('a copy to another ensemble', () => {
+  let target: ZooKeeperSession;
+  beforeEach(async () => {
+    target = await openFakeSession(new FakeZooKeeper());
+  });
+  const copy = (path: string, ignoreAcl = false) =>
+    copyTree({ session, path: '/app/a' }, { session: target, path }, { mode: 'create', ignoreAcl });
+
+  it('gives a missing parent the ACL of the same parent in the source', async () => {
+    await session.setAcl('/app', NO_ADMIN);
+    await copy('/app/new/a');
+    expect((await target.getAcl('/app')).acl).toEqual(NO_ADMIN);
+    expect((await target.getAcl('/app/new')).acl).toEqual(OPEN_ACL);
+  });
+
+  it.each([`digest:${digestId('a:b')}:cdrwa,world:anyone:r`, 'world:anyone:r'])(
+    'opens a parent with the ACL %s only on request',
+    async (acl) => {
+      await session.setAcl('/app', parseAcl(acl));
+      expect((await failureOf(copy('/app/a'))).code).toBe('denied');
+      expect(await target.exists('/app')).toBeNull();
+      expect(await copy('/app/a', true)).toMatchObject({ parents: [{ path: '/app', acl: OPEN_ACL }] });
+    },
+  );
+});
