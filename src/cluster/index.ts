@@ -13,7 +13,8 @@ export {
 export { inspectEnsemble, type ClusterSettings } from './actions/inspect.js';
 export { execTarget, servingTarget, type ExecTarget } from './actions/exec.js';
 export { exportEnsemble, type ExportRequest, type ExportResult } from './logs/export.js';
-export { chooseImage, type PullPolicy } from './plan/image-choice.js';
+export { chooseImage, type ImageRequest, type PullPolicy } from './plan/image-choice.js';
+export { previewImage } from './plan/preview-image.js';
 export { listClusters, listMembers, listMemberStates, type ClusterSummary } from './observe/list.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';

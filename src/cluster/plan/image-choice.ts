@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import type { Engine, ImageSummary } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { IMAGE_VERSION_LABEL } from '../model/names.js';
 import type { ImageChoice } from '../model/record.js';
 import { DEFAULT_IMAGE } from '../model/settings.js';
@@ -29,7 +30,7 @@ export interface ImageRequest {
   /** Gets the pull as a step, and the warning about a fallback. */
   readonly observer: StepObserver;
   /** Suggestions if the image is unavailable. If absent, those for an ensemble. */
-  readonly suggestions?: readonly string[];
+  readonly suggestions?: readonly Suggestion[];
   /** Throws if the image cannot be used. */
   check?(reference: string, image: ImageSummary): void;
 }
