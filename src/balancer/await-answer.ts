@@ -2,6 +2,7 @@
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import { furtherLineError } from './model/further-lines.js';
 import { look } from './haproxy/inside.js';
 
@@ -44,7 +45,7 @@ export async function awaitAnswer(
     'timeout',
     `HAProxy of balancer "${name}" does not answer within ${timeoutMs / 1000} s: ${lastWords(await lastLines(engine, id))}`,
     {
-      suggestions: [`docker logs ${name}`],
+      suggestions: [cmd`docker logs ${name}`],
       details: { balancer: name },
     },
   );

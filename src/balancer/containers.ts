@@ -1,13 +1,14 @@
 /** Creates, starts and replaces the container of a balancer. A failed operation restores the previous state. */
 import { isUp, type Engine, type Labels } from '../engine/index.js';
-import { chooseImage } from '../cluster/index.js';
+import { chooseImage, type ImageRequest } from '../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
+import { rollBack } from '../runtime/rollback.js';
 import { unknownLabels } from '../runtime/stored-format.js';
-import { asShellWord } from '../runtime/text/encode-text.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import { awaitAnswer } from './await-answer.js';
 import { balancerContainer, balancerFiles, type BalancerFiles } from './container-spec.js';
 import { DEFAULT_IMAGE, IMAGE_VERSION_LABEL, LABEL, successorName } from './model/names.js';
-import { asBalancer, readCertificate, type Balancer } from './observe.js';
+import { findSuccessor, readCertificate, readFiles, type Balancer } from './observe.js';
 import { formatPublication, readLiveSettings, type CreationSettings, type Publication } from './model/settings.js';
 import type { UpContext, UpRequest } from './up-request.js';
 
@@ -42,29 +43,74 @@ async function createFrom(
     await awaitAnswer(engine, name, id, { timeoutMs: request.timeoutMs, signal }, files.configuration);
     return id;
   } catch (error) {
-    await engine.removeContainer(id, { force: true, anonymousVolumes: true }).catch(() => undefined);
-    throw error;
+    throw await rollBack(error, {
+      undo: () => removeIfPresent(engine, id),
+      left: `container ${name}`,
+      suggestions: [cmd`zkd lb rm ${name} --force`],
+    });
   }
 }
 
-async function imageFor(
+async function removeIfPresent(engine: Engine, id: string): Promise<void> {
+  await engine.removeContainer(id, { force: true, anonymousVolumes: true }).catch((error: unknown) => {
+    if (!hasReason(error, 'no-such-container')) throw error;
+  });
+}
+
+export function imageRequest(
   wanted: string,
-  { service, given, pull }: UpRequest,
-  { engine, signal, observer }: UpContext,
-): Promise<string> {
-  const { id } = await chooseImage(engine, {
+  { given, pull }: Pick<UpRequest, 'given' | 'pull'>,
+  { signal, observer }: UpContext,
+): ImageRequest {
+  return {
     // An image chosen in an earlier `up` is not replaced by the default image either.
     given: given.image ?? (wanted === DEFAULT_IMAGE ? undefined : wanted),
     preset: { reference: DEFAULT_IMAGE, repositories: ['zkd/haproxy'], versionLabel: IMAGE_VERSION_LABEL },
     pull,
     signal,
     observer,
-    suggestions: [`zkd lb up ${asShellWord(service)} --image REFERENCE`],
-  });
+    suggestions: ['The same command with --image REFERENCE'],
+  };
+}
+
+async function imageFor(wanted: string, request: UpRequest, context: UpContext): Promise<string> {
+  const { id } = await chooseImage(context.engine, imageRequest(wanted, request, context));
   return id;
 }
 
-export async function startBalancer(engine: Engine, id: string, publish: Publication | null): Promise<void> {
+/** Starts a balancer that does not run. If HAProxy does not start, the container gets its previous files back. */
+export async function resumeBalancer(
+  existing: Balancer,
+  wanted: Wanted,
+  { timeoutMs }: UpRequest,
+  { engine, signal }: UpContext,
+): Promise<void> {
+  const { name, container } = existing;
+  const { id } = container;
+  const waitForHaproxy = () => awaitAnswer(engine, name, id, { timeoutMs, signal }, wanted.configuration);
+  if (container.state === 'paused') {
+    await engine.unpauseContainer(id);
+    return waitForHaproxy();
+  }
+  const [configuration, memory] = await readFiles(engine, existing);
+  try {
+    // Write the files again: they may be the reason why the container stopped.
+    await engine.writeFiles(id, balancerFiles(wanted));
+    if (!isUp(container)) await startBalancer(engine, id, wanted.creation.publish);
+    await waitForHaproxy();
+  } catch (error) {
+    const undo = async (): Promise<void> => {
+      if (!isUp(container)) await engine.stopContainer(id, { timeoutMs: GRACE_MS });
+      // The engine cannot delete a file, so a private key that the previous configuration does not use is emptied.
+      const added = wanted.certificate;
+      const certificate = added && !configuration.includes(added.summary.file) ? { ...added, pem: '' } : undefined;
+      await engine.writeFiles(id, balancerFiles({ configuration, memory, certificate }));
+    };
+    throw await rollBack(error, { undo, left: `the new configuration in container ${name}` });
+  }
+}
+
+async function startBalancer(engine: Engine, id: string, publish: Publication | null): Promise<void> {
   try {
     await engine.startContainer(id);
   } catch (error) {
@@ -113,8 +159,12 @@ export async function replaceBalancer(
   try {
     id = await createFrom(imageId, successor, request, context);
   } catch (error) {
-    if (isPortShared && wasUp) await engine.startContainer(old.container.id);
-    throw error;
+    if (!isPortShared || !wasUp) throw error;
+    throw await rollBack(error, {
+      undo: () => engine.startContainer(old.container.id),
+      left: `stopped container ${old.name}`,
+      suggestions: [cmd`docker start ${old.name}`],
+    });
   }
   if (!isPortShared && wasUp) await engine.stopContainer(old.container.id, { timeoutMs: GRACE_MS });
   await engine.removeContainer(old.container.id, { force: true, anonymousVolumes: true });
@@ -127,9 +177,8 @@ export async function replaceBalancer(
  * its name; otherwise the new one is removed.
  */
 export async function settleReplacement(engine: Engine, name: string, service: string): Promise<void> {
-  const found = await engine.findContainer(successorName(name));
-  const successor = found && asBalancer(found);
-  if (successor?.creation.service !== service) return;
+  const successor = await findSuccessor(engine, name, service);
+  if (!successor) return;
   if (await engine.findContainer(name))
     await engine.removeContainer(successor.container.id, { force: true, anonymousVolumes: true });
   else await engine.renameContainer(successor.container.id, name);

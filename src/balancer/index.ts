@@ -4,11 +4,12 @@ export type { HealthCheck } from './haproxy/checks.js';
 export { findNetworksToJoin, listBalancers, type BalancerSummary } from './describe.js';
 export { parseFurtherLines } from './model/further-lines.js';
 export { reconcileBalancers } from './reconcile.js';
-export { DEFAULT_IMAGE, parseContainerName, leasePath } from './model/names.js';
-export { removeBalancer } from './remove.js';
+export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
+export { getBalancer, planRemoval } from './remove.js';
 export {
   MAX_SLOTS,
   MODES,
+  nameRegistry,
   parseCheckHost,
   parseCheckPath,
   parseCheckStatus,
@@ -17,9 +18,9 @@ export {
   type LiveSettings,
 } from './model/settings.js';
 export type { Synced } from './sync.js';
-export { findFollowers, readInstances, syncAll, type SyncedBalancer } from './sync-all.js';
-export { bringUpBalancer } from './up.js';
-export type { UpResult } from './up-request.js';
+export { findFollowers, planSyncAll, readInstances, type SyncedBalancer } from './sync-all.js';
+export { planBalancer } from './up-plan.js';
+export type { UpPreview, UpResult } from './up-request.js';
 export { runAgentWithBalancers } from './agent.js';
 export { readConnections } from './haproxy/connections.js';
 export { readServerState, type ServerState } from './server-state.js';

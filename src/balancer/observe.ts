@@ -3,7 +3,7 @@ import type { ContainerSummary, Engine } from '../engine/index.js';
 import type { ZkdError } from '../errors.js';
 import { newerFormat } from '../runtime/stored-format.js';
 import type { Certificate, CertificateSummary } from './model/certificate.js';
-import { CONFIGURATION, FOLDER, LABEL, MEMORY, ROLE, SCHEMA } from './model/names.js';
+import { CONFIGURATION, FOLDER, LABEL, MEMORY, ROLE, SCHEMA, successorName } from './model/names.js';
 import { readCreationSettings, readLiveSettings, type CreationSettings, type LiveSettings } from './model/settings.js';
 
 export interface Balancer {
@@ -20,6 +20,13 @@ export async function findBalancers(
   const containers = await engine.listContainers({ [LABEL.role]: ROLE });
   for (const why of containers.map(newerBalancer)) if (why) onNewer(why);
   return containers.flatMap((container) => asBalancer(container) ?? []).sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Finds the container that is to replace a balancer, or that an interrupted replacement has left. */
+export async function findSuccessor(engine: Engine, name: string, service: string): Promise<Balancer | undefined> {
+  const container = await engine.findContainer(successorName(name));
+  const successor = container && asBalancer(container);
+  return successor?.creation.service === service ? successor : undefined;
 }
 
 export function asBalancer(container: ContainerSummary): Balancer | undefined {

@@ -1,8 +1,9 @@
 /** Finds and removes balancers. */
 import { isUp, type Engine } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
-import { successorName } from './model/names.js';
-import { asBalancer, findBalancers, newerBalancer, type Balancer } from './observe.js';
+import type { ChangePlan } from '../runtime/change.js';
+import { cmd } from '../runtime/text/suggestion.js';
+import { findBalancers, findSuccessor, newerBalancer, type Balancer } from './observe.js';
 
 /**
  * Finds a balancer by container name, or else by service. Rejects with `not-found`, with `usage` if the service has
@@ -29,7 +30,7 @@ export async function noSuchBalancer(engine: Engine, name: string): Promise<ZkdE
   const container = await engine.findContainer(name);
   const newer = container && newerBalancer(container);
   const message = `There is no balancer "${name}" on this engine`;
-  return newer ?? new ZkdError('not-found', message, { suggestions: ['zkd lb ls'], details: { balancer: name } });
+  return newer ?? new ZkdError('not-found', message, { suggestions: [cmd`zkd lb ls`], details: { balancer: name } });
 }
 
 /** Selects balancers by container name or service. */
@@ -37,27 +38,30 @@ export const chosen = (balancers: readonly Balancer[], names: readonly string[])
   balancers.filter(({ name, creation }) => names.includes(name) || names.includes(creation.service));
 
 /**
- * Removes a balancer's container. A running one is removed only with `force`, which cuts its connections; otherwise
- * this rejects with `refused`.
+ * Plans the removal of a balancer's container. A running one is removed only with `force`, which cuts its connections;
+ * otherwise this rejects with `refused`.
  */
-export async function removeBalancer(
+export async function planRemoval(
   engine: Engine,
-  nameOrService: string,
+  balancer: Balancer,
   options: { readonly force: boolean },
-): Promise<Balancer> {
-  const balancer = await getBalancer(engine, nameOrService);
-  const { name, container } = balancer;
+): Promise<ChangePlan<void>> {
+  const { name, container, creation } = balancer;
   if (isUp(container) && !options.force) {
     throw new ZkdError('refused', `Balancer "${name}" still runs`, {
-      suggestions: [`zkd lb rm ${name} --force`],
+      suggestions: [cmd`zkd lb rm ${name} --force`],
       details: { balancer: name, override: '--force' },
     });
   }
-  await engine.removeContainer(container.id, { force: options.force, anonymousVolumes: true });
   // An `up` that was killed during a replacement may have left a second container.
-  const successor = await engine.findContainer(successorName(name));
-  if (successor && asBalancer(successor)?.creation.service === balancer.creation.service) {
-    await engine.removeContainer(successor.id, { force: true, anonymousVolumes: true });
-  }
-  return balancer;
+  const successor = await findSuccessor(engine, name, creation.service);
+  const names = successor ? [name, successor.name] : [name];
+  return {
+    steps: names.map((one) => `remove container ${one}`),
+    preview: () => undefined,
+    async apply() {
+      await engine.removeContainer(container.id, { force: options.force, anonymousVolumes: true });
+      if (successor) await engine.removeContainer(successor.container.id, { force: true, anonymousVolumes: true });
+    },
+  };
 }

@@ -2,21 +2,22 @@
 import type { Engine } from '../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../errors.js';
 import { listRegistrations, servicePath, type Reachable } from '../registry/index.js';
+import type { ChangePlan } from '../runtime/change.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { lookAfterChecks } from './haproxy/inside.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { chosen, noSuchBalancer } from './remove.js';
 import { balancedOf } from './servers/servers.js';
-import { syncBalancer, type Synced } from './sync.js';
+import { previewSync, syncBalancer, type Synced, type SyncRequest } from './sync.js';
 
-export interface SyncAllRequest {
-  readonly registryId: string;
+interface Selection {
+  /** Undefined if the registry has no id yet: then no balancer follows it. */
+  readonly registryId: string | undefined;
   /**
    * Container names or services; all balancers of the registry if empty. A name without a balancer is rejected with
    * `not-found`.
    */
   readonly names: readonly string[];
-  readonly windowMs: number;
 }
 
 export interface SyncedBalancer {
@@ -29,39 +30,51 @@ export interface SyncedBalancer {
 }
 
 /** Finds the balancers of this engine that follow the registry, limited to `names` unless that is empty. */
-export async function findFollowers(
-  engine: Engine,
-  { registryId, names }: Pick<SyncAllRequest, 'registryId' | 'names'>,
-): Promise<Balancer[]> {
+export async function findFollowers(engine: Engine, { registryId, names }: Selection): Promise<Balancer[]> {
   const own = (await findBalancers(engine)).filter(({ creation }) => creation.registry.id === registryId);
   if (names.length === 0) return own;
   for (const name of names) if (chosen(own, [name]).length === 0) throw await noSuchBalancer(engine, name);
   return chosen(own, names);
 }
 
-/** Updates all selected balancers. A failure of one does not stop the others. */
-export async function syncAll(
+/** Plans the update of these balancers. */
+export function planSyncAll(
   session: ZooKeeperSession,
   engine: Engine,
-  request: SyncAllRequest,
+  balancers: readonly Balancer[],
+): ChangePlan<SyncedBalancer[]> {
+  const update = async (request: SyncRequest): Promise<Synced> => {
+    const synced = await syncBalancer(engine, request);
+    // The caller may send requests next.
+    if (synced.added.length > 0) await lookAfterChecks(engine, request.containerId);
+    return synced;
+  };
+  return {
+    preview: () => syncEach(session, balancers, (request) => previewSync(engine, request)),
+    apply: () => syncEach(session, balancers, update),
+  };
+}
+
+/** Calls `sync` for each balancer. A failure of one does not stop the others. */
+function syncEach(
+  session: ZooKeeperSession,
+  balancers: readonly Balancer[],
+  sync: (request: SyncRequest) => Promise<Synced>,
 ): Promise<SyncedBalancer[]> {
-  const balancers = await findFollowers(engine, request);
   return Promise.all(
     balancers.map(async ({ name, container, creation }): Promise<SyncedBalancer> => {
       const { service, registry } = creation;
       try {
         if (container.state !== 'running') throw new ZkdError('conflict', `its container is ${container.state}`);
         const instances = await readInstances(session, registry.root, service);
-        const synced = await syncBalancer(engine, {
+        const synced = await sync({
           name,
           containerId: container.id,
           network: creation.network,
           service,
           instances,
-          windowMs: request.windowMs,
+          windowMs: session.timeoutMs,
         });
-        // The caller may send requests next.
-        if (synced.added.length > 0) await lookAfterChecks(engine, container.id);
         return { name, service, changed: synced.how !== 'unchanged', servers: synced, error: null };
       } catch (error) {
         // Without the registry no balancer can be updated.

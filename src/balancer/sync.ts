@@ -2,6 +2,7 @@
 import type { Engine } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import type { Reachable } from '../registry/index.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import type { Certificate } from './model/certificate.js';
 import { containersIn } from './haproxy/configuration.js';
 import { furtherLineError } from './model/further-lines.js';
@@ -58,43 +59,69 @@ const ATTEMPTS = 5;
  * continues with its previous state.
  */
 export async function syncBalancer(engine: Engine, request: SyncRequest): Promise<Synced> {
-  const { name, containerId, network } = request;
+  const surroundings = await readSurroundings(engine, request);
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
+    const { decided, settings, synced } = await planSync(engine, request, surroundings);
+    if (await applyChecked(engine, request, decided, settings)) return synced;
+  }
+  const { name } = request;
+  throw new ZkdError('conflict', `Other processes keep changing balancer "${name}"`, { details: { balancer: name } });
+}
+
+/** Returns what `syncBalancer` would change. It only reads, also inside the container. */
+export async function previewSync(engine: Engine, request: SyncRequest): Promise<Synced> {
+  const { synced } = await planSync(engine, request, await readSurroundings(engine, request));
+  return synced;
+}
+
+interface Surroundings {
+  readonly names: readonly string[];
+  /** The addresses of these host names. */
+  readonly answers: ReadonlyMap<string, string | null>;
+  readonly containers: Awaited<ReturnType<typeof findServerContainers>>;
+}
+
+async function readSurroundings(engine: Engine, request: SyncRequest): Promise<Surroundings> {
   const names = hostNamesOf(request.instances);
   const [answers, containers] = await Promise.all([
-    lookUpHosts(engine, containerId, names),
-    findServerContainers(engine, network),
+    lookUpHosts(engine, request.containerId, names),
+    findServerContainers(engine, request.network),
   ]);
+  return { names, answers, containers };
+}
+
+async function planSync(
+  engine: Engine,
+  request: SyncRequest,
+  { names, answers, containers }: Surroundings,
+): Promise<{ readonly decided: Decided; readonly settings: LiveSettings; readonly synced: Synced }> {
   const instances = containers.present(request.instances);
-  for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
-    const state = await look(engine, containerId);
-    const { running } = state;
-    if (!running) throw noAnswer(name);
-    const hosts = latestAddresses(names, answers, readHosts(state.memory));
-    const { servers, leftOut } = serversOf(instances, hosts);
-    const settings = { ...readLiveSettings(state.configuration), ...request.settings };
-    const known = containersIn(state.configuration);
-    const present = usedOf(running.slots).map((slot) => ({ ...slot, container: known.get(slot.name) }));
-    const held = decideHold({
-      registered: servers,
-      present,
-      memory: readMemory(state.memory),
-      now: Date.now(),
-      holdMs: settings.holdMs,
-      windowMs: request.windowMs,
-      ended: new Set([...(request.ended ?? []), ...containers.taken(present), ...drainedOf(instances, hosts)]),
-    });
-    const plan = makePlan(
-      { slots: running.slots, configuration: state.configuration },
-      {
-        servers: [...containers.identify(servers, present), ...held.kept],
-        settings,
-        service: request.service,
-      },
-    );
-    const isDone = await applyChecked(engine, request, { state, hosts, held, plan }, settings);
-    if (isDone) return { ...summaryOf(plan, held), leftOut };
-  }
-  throw new ZkdError('conflict', `Other processes keep changing balancer "${name}"`, { details: { balancer: name } });
+  const state = await look(engine, request.containerId);
+  const { running } = state;
+  if (!running) throw noAnswer(request.name);
+  const hosts = latestAddresses(names, answers, readHosts(state.memory));
+  const { servers, leftOut } = serversOf(instances, hosts);
+  const settings = { ...readLiveSettings(state.configuration), ...request.settings };
+  const known = containersIn(state.configuration);
+  const present = usedOf(running.slots).map((slot) => ({ ...slot, container: known.get(slot.name) }));
+  const held = decideHold({
+    registered: servers,
+    present,
+    memory: readMemory(state.memory),
+    now: Date.now(),
+    holdMs: settings.holdMs,
+    windowMs: request.windowMs,
+    ended: new Set([...(request.ended ?? []), ...containers.taken(present), ...drainedOf(instances, hosts)]),
+  });
+  const plan = makePlan(
+    { slots: running.slots, configuration: state.configuration },
+    {
+      servers: [...containers.identify(servers, present), ...held.kept],
+      settings,
+      service: request.service,
+    },
+  );
+  return { decided: { state, hosts, held, plan }, settings, synced: { ...summaryOf(plan, held), leftOut } };
 }
 
 const summaryOf = (plan: Plan, { kept, untilMs }: Held): Omit<Synced, 'leftOut'> => ({
@@ -158,7 +185,7 @@ async function apply(
 
 function noAnswer(name: string): ZkdError {
   return new ZkdError('failure', `HAProxy of balancer "${name}" does not answer`, {
-    suggestions: [`docker logs ${name}`],
+    suggestions: [cmd`docker logs ${name}`],
     details: { balancer: name, reason: 'no-answer' },
   });
 }
@@ -176,7 +203,7 @@ function notTaken(name: string, { kind, words }: Extract<Outcome, { words: strin
     .concat(words.split('\n'));
   return new ZkdError('failure', `HAProxy of balancer "${name}" ${what}: ${first.trim()}`, {
     // What was refused beforehand is not in the log.
-    suggestions: kind === 'refused' ? [] : [`docker logs ${name}`],
+    suggestions: kind === 'refused' ? [] : [cmd`docker logs ${name}`],
     details: { balancer: name, reason: kind, words },
   });
 }

@@ -43,3 +43,12 @@ export interface UpResult {
   readonly plan: readonly string[];
   readonly servers: Synced;
 }
+
+/** The result of a dry run, in which the balancer may not exist. */
+export interface UpPreview {
+  readonly name: string;
+  readonly service: string;
+  readonly changed: boolean;
+  /** The changes that would be made, one per line. */
+  readonly plan: readonly string[];
+}

@@ -1,9 +1,11 @@
 /** `containers drain` and `undrain`. */
 import { readConnections } from '../balancer/index.js';
 import { ZkdError } from '../errors.js';
-import { SERVICE_LABEL, setDrained } from '../registry/index.js';
+import { planDrainMark, SERVICE_LABEL } from '../registry/index.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
+import type { ChangePlan } from '../runtime/change.js';
 import { formatDurationMs } from '../runtime/text/quantities.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
 import { findInstance, followBalancers, LOOK_EVERY_MS, type DeploymentContext, type Instance } from './instance.js';
 
@@ -13,26 +15,39 @@ export interface DrainResult {
   readonly changed: boolean;
 }
 
-async function mark(
+async function planMark(
   { container, view, registrations, services }: Instance,
-  kind: 'drained' | 'replaced' | null,
+  mark: 'drained' | 'replaced' | null,
   { session }: DeploymentContext,
-): Promise<DrainResult> {
-  const changed = await setDrained(session, view, { containerId: container.id, registrations, mark: kind });
-  return { container: container.name, services, changed };
+): Promise<ChangePlan<DrainResult>> {
+  const plan = await planDrainMark(session, view, { containerId: container.id, registrations, mark });
+  const resultOf = (changed: boolean): DrainResult => ({ container: container.name, services, changed });
+  return {
+    preview: async () => resultOf(await plan.preview()),
+    apply: async () => resultOf(await plan.apply()),
+  };
 }
 
-/** Rejects with `timeout` if connections stay open; it remains drained then. */
-export async function drain(
+/** Plans a drain. Its verification rejects with `timeout` if connections stay open; the container remains drained. */
+export async function planDrain(
   name: string,
   context: DeploymentContext,
   kind: 'drained' | 'replaced' = 'drained',
-): Promise<DrainResult> {
-  const { engine, observer, signal, timeoutMs } = context;
+): Promise<ChangePlan<DrainResult>> {
   const instance = await findInstance(name, context);
+  return { ...(await planMark(instance, kind, context)), verify: () => waitUntilIdle(instance, context) };
+}
+
+/** Plans the end of a drain. Its verification waits until the container gets requests. */
+export async function planUndrain(name: string, context: DeploymentContext): Promise<ChangePlan<DrainResult>> {
+  const instance = await findInstance(name, context);
+  return { ...(await planMark(instance, null, context)), verify: () => awaitServing(instance, context) };
+}
+
+async function waitUntilIdle(instance: Instance, context: DeploymentContext): Promise<void> {
+  const { engine, observer, signal, timeoutMs } = context;
   const { container, registrations } = instance;
-  const result = await mark(instance, kind, context);
-  if (container.state !== 'running') return result;
+  if (container.state !== 'running') return;
   const askBalancers = await followBalancers(instance, ({ state }) => state !== 'absent', context);
   const ports = [
     Number(container.labels[SERVICE_LABEL.port]),
@@ -61,21 +76,13 @@ export async function drain(
   observer.start(step);
   const isDone = await retryUntil(look, { timeoutMs, intervalMs: LOOK_EVERY_MS, signal });
   observer.end(step, isDone ? 'done' : 'failed');
-  if (isDone) return result;
+  if (isDone) return;
   throw new ZkdError(
     'timeout',
     `Container "${container.name}" is out of service, but after ${formatDurationMs(timeoutMs)} ${cause}`,
     {
-      suggestions: [`zkd containers drain ${container.name} --timeout 10m`],
+      suggestions: [cmd`zkd containers drain ${container.name} --timeout 10m`],
       details: { name: container.name },
     },
   );
-}
-
-/** Waits until it gets requests. */
-export async function undrain(name: string, context: DeploymentContext): Promise<DrainResult> {
-  const instance = await findInstance(name, context);
-  const result = await mark(instance, null, context);
-  await awaitServing(instance, context);
-  return result;
 }

@@ -1,4 +1,4 @@
 /** Takes instances out of service and replaces them. Commands import only from here. */
-export { drain, undrain, type DrainResult } from './drain.js';
-export { rollOut, type RolloutResult } from './rollout.js';
+export { planDrain, planUndrain, type DrainResult } from './drain.js';
+export { planRollout, type RolloutResult } from './rollout.js';
 export type { DeploymentContext } from './instance.js';

@@ -1,9 +1,9 @@
 /** One container as the registry and the balancers of its engine have it. */
-import { findFollowers, readServerState, syncAll, type ServerState } from '../balancer/index.js';
+import { findFollowers, planSyncAll, readServerState, type ServerState } from '../balancer/index.js';
 import type { ContainerDetails, Engine } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import {
-  identifyRegistry,
+  findRegistryId,
   labelledService,
   listRegistrations,
   viewEngine,
@@ -11,6 +11,7 @@ import {
   type Reachable,
 } from '../registry/index.js';
 import type { StepObserver } from '../runtime/step-observer.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 
 export interface DeploymentContext {
@@ -42,7 +43,7 @@ export async function findInstance(name: string, { engine, session, root }: Depl
   ]);
   if (!container)
     throw new ZkdError('not-found', `There is no container "${name}" on this engine`, {
-      suggestions: ['zkd containers ls'],
+      suggestions: [cmd`zkd containers ls`],
       details: { container: name },
     });
   const found = await listRegistrations(session, { root }, Promise.resolve(view));
@@ -63,7 +64,7 @@ export async function findInstance(name: string, { engine, session, root }: Depl
     });
   if (services.length > 0) return { container, view, registrations, services };
   throw new ZkdError('not-found', `Nothing is registered for "${name}"`, {
-    suggestions: ['zkd containers ls'],
+    suggestions: [cmd`zkd containers ls`],
     details: { container: name },
   });
 }
@@ -74,7 +75,7 @@ export async function followBalancers(
   isBehind: (state: ServerState) => boolean,
   { engine, session, root }: DeploymentContext,
 ): Promise<() => Promise<ServerState[]>> {
-  const registryId = await identifyRegistry(session);
+  const registryId = await findRegistryId(session);
   const balancers = (await findFollowers(engine, { registryId, names: [] })).filter(
     ({ creation, container: { state } }) =>
       state === 'running' && creation.registry.root === root && services.includes(creation.service),
@@ -86,7 +87,8 @@ export async function followBalancers(
     );
     const names = states.filter(isBehind).map(({ balancer }) => balancer);
     if (names.length > 0 && performance.now() > dueAt) {
-      await syncAll(session, engine, { registryId, names, windowMs: session.timeoutMs });
+      const behind = await findFollowers(engine, { registryId, names });
+      await planSyncAll(session, engine, behind).apply();
       dueAt = performance.now() + AGENT_MS;
     }
     return states;

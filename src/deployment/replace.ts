@@ -4,12 +4,17 @@ import { copyUserFolder } from '../cluster/index.js';
 import type { ContainerSpec, ContainerSummary } from '../engine/index.js';
 import { hasCode, messageOf } from '../errors.js';
 import { readMarks } from '../registry/index.js';
+import { executeChange, type ChangeOptions } from '../runtime/change.js';
+import { rollBack } from '../runtime/rollback.js';
 import { awaitServing } from './await-serving.js';
-import { drain, undrain } from './drain.js';
+import { planDrain, planUndrain } from './drain.js';
 import { findInstance, type DeploymentContext } from './instance.js';
 
 /** The name of the container that this one was made to replace. */
 const REPLACES_LABEL = 'zkd.replaces';
+
+/** A drain is a step of a rollout that is already being applied. */
+const WITHIN_ROLLOUT: ChangeOptions = { dryRun: false, yes: true };
 
 export const nextName = (name: string): string => `${name}.next`;
 
@@ -45,11 +50,8 @@ export async function replace(
     await awaitServing(next, context, before);
   } catch (error) {
     observer.end(step, 'failed');
-    if (!signal.aborted)
-      await takeBack(old, id, context).catch((failure: unknown) =>
-        observer.caution(`${name} is left: ${messageOf(failure)}`),
-      );
-    throw error;
+    if (signal.aborted) throw error;
+    throw await rollBack(error, { undo: () => takeBack(old, id, context), left: `container ${name}` });
   }
   observer.end(step, 'done');
   await retire(old.id, context);
@@ -69,7 +71,7 @@ export async function takeBack(old: ContainerSummary, nextId: string, context: D
   const identity = await engine.identify();
   if ((await readMarks(session, identity.id)).has(`replaced-${old.id}`)) {
     await engine.startContainer(old.id);
-    await undrain(old.id, context);
+    await executeChange(await planUndrain(old.id, context), WITHIN_ROLLOUT);
   }
   await retire(nextId, context);
   await moveDelivered(session, identity, nextName(old.name), null);
@@ -78,7 +80,8 @@ export async function takeBack(old: ContainerSummary, nextId: string, context: D
 
 /** Connections that last longer than the time limit are cut: some never end. */
 async function retire(id: string, context: DeploymentContext): Promise<void> {
-  await drain(id, context, 'replaced').catch((error: unknown) => {
+  const drain = await planDrain(id, context, 'replaced');
+  await executeChange(drain, WITHIN_ROLLOUT).catch((error: unknown) => {
     if (!hasCode(error, 'timeout')) throw error;
     context.observer.caution(`${messageOf(error)}; it is stopped now`);
   });

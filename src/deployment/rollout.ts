@@ -1,7 +1,7 @@
 /** `containers rollout`: gives the containers of a service another image, one after the other. */
-import { chooseImage, type PullPolicy } from '../cluster/index.js';
+import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../cluster/index.js';
 import type { ContainerSummary } from '../engine/index.js';
-import { ZkdError } from '../errors.js';
+import { hasReason, ZkdError } from '../errors.js';
 import {
   acquireLease,
   describeSuccessor,
@@ -11,6 +11,8 @@ import {
   SERVICE_LABEL,
   wasRunWith,
 } from '../registry/index.js';
+import type { ChangePlan } from '../runtime/change.js';
+import { cmd } from '../runtime/text/suggestion.js';
 import type { DeploymentContext } from './instance.js';
 import { finalName, nextName, replace, takeBack, takeName } from './replace.js';
 
@@ -18,7 +20,6 @@ interface RolloutRequest {
   readonly service: string;
   readonly image: string;
   readonly pull: PullPolicy;
-  readonly dryRun: boolean;
 }
 
 export interface RolloutResult {
@@ -34,18 +35,54 @@ interface Step {
   readonly run: () => Promise<void>;
 }
 
-export async function rollOut(request: RolloutRequest, context: DeploymentContext): Promise<RolloutResult> {
-  const { service, image, dryRun } = request;
+interface Schedule {
+  readonly steps: readonly Step[];
+  /** Names of the drained containers, which keep their image. */
+  readonly drained: readonly string[];
+}
+
+/** Plans a rollout. Rejects with `not-found` without a container, and with `refused` if one cannot be replaced. */
+export async function planRollout(
+  request: RolloutRequest,
+  context: DeploymentContext,
+): Promise<ChangePlan<RolloutResult>> {
+  const { service, image } = request;
   const { engine, session, observer, signal } = context;
   const { id: engineId } = await engine.identify();
   await listContainers(service, context);
-  if (!dryRun)
-    await acquireLease(session, `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`, signal, (other) =>
-      observer.caution(`waiting for another rollout: ${other}`),
-    );
-  const steps = await planRollout(request, engineId, context);
+  const imageRequest: ImageRequest = {
+    given: image,
+    pull: request.pull,
+    signal,
+    observer,
+    suggestions: [cmd`docker image ls`],
+  };
+  const local = await previewImage(engine, image, imageRequest);
+  const planned = await scheduleWithoutLease({ ...request, engineId, imageId: local.id }, context);
+  const report = ({ steps, drained }: Schedule): RolloutResult => {
+    for (const name of drained) observer.caution(`${name} is drained, so it keeps its image`);
+    return { service, image, changed: steps.length > 0, plan: steps.map(({ text }) => text) };
+  };
+  return {
+    steps: [...local.steps, ...planned.steps.map(({ text }) => text)],
+    preview: () => report(planned),
+    async apply() {
+      await acquireLease(session, `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`, signal, (other) =>
+        observer.caution(`waiting for another rollout: ${other}`),
+      );
+      const { id: imageId } = await chooseImage(engine, imageRequest);
+      // The pull, or the rollout that had the lease, may have changed which containers are up to date.
+      const current = await schedule({ ...request, engineId, imageId }, context);
+      const result = report(current);
+      await runSteps(current.steps, signal);
+      return result;
+    },
+  };
+}
+
+async function runSteps(steps: readonly Step[], signal: AbortSignal): Promise<void> {
   const plan = steps.map(({ text }) => text);
-  for (const [index, { run }] of dryRun ? [] : steps.entries()) {
+  for (const [index, { run }] of steps.entries()) {
     signal.throwIfAborted();
     await run().catch((error: unknown) => {
       if (!(error instanceof ZkdError) || signal.aborted) throw error;
@@ -57,35 +94,40 @@ export async function rollOut(request: RolloutRequest, context: DeploymentContex
       });
     });
   }
-  return { service, image, changed: plan.length > 0, plan };
 }
 
 async function listContainers(service: string, { engine }: DeploymentContext): Promise<ContainerSummary[]> {
   const containers = await engine.listContainers({ [SERVICE_LABEL.service]: service, [RUN_LABEL]: true });
   if (containers.length > 0) return containers;
   throw new ZkdError('not-found', `Service "${service}" has no container of "zkd containers run" on this engine`, {
-    suggestions: ['zkd containers ls'],
+    suggestions: [cmd`zkd containers ls`],
     details: { service },
   });
 }
 
-/** A dry run pulls nothing. */
-async function findImageId(
-  { image, pull, dryRun }: RolloutRequest,
-  { engine, observer, signal }: DeploymentContext,
-): Promise<string | undefined> {
-  if (dryRun) return (await engine.findImage(image))?.id;
-  const { id } = await chooseImage(engine, { given: image, pull, signal, observer, suggestions: ['docker image ls'] });
-  return id;
+interface ScheduleRequest extends RolloutRequest {
+  readonly engineId: string;
+  /** Undefined if the image has not been pulled yet. */
+  readonly imageId: string | undefined;
 }
 
-async function planRollout(request: RolloutRequest, engineId: string, context: DeploymentContext): Promise<Step[]> {
-  const { service, image } = request;
-  const { engine, session, observer } = context;
-  const imageId = await findImageId(request, context);
+/** Computes the steps while another rollout may remove containers, and starts again if it does. */
+async function scheduleWithoutLease(request: ScheduleRequest, context: DeploymentContext): Promise<Schedule> {
+  try {
+    return await schedule(request, context);
+  } catch (error) {
+    if (!hasReason(error, 'no-such-container')) throw error;
+    return scheduleWithoutLease(request, context);
+  }
+}
+
+async function schedule(request: ScheduleRequest, context: DeploymentContext): Promise<Schedule> {
+  const { service, image, engineId, imageId } = request;
+  const { engine, session } = context;
   const [containers, marks] = await Promise.all([listContainers(service, context), readMarks(session, engineId)]);
   const isCurrent = (one: ContainerSummary): boolean => one.imageId === imageId && wasRunWith(one, image);
   const steps: Step[] = [];
+  const drained: string[] = [];
   for (const name of [...new Set(containers.map(finalName))].sort(new Intl.Collator('en', { numeric: true }).compare)) {
     const [first, next] = containers
       .filter((one) => finalName(one) === name)
@@ -97,11 +139,11 @@ async function planRollout(request: RolloutRequest, engineId: string, context: D
     const started = next?.state === 'running' && isCurrent(next) ? next.id : undefined;
     if (next && !started) steps.push({ text: `remove ${next.name}`, run: () => takeBack(old, next.id, context) });
     if (isCurrent(old) && !started) continue;
-    if (!next && marks.has(`drained-${old.id}`)) observer.caution(`${name} is drained, so it keeps its image`);
+    if (!next && marks.has(`drained-${old.id}`)) drained.push(name);
     else {
       const spec = await describeSuccessor(engine, old, image);
       steps.push({ text: `replace ${name}`, run: () => replace(old, spec, started, context) });
     }
   }
-  return steps;
+  return { steps, drained };
 }

@@ -6,18 +6,24 @@ export { awaitRegistered, lastLines } from './run/await-registered.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
 export { followRegistry } from './records/follow-registry.js';
-export { identifyRegistry } from './records/identify-registry.js';
+export { findRegistryId, identifyRegistry } from './records/identify-registry.js';
 export { joinContainers, type EngineView, type Registration } from './records/join-containers.js';
 export { HEALTH_POLICIES, labelledService, PAYLOADS, SERVICE_LABEL, springNote } from './records/labels.js';
 export { listRegistrations, viewEngine, type Registrations, type RegistryQuery } from './records/list-registrations.js';
-export { registerOnce, type OnceResult } from './agent/register-once.js';
-export { containerEnds, deregister, findExitCode, registerContainer, type Registered } from './agent/register.js';
+export { planRegisterOnce, previewAgent, type OnceResult } from './agent/register-once.js';
+export {
+  containerEnds,
+  findExitCode,
+  planDeregistration,
+  planRegistration,
+  type Registered,
+} from './agent/register.js';
 export type { RegistryView } from './records/read-registry.js';
 export { DEFAULT_ROOT, encodeName, servicePath } from './records/registry-paths.js';
 export { observeContainers } from './agent/follow-engine.js';
 export { choose, STRATEGIES, usableOf, type Reachable } from './records/resolve.js';
 export { watchRegistrations, type RegistrationEvent } from './records/watch-registrations.js';
-export { runContainers, type RunResult } from './run/run-containers.js';
+export { planContainers, type RunPreview, type RunResult } from './run/run-containers.js';
 export {
   checkRun,
   CONNECT_VARIABLE,
@@ -28,6 +34,6 @@ export {
 } from './run/run-plan.js';
 export { acquireLease, leadPath } from './agent/leader-lease.js';
 export { fullNetworkName } from './records/compose.js';
-export { setDrained } from './records/drain-records.js';
+export { planDrainMark } from './records/drain-records.js';
 export { gateMark, passMark, readMarks, removeMark, setMark } from './records/marks.js';
 export { describeSuccessor, wasRunWith } from './run/successor.js';

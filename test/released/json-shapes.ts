@@ -162,7 +162,12 @@ const fewest = (all: readonly (readonly string[])[]): readonly string[] | undefi
  * A call that was a usage error in a release may print a document of its own. Each is known by a field that the
  * document of that release does not have.
  */
-const NEW_CALLS: Readonly<Record<string, string>> = { 'lock inspect': 'locks', 'leader inspect': 'elections' };
+const NEW_CALLS: Readonly<Record<string, string>> = {
+  'containers run': 'plan',
+  'lb up': 'name',
+  'leader inspect': 'elections',
+  'lock inspect': 'locks',
+};
 
 const isOfNewCall = (command: string, fields: object): boolean => (NEW_CALLS[command] ?? '') in fields;
 

@@ -100,7 +100,7 @@ it('none fails if the new image does not work, zkd is killed, or two run at once
   for (const call of [/containers\/create/, /containers\/.*\/start/, /\/stop/, /^DELETE/])
     expect(await here.endAt(call, rollout(1), 'SIGKILL')).toBe(137);
   const both = await Promise.all([1, 2].map(() => startZkd(rollout(1), here.only)));
-  expect(both.map(({ stdout }) => stdout).sort()).toEqual([
+  expect(both.map(({ stdout }) => stdout.replace(/ \(on .*\)$/, '')).sort()).toEqual([
     `${service}: nothing to do`,
     `${service}: rolled out ${imageOf(1)}`,
   ]);

@@ -31,6 +31,11 @@ export interface FollowedRegistry {
   readonly root: string;
 }
 
+/** Returns the ensemble or the servers of a registry, for messages. */
+export function nameRegistry({ cluster, connect }: FollowedRegistry): string {
+  return cluster === null ? (connect ?? 'an unknown ensemble') : `ensemble "${cluster}"`;
+}
+
 /** Settings that are fixed for the lifetime of the container. */
 export interface CreationSettings {
   readonly service: string;

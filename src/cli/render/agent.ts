@@ -15,10 +15,12 @@ export function renderAgentEntry({ event, level, message }: AgentEntry, time: st
   return `${style.faint(time)} ${look ? style[look](word) : word} ${message}`;
 }
 
-export function renderOnce({ changes, registered }: OnceResult, style: Style): string[] {
-  const lines = changes.map(({ type, service, id, container, address, port }) => {
-    const word = type.padEnd('deregistered'.length);
-    return `${style[LOOKS[type] ?? 'good'](word)} ${service}/${id}: ${container}${type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`}`;
+const PREDICTIONS = { registered: 'would register', changed: 'would change', deregistered: 'would deregister' };
+
+export function renderRecordChanges(changes: OnceResult['changes'], style: Style, isDryRun: boolean): string[] {
+  return changes.map(({ type, service, id, container, address, port }) => {
+    const label = isDryRun ? PREDICTIONS[type].padEnd('would deregister'.length) : type.padEnd('deregistered'.length);
+    const where = type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`;
+    return `${style[LOOKS[type] ?? 'good'](label)} ${service}/${id}: ${container}${where}`;
   });
-  return [...lines, `${registered} registered${changes.length === 0 ? ', nothing to do' : ''}`];
 }

@@ -47,17 +47,18 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
 });
 
 /** One line with the changes, e.g. `zkd-lb-web: added 10.0.0.2:80 (reload)`. */
-export function renderSynced(name: string, synced: Synced, style: Style): string {
+export function renderSynced(name: string, synced: Synced, style: Style, isDryRun = false): string {
   const { added, removed, reweighted, held, how } = synced;
   const list = (word: string, servers: readonly string[]): string[] =>
     servers.length > 0 ? [`${word} ${servers.join(', ')}`] : [];
   const parts = [
-    ...list('added', added),
-    ...list('removed', removed),
-    ...list('weighted', reweighted),
-    ...list('held', held),
+    ...list(isDryRun ? 'would add' : 'added', added),
+    ...list(isDryRun ? 'would remove' : 'removed', removed),
+    ...list(isDryRun ? 'would change the weight of' : 'weighted', reweighted),
+    ...list(isDryRun ? 'would hold' : 'held', held),
   ];
-  const what = parts.length > 0 ? parts.join('; ') : how === 'unchanged' ? 'nothing to do' : 'changed';
+  if (parts.length === 0 && how !== 'unchanged') parts.push(isDryRun ? 'would change' : 'changed');
+  const what = parts.length > 0 ? parts.join('; ') : 'nothing to do';
   return `${style.strong(name)}: ${what}${how === 'reload' ? ' (by a reload)' : ''}`;
 }
 

@@ -1,18 +1,30 @@
 import { boolean, custom, option, string } from '@oclif/core/flags';
-import { runAgentWithBalancers } from '../../balancer/index.js';
+import { findFollowers, runAgentWithBalancers } from '../../balancer/index.js';
 import { advertiseFlags, rootFlag } from '../../cli/flags/registry.js';
 import { repeated } from '../../cli/flags/repeated.js';
-import { renderAgentEntry, renderOnce } from '../../cli/render/agent.js';
+import { renderAgentEntry, renderRecordChanges } from '../../cli/render/agent.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { dryRunFlag } from '../../cli/flags/confirm.js';
 import { PLAIN_STYLE } from '../../cli/terminal/style.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { registerOnce, type AgentEntry, type AgentRules, type OnceResult } from '../../registry/index.js';
+import {
+  findRegistryId,
+  planRegisterOnce,
+  previewAgent,
+  type AgentEntry,
+  type AgentRules,
+  type OnceResult,
+} from '../../registry/index.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 
-/** The command streams its result, except with `--once`. */
-type AgentResult = OnceResult | Record<string, never>;
+interface PassResult extends OnceResult {
+  readonly dryRun: boolean;
+}
+
+/** The command streams its result, except with `--once` or `--dry-run`. */
+type AgentResult = PassResult | Record<string, never>;
 
 export default class ContainersAgent extends SessionCommand<AgentResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -29,6 +41,7 @@ Labels say how to register a container: zkd.service, zkd.port, zkd.id, zkd.netwo
 If several agents run for one engine, one registers and the others stand by. It also updates the load balancers of this engine that use this registry (see "zkd help lb up"). If the engine or ZooKeeper is away, the agent says so and waits.
 Ctrl-C (exit code 130) or SIGTERM (143) ends the agent. Its records disappear with its session, also if it is killed. With --on-exit keep, they stay until the session expires, so that the next agent can take them over.
 --once checks the containers once and writes records that stay. The exit code is 4 if an agent is running, and 9 if something could not be registered.
+With --dry-run, the command shows the changes of the first pass and ends.
 With --json, each line of the log is a document.`;
   static override examples = [
     {
@@ -68,6 +81,7 @@ With --json, each line of the log is a document.`;
     })(),
     once: boolean({ env: 'ZKD_ONCE', summary: 'Check once, write records that stay, and end.' }),
     ...rootFlag,
+    ...dryRunFlag,
   };
 
   async run(): Promise<AgentResult> {
@@ -91,6 +105,7 @@ With --json, each line of the log is a document.`;
     if (payload === 'spring')
       this.caution('Curator clients without Spring Cloud cannot read records with the Spring payload');
     if (flags.once) return this.#once(flags, rules);
+    if (this.isDryRun) return this.#preview(flags, rules);
     this.isStream = true;
     this.leavesSessions = onExit === 'keep';
     const context = { engine, open: () => this.session(flags), tell: (entry: AgentEntry) => this.#tell(entry) };
@@ -100,19 +115,38 @@ With --json, each line of the log is a document.`;
     return {};
   }
 
-  async #once(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<OnceResult> {
+  async #once(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<PassResult> {
     const result = await this.inSession(flags, async (session) =>
-      registerOnce(rules, await this.engine(flags), session),
+      this.execute(await planRegisterOnce(rules, await this.engine(flags), session)),
     );
+    if (result.problems.length > 0) this.endWith('partial');
+    return this.#show(result);
+  }
+
+  #preview(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<PassResult> {
+    return this.inSession(flags, async (session) => {
+      const engine = await this.engine(flags);
+      const result = this.#show(await previewAgent(rules, engine, session));
+      const balancers = await findFollowers(engine, { registryId: await findRegistryId(session), names: [] });
+      for (const { name } of balancers) this.talk(`An agent also keeps the servers of balancer "${name}" up to date`);
+      return result;
+    });
+  }
+
+  #show(result: OnceResult): PassResult {
     for (const { container, problem } of result.problems) this.caution(`${container}: ${problem}`);
     for (const note of result.notes) this.caution(note);
-    if (result.problems.length > 0) this.endWith('partial');
-    this.print(renderOnce(result, this.style.stdout));
-    return result;
+    const { changes, registered } = result;
+    this.print(renderRecordChanges(changes, this.style.stdout, this.isDryRun));
+    const total = `${registered} ${this.isDryRun ? 'would be registered' : 'registered'}`;
+    this.summarize(changes.length === 0 ? `${total}, nothing to do` : total);
+    return { ...result, dryRun: this.isDryRun };
   }
 
   /** Changes are the result and go to stdout; everything else goes to stderr. */
-  #tell(entry: AgentEntry): void {
+  #tell(logged: AgentEntry): void {
+    const isStart = logged.event === 'leading' || logged.event === 'standing-by';
+    const entry = isStart ? { ...logged, message: this.withTarget(logged.message) } : logged;
     const time = new Date().toISOString();
     if (this.jsonEnabled()) return this.logJson({ time, ...entry });
     const isChange = 'path' in entry;

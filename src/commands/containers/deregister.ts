@@ -1,14 +1,15 @@
 import { string as stringArg } from '@oclif/core/args';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { rootFlag } from '../../cli/flags/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { deregister } from '../../registry/index.js';
+import { planDeregistration } from '../../registry/index.js';
 
 interface DeregisterResult {
   /** Paths of the removed records. */
   readonly removed: readonly string[];
+  readonly dryRun: boolean;
 }
 
 export default class ContainersDeregister extends SessionCommand<DeregisterResult> {
@@ -27,13 +28,15 @@ A "containers register" that keeps one of these records ends with exit code 3. A
   static override args = {
     instance: stringArg({ description: 'Container, or SERVICE/ID.', required: true, ignoreStdin: true }),
   };
-  static override flags = { ...rootFlag, ...idleYesFlag };
+  static override flags = { ...rootFlag, ...dryRunFlag, ...idleYesFlag };
 
   async run(): Promise<DeregisterResult> {
     const { args, flags } = await this.parse(ContainersDeregister);
     if (args.instance === '') throw new ZkdError('usage', 'The name is empty: give a container, or SERVICE/ID');
-    const removed = await this.inSession(flags, (session) => deregister(session, flags.root, args.instance));
-    this.print(removed.map((path) => `${path}: removed`));
-    return { removed };
+    const removed = await this.inSession(flags, async (session) =>
+      this.execute(await planDeregistration(session, flags.root, args.instance)),
+    );
+    for (const path of removed) this.summarize(`${path}: ${this.isDryRun ? 'would be removed' : 'removed'}`);
+    return { removed, dryRun: this.isDryRun };
   }
 }

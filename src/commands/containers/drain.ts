@@ -1,8 +1,14 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
+import { dryRunFlag } from '../../cli/flags/confirm.js';
 import { instanceArgument } from '../../cli/flags/registry.js';
-import { drain, type DrainResult } from '../../deployment/index.js';
+import { planDrain, type DrainResult } from '../../deployment/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
-export default class ContainersDrain extends DeploymentCommand<DrainResult> {
+interface ContainersDrainResult extends DrainResult {
+  readonly dryRun: boolean;
+}
+
+export default class ContainersDrain extends DeploymentCommand<ContainersDrainResult> {
   static override exits = DeploymentCommand.exits;
   static override changes = true;
   static override summary = 'Take a container out of service, and wait for its open connections.';
@@ -13,13 +19,17 @@ If connections are still open after --timeout, the exit code is 7.`;
     { description: 'With time for long requests', command: '<%= config.bin %> containers drain web-1 --timeout 10m' },
   ];
   static override args = instanceArgument;
-  static override flags = DeploymentCommand.flags;
+  static override flags = { ...DeploymentCommand.flags, ...dryRunFlag };
 
-  async run(): Promise<DrainResult> {
+  async run(): Promise<ContainersDrainResult> {
     const { args, flags } = await this.parse(ContainersDrain);
-    const result = await drain(args.container, await this.deploying(flags));
-    this.print(`${result.container}: drained`);
-    this.next('zkd containers undrain', result.container);
-    return result;
+    const result = await this.execute(await planDrain(args.container, await this.deploying(flags)));
+    if (this.isDryRun) {
+      this.summarize(`${result.container}: ${result.changed ? 'would be drained' : 'already drained'}`);
+      return { ...result, dryRun: true };
+    }
+    this.summarize(`${result.container}: drained`);
+    this.next(cmd`zkd containers undrain ${result.container}`);
+    return { ...result, dryRun: false };
   }
 }

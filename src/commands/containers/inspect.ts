@@ -4,7 +4,7 @@ import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Registration } from '../../registry/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface InspectResult {
   readonly registration: Registration;
@@ -22,10 +22,9 @@ function parseInstance(
     .filter((index) => index > 0 && index < input.length - 1);
   const [first, ...others] = ends.map((index) => ({ service: input.slice(0, index), id: input.slice(index + 1) }));
   if (first) return [first, ...others];
-  throw new ZkdError(
-    'usage',
-    `${JSON.stringify(input)} is not an instance: give SERVICE/ID, as "zkd containers ls -o name" prints them`,
-  );
+  throw new ZkdError('usage', `${JSON.stringify(input)} is not an instance: use SERVICE/ID`, {
+    suggestions: [cmd`zkd containers ls -o name`],
+  });
 }
 
 export default class ContainersInspect extends RegistryCommand<InspectResult> {
@@ -62,7 +61,7 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
     if (!registration) {
       throw new ZkdError('not-found', `No instance "${id}" of service "${service}" is registered`, {
         details: { service, id, registered: registrations.map((one) => one.id) },
-        suggestions: [`zkd containers ls ${asShellWord(service)}`],
+        suggestions: [cmd`zkd containers ls ${service}`],
       });
     }
     const { renderRegistration } = await import('../../cli/render/registration.js');

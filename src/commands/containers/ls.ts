@@ -4,6 +4,7 @@ import { rootFlag } from '../../cli/flags/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { Registration } from '../../registry/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly containers: readonly Registration[];
@@ -38,7 +39,7 @@ The exit code is 9 if you may not read some of the records.`;
     await this.printList(registrations, result, registrationList(style, new Date()), flags.output);
     this.ifEmpty(registrations, {
       why: 'Nothing is registered here. No agent may be running, or it has another --root',
-      next: 'zkd containers agent',
+      next: cmd`zkd containers agent`,
     });
     return result;
   }

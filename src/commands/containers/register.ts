@@ -2,13 +2,18 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { advertiseFlags, factFlags, factsOf, rootFlag, serviceFlags } from '../../cli/flags/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { dryRunFlag } from '../../cli/flags/confirm.js';
 import type { Engine } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { containerEnds, registerContainer, springNote, type Registered } from '../../registry/index.js';
+import { containerEnds, planRegistration, springNote, type Registered } from '../../registry/index.js';
 import { holdNode } from '../../znodes/index.js';
 import { formatServer, type ZooKeeperSession } from '../../zookeeper/index.js';
 
-export default class ContainersRegister extends SessionCommand<Registered> {
+interface RegisterResult extends Registered {
+  readonly dryRun: boolean;
+}
+
+export default class ContainersRegister extends SessionCommand<RegisterResult> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'conflict',
@@ -49,9 +54,10 @@ An existing record of the same container is replaced. If the record belongs to a
     ...factFlags,
     persistent: boolean({ env: 'ZKD_PERSISTENT', summary: 'Keep the record when the command ends.' }),
     ...rootFlag,
+    ...dryRunFlag,
   };
 
-  async run(): Promise<Registered> {
+  async run(): Promise<RegisterResult> {
     const { args, flags } = await this.parse(ContainersRegister);
     const { service, port, id, advertise: how, network, root, weight = 1, payload, persistent: isPersistent } = flags;
     const engine = await this.engine(flags);
@@ -71,9 +77,10 @@ An existing record of the same container is replaced. If the record belongs to a
     };
     if (payload === 'spring') this.caution(springNote(service));
     return this.inSession(flags, async (session, signal) => {
-      const registered = await registerContainer(session, engine, args.container, request);
-      this.print(`${registered.path}: ${formatServer({ host: registered.address, port: registered.port })}`);
-      if (isPersistent) return registered;
+      const plan = await planRegistration(session, engine, args.container, request);
+      const registered = { ...(await this.execute(plan)), dryRun: this.isDryRun };
+      this.summarize(`${registered.path}: ${formatServer({ host: registered.address, port: registered.port })}`);
+      if (isPersistent || this.isDryRun) return registered;
       // Print the document now, because the command only ends after a signal or a failure.
       this.isStream = true;
       this.runsUntilInterrupted = true;

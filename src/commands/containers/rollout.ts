@@ -5,10 +5,14 @@ import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { withoutVariable } from '../../cli/flags/without-variable.js';
 import { SETTINGS } from '../../cluster/index.js';
-import { rollOut, type RolloutResult } from '../../deployment/index.js';
+import { planRollout, type RolloutResult } from '../../deployment/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
-export default class ContainersRollout extends DeploymentCommand<RolloutResult> {
+interface ContainersRolloutResult extends RolloutResult {
+  readonly dryRun: boolean;
+}
+
+export default class ContainersRollout extends DeploymentCommand<ContainersRolloutResult> {
   static override exits: readonly ExitCodeName[] = [...DeploymentCommand.exits, 'conflict'];
   static override changes = true;
   static override summary = 'Give the containers of a service another image, without a failed request.';
@@ -33,15 +37,15 @@ After an interruption, run the command again. A second rollout of the service wa
     ...idleYesFlag,
   };
 
-  async run(): Promise<RolloutResult> {
+  async run(): Promise<ContainersRolloutResult> {
     const {
       args: { service },
       flags,
     } = await this.parse(ContainersRollout);
-    const request = { service, image: SETTINGS.image.parse(flags.image), pull: flags.pull, dryRun: flags['dry-run'] };
-    const result = await rollOut(request, await this.deploying(flags));
-    if (!result.changed) this.print(`${service}: nothing to do`);
-    else this.print(request.dryRun ? result.plan : `${service}: rolled out ${result.image}`);
-    return result;
+    const request = { service, image: SETTINGS.image.parse(flags.image), pull: flags.pull };
+    const result = await this.execute(await planRollout(request, await this.deploying(flags)));
+    const outcome = `${this.isDryRun ? 'would roll out' : 'rolled out'} ${result.image}`;
+    this.summarize(`${service}: ${result.changed ? outcome : 'nothing to do'}`);
+    return { ...result, dryRun: this.isDryRun };
   }
 }

@@ -10,6 +10,7 @@ import { pullFlag } from '../../cli/flags/pull.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { dryRunFlag } from '../../cli/flags/confirm.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -20,14 +21,17 @@ import {
   fullNetworkName,
   HEALTH_POLICIES,
   PAYLOADS,
-  runContainers,
+  planContainers,
+  servicePath,
   springNote,
+  type RunPreview,
   type RunRequest,
   type RunResult,
   type WantedApp,
 } from '../../registry/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
 
 const MOST_REPLICAS = 100;
@@ -46,7 +50,15 @@ type WantedFlags = FactFlagValues & {
 
 type PlaceFlags = SessionFlagValues & EngineFlagValues & { readonly network?: string | undefined };
 
-export default class ContainersRun extends SessionCommand<RunResult> {
+interface ContainersRunResult extends RunResult {
+  readonly dryRun: boolean;
+}
+
+interface ContainersRunDryRun extends RunPreview {
+  readonly dryRun: boolean;
+}
+
+export default class ContainersRun extends SessionCommand<ContainersRunResult | ContainersRunDryRun> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'conflict',
@@ -144,14 +156,17 @@ With --connect, you have to give --network, too.`;
     ...timeoutFlag({ default: '30s' }),
     ...rootFlag,
     ...containerFlags,
+    ...dryRunFlag,
     ...verboseFlag,
   };
 
-  async run(): Promise<RunResult> {
+  async run(): Promise<ContainersRunResult | ContainersRunDryRun> {
     const { args, flags: given } = await this.parse(ContainersRun);
     const flags = this.onNetwork(given);
     const wanted = await this.#wanted(args.image, flags);
     checkRun(wanted);
+    // A reserved name would otherwise be rejected only by the wait, after the containers have started.
+    if (flags.wait) servicePath(flags.root, wanted.service);
     if (wanted.payload === 'spring') this.caution(springNote(wanted.service));
     const engine = await this.engine(flags);
     const surroundings = await this.#surroundings(engine, flags);
@@ -161,14 +176,19 @@ With --connect, you have to give --network, too.`;
     // Connect first: without a session, `--wait` could not wait for the registration.
     const session = flags.wait ? await this.session(flags) : undefined;
     const signal = this.interruption();
-    const result = await runContainers(
+    const plan = await planContainers(
       { ...wanted, ...surroundings, container, files: user?.files },
       { engine, signal, pull: flags.pull, observer: await this.observer() },
     );
+    const result = await this.execute(plan);
+    if ('plan' in result) {
+      this.summarize(`${wanted.service}: ${result.plan.length > 0 ? 'would be changed' : 'nothing to do'}`);
+      return { ...result, dryRun: true };
+    }
     if (session) await this.#wait(session, engine, result, flags);
-    this.print(result.containers.map(({ name, action }) => `${this.style.stdout.strong(name)}: ${action}`));
-    this.next('zkd containers ls', wanted.service);
-    return result;
+    for (const { name, action } of result.containers) this.summarize(`${this.style.stdout.strong(name)}: ${action}`);
+    this.next(cmd`zkd containers ls ${wanted.service}`);
+    return { ...result, dryRun: false };
   }
 
   async #wait(
@@ -218,8 +238,10 @@ With --connect, you have to give --network, too.`;
       }
       if (/(^|,)(127\.|localhost:|\[::1\])/.test(connect))
         this.caution(`inside a container, ${connect} is that container itself`);
+      this.nameTarget(connect);
       return { network: given, connect, ensemble: connect };
     }
+    this.nameTarget(`ensemble "${cluster}"`);
     const inside = await readInside(engine, cluster);
     if (given === undefined || given === inside.network) return { ...inside, ensemble: cluster };
     throw new ZkdError('usage', `Ensemble "${cluster}" is on network "${inside.network}", not on "${given}"`);

@@ -1,8 +1,13 @@
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
+import { dryRunFlag } from '../../cli/flags/confirm.js';
 import { instanceArgument } from '../../cli/flags/registry.js';
-import { undrain, type DrainResult } from '../../deployment/index.js';
+import { planUndrain, type DrainResult } from '../../deployment/index.js';
 
-export default class ContainersUndrain extends DeploymentCommand<DrainResult> {
+interface ContainersUndrainResult extends DrainResult {
+  readonly dryRun: boolean;
+}
+
+export default class ContainersUndrain extends DeploymentCommand<ContainersUndrainResult> {
   static override exits = DeploymentCommand.exits;
   static override changes = true;
   static override summary = 'Put a container into service, and wait until it gets requests.';
@@ -12,13 +17,13 @@ export default class ContainersUndrain extends DeploymentCommand<DrainResult> {
     { description: 'With time to warm up', command: '<%= config.bin %> containers undrain web-1 --timeout 10m' },
   ];
   static override args = instanceArgument;
-  static override flags = DeploymentCommand.flags;
+  static override flags = { ...DeploymentCommand.flags, ...dryRunFlag };
 
-  async run(): Promise<DrainResult> {
+  async run(): Promise<ContainersUndrainResult> {
     const { args, flags } = await this.parse(ContainersUndrain);
-    const result = await undrain(args.container, await this.deploying(flags));
-    this.print(`${result.container}: in service`);
-
-    return result;
+    const result = await this.execute(await planUndrain(args.container, await this.deploying(flags)));
+    const prediction = result.changed ? 'would be put into service' : 'not drained';
+    this.summarize(`${result.container}: ${this.isDryRun ? prediction : 'in service'}`);
+    return { ...result, dryRun: this.isDryRun };
   }
 }

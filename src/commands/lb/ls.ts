@@ -3,6 +3,7 @@ import { ZkdCommand } from '../../cli/base/base-command.js';
 import { engineFlags } from '../../cli/flags/engine.js';
 import { outputFlag } from '../../cli/flags/output.js';
 import { balancerList } from '../../cli/render/balancer.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly balancers: readonly BalancerSummary[];
@@ -24,7 +25,7 @@ export default class LbLs extends ZkdCommand<LsResult> {
     await this.printList(balancers, { balancers }, balancerList(style), flags.output);
     this.ifEmpty(balancers, {
       why: 'This engine has no load balancer of zkd',
-      next: 'zkd lb up SERVICE --publish 127.0.0.1:8080',
+      next: cmd`zkd lb up SERVICE --publish 127.0.0.1:8080`,
     });
     return { balancers };
   }

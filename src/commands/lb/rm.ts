@@ -1,8 +1,8 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
-import { removeBalancer } from '../../balancer/index.js';
+import { getBalancer, nameRegistry, planRemoval } from '../../balancer/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { engineFlags } from '../../cli/flags/engine.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
@@ -10,6 +10,7 @@ interface RmResult {
   readonly balancer: string;
   readonly service: string;
   readonly changed: boolean;
+  readonly dryRun: boolean;
 }
 
 export default class LbRm extends ZkdCommand<RmResult> {
@@ -26,14 +27,19 @@ export default class LbRm extends ZkdCommand<RmResult> {
   };
   static override flags = {
     force: boolean({ summary: 'Remove the load balancer even if it is running.' }),
+    ...dryRunFlag,
     ...engineFlags,
     ...idleYesFlag,
   };
 
   async run(): Promise<RmResult> {
     const { args, flags } = await this.parse(LbRm);
-    const { name, creation } = await removeBalancer(await this.engine(flags), args.name, { force: flags.force });
-    this.print(`${this.style.stdout.strong(name)}: removed`);
-    return { balancer: name, service: creation.service, changed: true };
+    const engine = await this.engine(flags);
+    const balancer = await getBalancer(engine, args.name);
+    const { name, creation } = balancer;
+    this.nameTarget(nameRegistry(creation.registry));
+    await this.execute(await planRemoval(engine, balancer, { force: flags.force }));
+    this.summarize(`${this.style.stdout.strong(name)}: ${this.isDryRun ? 'would be removed' : 'removed'}`);
+    return { balancer: name, service: creation.service, changed: true, dryRun: this.isDryRun };
   }
 }

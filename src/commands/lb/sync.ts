@@ -1,14 +1,22 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
-import { findFollowers, reconcileBalancers, syncAll, type Synced, type SyncedBalancer } from '../../balancer/index.js';
+import {
+  findFollowers,
+  planSyncAll,
+  reconcileBalancers,
+  type Synced,
+  type SyncedBalancer,
+} from '../../balancer/index.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
+import { dryRunFlag } from '../../cli/flags/confirm.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { identifyRegistry } from '../../registry/index.js';
+import { findRegistryId, identifyRegistry } from '../../registry/index.js';
 
 interface SyncResult {
   readonly balancers: readonly SyncedBalancer[];
+  readonly dryRun: boolean;
 }
 
 export default class LbSync extends SessionCommand<SyncResult> {
@@ -24,7 +32,8 @@ export default class LbSync extends SessionCommand<SyncResult> {
   static override summary = 'Update load balancers to match the registered instances.';
   static override description = `Updates the load balancers on this engine that follow this registry: all of them, or those of the services or containers that you name. The exit code is 9 if one cannot be updated, and 6 if the registry cannot be reached; then nothing is changed.
 Servers are changed while HAProxy runs. HAProxy reloads only if there are more servers than slots. Servers that disappear all at once are kept for some time: see --hold in "zkd help lb up".
-With --watch the command continues until Ctrl-C (exit code 130), and prints a line for each change. It follows the registry, includes load balancers that are created later, and reconnects to the engine and the ensemble. "zkd containers agent" does the same, so you need only one of them.`;
+With --watch the command continues until Ctrl-C (exit code 130), and prints a line for each change. It follows the registry, includes load balancers that are created later, and reconnects to the engine and the ensemble. "zkd containers agent" does the same, so you need only one of them.
+With --dry-run the command shows the changes of one pass and ends, also with --watch.`;
   static override examples = [
     { description: 'Update all load balancers once', command: '<%= config.bin %> lb sync' },
     {
@@ -39,31 +48,31 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
       ignoreStdin: true,
     }),
   };
-  static override flags = { watch: boolean({ summary: 'Continue, and follow all changes until Ctrl-C.' }) };
+  static override flags = {
+    watch: boolean({ summary: 'Continue, and follow all changes until Ctrl-C.' }),
+    ...dryRunFlag,
+  };
 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(LbSync);
     const names = args.name ?? [];
-    if (flags.watch) return this.#watch(flags, names);
+    if (flags.watch && !this.isDryRun) return this.#watch(flags, names);
     const balancers = await this.inSession(flags, async (session) => {
       const engine = await this.engine(flags);
-      return syncAll(session, engine, {
-        registryId: await identifyRegistry(session),
-        names,
-        windowMs: session.timeoutMs,
-      });
+      const followers = await findFollowers(engine, { registryId: await findRegistryId(session), names });
+      return this.execute(planSyncAll(session, engine, followers));
     });
     for (const { name, servers, error } of balancers) {
       if (servers) this.#show(name, servers);
       else this.caution(`${name}: ${error}`);
     }
-    if (balancers.length === 0) this.talk('No balancer on this engine follows this registry');
-    if (balancers.some(({ error }) => error !== null)) this.endWith('partial');
-    return { balancers };
+    if (balancers.length === 0) this.talk(this.withTarget('No balancer on this engine follows this registry'));
+    if (!flags.watch && balancers.some(({ error }) => error !== null)) this.endWith('partial');
+    return { balancers, dryRun: this.isDryRun };
   }
 
   #show(name: string, servers: Synced): void {
-    this.print(renderSynced(name, servers, this.style.stdout));
+    this.summarize(renderSynced(name, servers, this.style.stdout, this.isDryRun));
     for (const address of servers.leftOut)
       this.caution(`${name}: "${address}" is registered, but the balancer cannot use this address`);
   }
@@ -73,9 +82,9 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
     this.runsUntilInterrupted = true;
     const engine = await this.engine(flags);
     const { registryId, windowMs } = await this.inSession(flags, async (session) => {
+      const followers = await findFollowers(engine, { registryId: await findRegistryId(session), names });
       const id = await identifyRegistry(session);
-      const followers = await findFollowers(engine, { registryId: id, names });
-      this.talk(`Watching: ${followers.length} balancer${followers.length === 1 ? '' : 's'}`);
+      this.talk(this.withTarget(`Watching: ${followers.length} balancer${followers.length === 1 ? '' : 's'}`));
       return { registryId: id, windowMs: session.timeoutMs };
     });
     await this.stream((signal) =>
@@ -107,6 +116,6 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
         },
       }),
     );
-    return { balancers: [] };
+    return { balancers: [], dryRun: false };
   }
 }

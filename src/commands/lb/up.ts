@@ -1,19 +1,19 @@
 import { string as stringArg } from '@oclif/core/args';
 import { custom, string } from '@oclif/core/flags';
 import {
-  bringUpBalancer,
   DEFAULT_IMAGE,
   expiryWarning,
   findNetworksToJoin,
-  leasePath,
   parseContainerName,
   parseNetwork,
   parsePublication,
+  planBalancer,
   readInstances,
+  type UpPreview,
   type UpResult,
 } from '../../balancer/index.js';
 import { balancerFlags, givenBalancerSettings, readCertificate } from '../../cli/flags/balancer.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { rootFlag } from '../../cli/flags/registry.js';
 import type { SessionFlagValues } from '../../cli/flags/session.js';
 import { pullFlag } from '../../cli/flags/pull.js';
@@ -22,18 +22,24 @@ import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderFailedChecks, renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { acquireLease, fullNetworkName, identifyRegistry } from '../../registry/index.js';
+import { fullNetworkName } from '../../registry/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString } from '../../zookeeper/index.js';
 
 interface LbUpResult extends UpResult {
   readonly tookMs: number;
+  readonly dryRun: boolean;
+}
+
+interface LbUpDryRun extends UpPreview {
+  readonly dryRun: boolean;
 }
 
 /** Time limit for connecting to the ensemble. It is shorter than the one for the image and HAProxy. */
 const CONNECT_MS = 10_000;
 
-export default class LbUp extends SessionCommand<LbUpResult> {
+export default class LbUp extends SessionCommand<LbUpResult | LbUpDryRun> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'conflict',
@@ -47,7 +53,8 @@ export default class LbUp extends SessionCommand<LbUpResult> {
   static override summary = 'Put a load balancer in front of a registered service.';
   static override description = `Runs HAProxy in a container, with the available instances of the service as its servers. Containers on the same network reach it at NAME:8080. It is published on the host only if you give --publish. The command waits until HAProxy answers and has all servers; a service without instances is not an error. To keep the servers up to date, run "zkd containers agent" or "zkd lb sync".
 You can repeat the command: settings that you do not give keep their values. A changed setting of HAProxy, or a higher number of slots, reloads HAProxy without closing connections, and is undone if HAProxy does not start with it. A new address, network or image replaces the container. If the name or port is already in use, the exit code is 4, and what this run has created is removed.
-HAProxy checks the servers itself. If all instances disappear from the registry, or more than half of them within a session timeout, HAProxy keeps and checks these servers for the time given with --hold. If a connection to a server fails, the request goes to another server. If a connection breaks without an answer, only GET and HEAD requests are repeated.`;
+HAProxy checks the servers itself. If all instances disappear from the registry, or more than half of them within a session timeout, HAProxy keeps and checks these servers for the time given with --hold. If a connection to a server fails, the request goes to another server. If a connection breaks without an answer, only GET and HEAD requests are repeated.
+A dry run starts nothing, so it does not detect a port that is in use, or a line that HAProxy rejects.`;
   static override examples = [
     {
       description: 'Publish the service web on this machine only',
@@ -102,11 +109,12 @@ HAProxy checks the servers itself. If all instances disappear from the registry,
     ...pullFlag,
     ...rootFlag,
     ...timeoutFlag({ default: '30s' }),
+    ...dryRunFlag,
     ...idleYesFlag,
     ...verboseFlag,
   };
 
-  async run(): Promise<LbUpResult> {
+  async run(): Promise<LbUpResult | LbUpDryRun> {
     const { args, flags: given } = await this.parse(LbUp);
     const flags = this.onNetwork(given);
     const startedAt = performance.now();
@@ -118,17 +126,11 @@ HAProxy checks the servers itself. If all instances disappear from the registry,
     const network = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
     const cluster = await this.clusterMeant(flags);
     const session = await this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_MS) });
-    const id = await unlessAborted(identifyRegistry(session), signal);
-    // Two concurrent calls would undo each other's changes. The lease ends with the session.
-    await acquireLease(session, leasePath((await engine.identify()).id, args.service, name), signal, (other) =>
-      this.talk(`Waiting for another zkd lb up: ${other}`),
-    );
-    const result = await bringUpBalancer(
+    const plan = await planBalancer(
       {
         service: args.service,
         name,
         registry: {
-          id,
           cluster: cluster ?? null,
           connect: cluster === undefined ? this.#connect(flags) : null,
           root: flags.root,
@@ -151,11 +153,21 @@ HAProxy checks the servers itself. If all instances disappear from the registry,
       },
       {
         engine,
+        session,
+        onWait: (other) => this.talk(`Waiting for another zkd lb up: ${other}`),
         instances: () => unlessAborted(readInstances(session, flags.root, args.service), signal),
         signal,
         observer: await this.observer(),
       },
     );
+    const result = await this.execute(plan);
+    if (!('balancer' in result)) {
+      this.print(result.plan);
+      this.summarize(
+        `${this.style.stdout.strong(result.name)}: ${result.changed ? 'would be changed' : 'nothing to do'}`,
+      );
+      return { ...result, dryRun: true };
+    }
     if (slots !== undefined && slots < result.balancer.slots)
       this.caution(`the balancer keeps its ${result.balancer.slots} slots: their number can only grow`);
     this.#nameIneffective(given, result.balancer);
@@ -165,7 +177,7 @@ HAProxy checks the servers itself. If all instances disappear from the registry,
         `the servers are on network "${other}", and the balancer is not: repeat this with --network ${other}`,
       );
     this.#show(result);
-    return { ...result, tookMs: Math.round(performance.now() - startedAt) };
+    return { ...result, tookMs: Math.round(performance.now() - startedAt), dryRun: false };
   }
 
   #nameExpiry(certificate: UpResult['balancer']['certificate'] | undefined): void {
@@ -195,8 +207,8 @@ HAProxy checks the servers itself. If all instances disappear from the registry,
     if (total === 0) this.caution(`service "${service}" has no available instance yet`);
     if (servers.how === 'reload') this.print(renderSynced(name, servers, style));
     const what = changed ? plan.join(', ') : 'nothing to do';
-    this.print(`${style.strong(name)}: ${what}`);
+    this.summarize(`${style.strong(name)}: ${what}`);
     this.print(`${style.strong(name)}: ${publish ?? 'not published'}, ${up ?? '-'} of ${total ?? '-'} servers up`);
-    this.next('zkd lb ls');
+    this.next(cmd`zkd lb ls`);
   }
 }

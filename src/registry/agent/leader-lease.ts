@@ -64,12 +64,25 @@ export async function tryLease(session: ZooKeeperSession, base: string): Promise
   return leader;
 }
 
+/** Returns a description of the process that has the lease, or undefined if it is free. Changes nothing. */
+export async function findLeaseHolder(session: ZooKeeperSession, base: string): Promise<string | undefined> {
+  try {
+    const { children } = await session.children(base);
+    const [first] = children.toSorted(compare);
+    return first === undefined ? undefined : await describe(session, joinPath(base, first));
+  } catch (error) {
+    if (hasReason(error, 'no-node')) return undefined;
+    throw error;
+  }
+}
+
+const compare = (one: string, other: string): number =>
+  compareSequence(one.slice(PREFIX.length), other.slice(PREFIX.length));
+
 /** The node right before this one in the queue; undefined for the first. */
 async function predecessor(session: ZooKeeperSession, path: string): Promise<string | undefined> {
   const base = parentPath(path) ?? '/';
   const { children } = await session.children(base);
-  const compare = (one: string, other: string): number =>
-    compareSequence(one.slice(PREFIX.length), other.slice(PREFIX.length));
   const before = children.filter((name) => compare(name, nodeName(path)) < 0).sort((a, b) => compare(b, a))[0];
   return before === undefined ? undefined : joinPath(base, before);
 }

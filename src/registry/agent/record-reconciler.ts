@@ -1,11 +1,11 @@
 /** Creates, updates and removes an agent's records in ZooKeeper, so that they match the wanted ones. */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { Reason } from '../../reasons.js';
-import { makeNode } from '../../znodes/index.js';
 import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { readRegistry, type Instance } from '../records/read-registry.js';
 import { formatRecord, parseRecord, unknownFields, type OwnRecord } from '../records/records.js';
 import type { WantedRecord } from '../records/wanted-records.js';
+import { dryRunWriter, pathTaken, sessionWriter, type RecordMode, type RecordWriter } from './record-writer.js';
 
 /** A change made to a record. */
 export interface RecordChange {
@@ -25,18 +25,22 @@ interface Held {
 
 export interface ReconcilerOptions {
   /** Ephemeral records disappear when the session ends. */
-  readonly mode: 'ephemeral' | 'persistent';
+  readonly mode: RecordMode;
+  /** Reports the changes of one pass without making them. */
+  readonly dryRun?: boolean;
   readonly engineId: string;
   readonly onChange: (change: RecordChange) => void;
 }
 
 export class RecordReconciler {
   readonly #session: ZooKeeperSession;
+  readonly #writer: RecordWriter;
   readonly #options: ReconcilerOptions;
   readonly #held = new Map<string, Held>();
 
   constructor(session: ZooKeeperSession, options: ReconcilerOptions) {
     this.#session = session;
+    this.#writer = options.dryRun ? dryRunWriter() : sessionWriter(session);
     this.#options = options;
   }
 
@@ -90,7 +94,7 @@ export class RecordReconciler {
   async #clear({ path, stat, service, id, record }: Instance): Promise<void> {
     // A record of this session may have been written a moment ago.
     if (this.#held.has(path) || stat.ephemeralOwner === this.#session.id) return;
-    await this.#session.delete(path, { version: stat.version }).catch(ignoring('no-node', 'bad-version'));
+    await this.#writer.delete(path, { version: stat.version }).catch(ignoring('no-node', 'bad-version'));
     const { address, port } = record;
     this.#options.onChange({
       type: 'deregistered',
@@ -117,14 +121,14 @@ export class RecordReconciler {
 
   async #keep(containerId: string, { path, record }: WantedRecord): Promise<void> {
     const held = this.#held.get(path);
-    if (held && held.containerId !== containerId) throw taken(path);
+    if (held && held.containerId !== containerId) throw pathTaken(path);
     if (!held) return this.#make(containerId, path, { ...record, registeredAtMs: Date.now() });
     const { registeredAtMs, unknown } = held.record;
     const next = { ...record, registeredAtMs, unknown };
     const data = formatRecord(next);
     if (data === formatRecord(held.record)) return;
     try {
-      await this.#session.set(path, Buffer.from(data));
+      await this.#writer.set(path, Buffer.from(data));
     } catch (error) {
       if (!hasReason(error, 'no-node')) throw error;
       this.#held.delete(path);
@@ -135,8 +139,10 @@ export class RecordReconciler {
 
   async #make(containerId: string, path: string, record: OwnRecord): Promise<void> {
     const data = Buffer.from(formatRecord(record));
-    // Persistent records usually exist already: reading first is cheaper than a create that fails.
-    const before = this.#options.mode === 'persistent' ? await this.#read(path) : undefined;
+    // Persistent records usually exist already: reading first is cheaper than a create that fails. In a dry run,
+    // no create fails because of an existing record.
+    const readsFirst = this.#options.mode === 'persistent' || this.#options.dryRun;
+    const before = readsFirst ? await this.#read(path) : undefined;
     if (before) return this.#takeOver(containerId, path, record, before);
     try {
       await this.#create(path, data);
@@ -157,7 +163,7 @@ export class RecordReconciler {
     const found = parseRecord(path, before.data);
     if (found.newer) throw found.newer;
     const isOurs = found.containerId === containerId || (found.isAgents && found.engineId === this.#options.engineId);
-    if (!isOurs || this.#held.has(path)) throw taken(path);
+    if (!isOurs || this.#held.has(path)) throw pathTaken(path);
     const registeredAtMs = Date.parse(found.registeredAt ?? '') || record.registeredAtMs;
     // Unknown fields describe the previous container: keep them only if it is the same one.
     const unknown = found.containerId === containerId ? unknownFields(before.data) : undefined;
@@ -166,9 +172,9 @@ export class RecordReconciler {
     const isSame = data.equals(before.data);
     if (!this.#isOwn(before)) {
       // Both requests are sent together, so that the record is missing only for a moment.
-      const gone = this.#session.delete(path, { version: before.stat.version }).catch(ignoring('no-node'));
+      const gone = this.#writer.delete(path, { version: before.stat.version }).catch(ignoring('no-node'));
       await Promise.all([gone, this.#create(path, data)]);
-    } else if (!isSame) await this.#session.set(path, data, { version: before.stat.version });
+    } else if (!isSame) await this.#writer.set(path, data, { version: before.stat.version });
     else return void this.#held.set(path, { containerId, record: next });
     this.#holds(containerId, path, next, isSame ? 'registered' : 'changed');
   }
@@ -181,14 +187,14 @@ export class RecordReconciler {
     return stat.ephemeralOwner === (this.#options.mode === 'ephemeral' ? this.#session.id : null);
   }
 
-  #create(path: string, data: Buffer): Promise<string> {
-    return makeNode(this.#session, { path, data, parents: true, mode: this.#options.mode });
+  #create(path: string, data: Buffer): Promise<unknown> {
+    return this.#writer.create(path, data, this.#options.mode);
   }
 
   async #remove(path: string): Promise<void> {
     const held = this.#held.get(path);
     if (!held) return;
-    await this.#session.delete(path).catch(ignoring('no-node'));
+    await this.#writer.delete(path).catch(ignoring('no-node'));
     this.#held.delete(path);
     this.#tell('deregistered', path, held.record);
   }
@@ -214,10 +220,4 @@ function ignoring(...reasons: readonly Reason[]) {
     if (!hasReason(error, ...reasons)) throw error;
     return undefined;
   };
-}
-
-function taken(path: string): ZkdError {
-  return new ZkdError('conflict', `Another instance is registered as "${path}"`, {
-    details: { reason: 'node-exists', path },
-  });
 }

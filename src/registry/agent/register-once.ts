@@ -1,11 +1,12 @@
 /** Registers an engine's containers once, for scripts. The records are persistent: they outlive this process. */
-import type { Engine } from '../../engine/index.js';
+import type { Engine, EngineIdentity } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import type { ChangePlan } from '../../runtime/change.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { readMarks } from '../records/marks.js';
 import { ContainerObserver } from './container-observer.js';
-import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
-import { leadPath, tryLease } from './leader-lease.js';
+import { readAgentRecords, RecordReconciler, type ReconcilerOptions, type RecordChange } from './record-reconciler.js';
+import { findLeaseHolder, leadPath, tryLease } from './leader-lease.js';
 import { wantedRecords, type RegistrationRules } from '../records/wanted-records.js';
 
 export interface OnceResult {
@@ -18,17 +19,65 @@ export interface OnceResult {
   readonly notes: readonly string[];
 }
 
-/** Rejects with `conflict` while an agent registers the same containers. Safe to repeat. */
-export async function registerOnce(
+/** Plans `containers agent --once`. Rejects with `conflict` while an agent registers the same containers. */
+export async function planRegisterOnce(
+  rules: RegistrationRules,
+  engine: Engine,
+  session: ZooKeeperSession,
+): Promise<ChangePlan<OnceResult>> {
+  const identity = await engine.identify();
+  const leaseBase = leadPath(identity.id, rules.root);
+  const holder = await findLeaseHolder(session, leaseBase);
+  if (holder !== undefined) throw agentConflict(identity, holder);
+  const context = { engine, session, identity };
+  return {
+    preview: () => reconcileOnce(rules, context, { mode: 'persistent', dryRun: true }),
+    async apply() {
+      const lease = await tryLease(session, leaseBase);
+      if (typeof lease === 'string') throw agentConflict(identity, lease);
+      const result = await reconcileOnce(rules, context, { mode: 'persistent' });
+      // If this fails, the lease ends with the session.
+      await session.delete(lease.path).catch(() => undefined);
+      return result;
+    },
+  };
+}
+
+/** Returns what an agent would change at its start. That is nothing if it would stand by. */
+export async function previewAgent(
   rules: RegistrationRules,
   engine: Engine,
   session: ZooKeeperSession,
 ): Promise<OnceResult> {
+  const identity = await engine.identify();
+  const holder = await findLeaseHolder(session, leadPath(identity.id, rules.root));
+  if (holder === undefined)
+    return reconcileOnce(rules, { engine, session, identity }, { mode: 'ephemeral', dryRun: true });
+  const records = await readAgentRecords(session, rules.root, identity.id);
+  const note = `another agent registers the containers of ${identity.name}: ${holder}; this one would stand by`;
+  return { changes: [], registered: records.length, problems: [], notes: [note] };
+}
+
+interface PassContext {
+  readonly engine: Engine;
+  readonly session: ZooKeeperSession;
+  readonly identity: EngineIdentity;
+}
+
+async function reconcileOnce(
+  rules: RegistrationRules,
+  { engine, session, identity }: PassContext,
+  options: Pick<ReconcilerOptions, 'mode' | 'dryRun'>,
+): Promise<OnceResult> {
   const observer = new ContainerObserver(engine, { onChange: () => undefined, stopGraceMs: 0 });
-  const [{ identity, lead, marks, records }] = await Promise.all([takeOver(rules, engine, session), observer.look()]);
+  const [marks, records] = await Promise.all([
+    readMarks(session, identity.id),
+    readAgentRecords(session, rules.root, identity.id),
+    observer.look(),
+  ]);
   const changes: RecordChange[] = [];
   const reconciler = new RecordReconciler(session, {
-    mode: 'persistent',
+    ...options,
     engineId: identity.id,
     onChange: (change) => changes.push(change),
   });
@@ -45,22 +94,11 @@ export async function registerOnce(
     }),
   );
   await reconciler.clearLeftovers(records);
-  await session.delete(lead.path).catch(() => undefined);
   return { changes, registered: reconciler.size, problems, notes: [...new Set(notes)] };
 }
 
-/** Takes the lease, and reads what ZooKeeper has of this engine. */
-async function takeOver({ root }: RegistrationRules, engine: Engine, session: ZooKeeperSession) {
-  const identity = await engine.identify();
-  const lead = await tryLease(session, leadPath(identity.id, root));
-  if (typeof lead === 'string') {
-    throw new ZkdError('conflict', `An agent registers the containers of ${identity.name} already: ${lead}`, {
-      details: { engine: identity.id, agent: lead },
-    });
-  }
-  const [marks, records] = await Promise.all([
-    readMarks(session, identity.id),
-    readAgentRecords(session, root, identity.id),
-  ]);
-  return { identity, lead, marks, records };
+function agentConflict({ id, name }: EngineIdentity, agent: string): ZkdError {
+  return new ZkdError('conflict', `An agent registers the containers of ${name} already: ${agent}`, {
+    details: { engine: id, agent },
+  });
 }

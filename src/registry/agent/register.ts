@@ -1,15 +1,18 @@
 /** Registers a single container on request, and removes registrations. */
-import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { hasReason, mayBeDone, messageOf, ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine, EngineEvent } from '../../engine/index.js';
 import { outlastUntilAborted } from '../../runtime/async/outlast.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { makeNode } from '../../znodes/index.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { serviceAddress, type Advertisement, type ServiceAddress } from '../records/advertise.js';
 import { isDrained, readMarks } from '../records/marks.js';
 import { readRegistry } from '../records/read-registry.js';
 import { formatRecord, parseRecord, unknownFields, type OwnRecord } from '../records/records.js';
 import { instancePath } from '../records/registry-paths.js';
 import { defaultInstanceId } from '../records/wanted-records.js';
+import { pathTaken } from './record-writer.js';
 
 export interface RegisterRequest extends Advertisement {
   readonly root: string;
@@ -32,16 +35,16 @@ export interface Registered extends ServiceAddress {
 }
 
 /**
- * Writes the record of a running container. An existing record of the same container is recreated, because its node
+ * Plans the record of a running container. An existing record of the same container is recreated, because its node
  * would disappear with the session that wrote it. Rejects with `not-found` if the container does not exist, and with
  * `conflict` if it does not run or another instance has the id.
  */
-export async function registerContainer(
+export async function planRegistration(
   session: ZooKeeperSession,
   engine: Engine,
   name: string,
   request: RegisterRequest,
-): Promise<Registered> {
+): Promise<ChangePlan<Registered>> {
   const [container, identity] = await Promise.all([findRunning(engine, name), engine.identify()]);
   const { root, service, tags, metadata, weight, payload, isPersistent } = request;
   const address = serviceAddress(container, { ...request, swarmAddress: identity.swarmAddress });
@@ -61,15 +64,23 @@ export async function registerContainer(
     engine: identity,
     isDrained: isDrained(await readMarks(session, identity.id), containerId),
   };
-  await writeRecord(session, path, record, isPersistent);
-  return { service, id, path, container: containerName, ...address };
+  const existing = await readReplaceable(session, path, containerId);
+  const registered = { service, id, path, container: containerName, ...address };
+  return {
+    steps: [`${existing ? 'replace' : 'create'} record ${path}`],
+    preview: () => registered,
+    async apply() {
+      await writeRecord(session, path, record, isPersistent);
+      return registered;
+    },
+  };
 }
 
 async function findRunning(engine: Engine, name: string): Promise<ContainerDetails> {
   const container = await engine.findContainer(name);
   if (!container)
     throw new ZkdError('not-found', `There is no container "${name}"`, {
-      suggestions: ['docker ps --all'],
+      suggestions: [cmd`docker ps --all`],
       details: { container: name },
     });
   if (container.state === 'running') return container;
@@ -77,10 +88,27 @@ async function findRunning(engine: Engine, name: string): Promise<ContainerDetai
     'conflict',
     `Container "${container.name}" is ${container.state}: only one that runs can be registered`,
     {
-      suggestions: [`docker start ${container.name}`],
+      suggestions: [cmd`docker start ${container.name}`],
       details: { container: container.name, state: container.state },
     },
   );
+}
+
+/** Reads the record at a path, if there is one. Rejects if it belongs to another container or to a newer zkd. */
+async function readReplaceable(
+  session: ZooKeeperSession,
+  path: string,
+  containerId: string,
+): Promise<NodeData | undefined> {
+  const node = await session.get(path).catch((error: unknown) => {
+    if (hasReason(error, 'no-node')) return undefined;
+    throw error;
+  });
+  if (!node) return undefined;
+  const found = parseRecord(path, node.data);
+  if (found.newer) throw found.newer;
+  if (found.containerId === containerId) return node;
+  throw pathTaken(path).suggesting(['--id ANOTHER', cmd`zkd containers ls`]);
 }
 
 async function writeRecord(
@@ -99,19 +127,8 @@ async function writeRecord(
   } catch (error) {
     if (!hasReason(error, 'node-exists')) throw error;
   }
-  const before = await session.get(path).catch((error: unknown) => {
-    if (hasReason(error, 'no-node')) return undefined;
-    throw error;
-  });
+  const before = await readReplaceable(session, path, record.container.id);
   if (before) {
-    const found = parseRecord(path, before.data);
-    if (found.newer) throw found.newer;
-    if (found.containerId !== record.container.id) {
-      throw new ZkdError('conflict', `Another instance is registered as "${path}"`, {
-        suggestions: ['--id ANOTHER', 'zkd containers ls'],
-        details: { reason: 'node-exists', path },
-      });
-    }
     try {
       await session.delete(path, { version: before.stat.version });
     } catch (error) {
@@ -153,10 +170,15 @@ export async function findExitCode(
 }
 
 /**
- * Deletes the records of a container, given by the name or id in its records, or the single record `SERVICE/ID`.
- * Returns their paths; rejects with `not-found` if there are none, or with `denied` if it cannot know.
+ * Plans to delete the records of a container, given by the name or id in its records, or the single record
+ * `SERVICE/ID`. The result is their paths. Rejects with `not-found` if there are none, or with `denied` if it cannot
+ * know.
  */
-export async function deregister(session: ZooKeeperSession, root: string, what: string): Promise<string[]> {
+export async function planDeregistration(
+  session: ZooKeeperSession,
+  root: string,
+  what: string,
+): Promise<ChangePlan<string[]>> {
   const { instances, denied } = await readRegistry(session, { root });
   const isMeant = ({ service, id, record }: (typeof instances)[number]): boolean =>
     what.includes('/')
@@ -173,17 +195,26 @@ export async function deregister(session: ZooKeeperSession, root: string, what: 
   }
   if (paths.length === 0) {
     throw new ZkdError('not-found', `Nothing is registered for "${what}"`, {
-      suggestions: ['zkd containers ls'],
+      suggestions: [cmd`zkd containers ls`],
       details: { instance: what },
     });
   }
-  await Promise.all(
-    paths.map((path) =>
-      session.delete(path).catch((error: unknown) => {
-        // An agent removes the records of a container that ends.
-        if (!hasReason(error, 'no-node')) throw error;
-      }),
-    ),
-  );
+  return { preview: () => paths, apply: () => deleteRecords(session, paths) };
+}
+
+/** Deletes all records or none, so that an ACL cannot leave a container half deregistered. */
+async function deleteRecords(session: ZooKeeperSession, paths: string[]): Promise<string[]> {
+  let remaining = paths;
+  while (remaining.length > 0) {
+    try {
+      await session.transact(remaining.map((path) => ({ kind: 'delete', path })));
+      break;
+    } catch (error) {
+      // An agent removes the records of a container that ends, and a reply may be lost.
+      if (!hasReason(error, 'no-node') && !mayBeDone(error)) throw error;
+      const stats = await Promise.all(remaining.map((path) => session.exists(path)));
+      remaining = remaining.filter((_, index) => stats[index] !== null);
+    }
+  }
   return paths;
 }

@@ -1,5 +1,7 @@
 /** Takes a container out of service, or back in. The mark lasts, and the records tell the clients. */
 import { hasReason, ZkdError } from '../../errors.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { rollBack } from '../../runtime/rollback.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { EngineView, Registration } from './join-containers.js';
 import { DRAIN_MARKS, isDrained, readMarks, removeMark, setMark } from './marks.js';
@@ -13,12 +15,12 @@ interface DrainChange {
   readonly mark: (typeof DRAIN_MARKS)[number] | null;
 }
 
-/** Returns whether that was a change. Also removes the marks of containers that are gone. */
-export async function setDrained(
+/** Plans the marks and records; the result is whether that is a change. Also removes the marks of removed containers. */
+export async function planDrainMark(
   session: ZooKeeperSession,
   { engine, containers }: EngineView,
   { containerId, registrations, mark }: DrainChange,
-): Promise<boolean> {
+): Promise<ChangePlan<boolean>> {
   const other = registrations.find(({ format }) => format !== 'curator' && format !== 'spring');
   if (other)
     throw new ZkdError(
@@ -28,7 +30,6 @@ export async function setDrained(
     );
   const marks = await readMarks(session, engine.id);
   const own = mark && `${mark}-${containerId}`;
-  if (own) await setMark(session, engine.id, own, 'persistent');
   const isOver = (name: string): boolean => {
     const [kind, id] = name.split('-');
     return (
@@ -36,9 +37,35 @@ export async function setDrained(
       (id === containerId ? name !== own : containers.every((one) => one.id !== id))
     );
   };
-  await Promise.all([...marks].filter(isOver).map((name) => removeMark(session, engine.id, name)));
-  await Promise.all(registrations.map(({ path }) => rewrite(session, path, mark !== null)));
-  return isDrained(marks, containerId) !== (mark !== null);
+  const obsolete = [...marks].filter(isOver);
+  const wasDrained = isDrained(marks, containerId);
+  const changed = wasDrained !== (mark !== null);
+  const restoreMarks = async (): Promise<void> => {
+    await Promise.all(obsolete.map((name) => setMark(session, engine.id, name, 'persistent')));
+    if (own && !marks.has(own)) await removeMark(session, engine.id, own);
+  };
+  return {
+    preview: () => changed,
+    async apply() {
+      // The mark comes first: otherwise an agent could write the previous state into the records again.
+      if (own) await setMark(session, engine.id, own, 'persistent');
+      await Promise.all(obsolete.map((name) => removeMark(session, engine.id, name)));
+      const rewritten: string[] = [];
+      try {
+        for (const { path } of registrations) {
+          await rewrite(session, path, mark !== null);
+          rewritten.push(path);
+        }
+      } catch (error) {
+        const undo = async (): Promise<void> => {
+          await restoreMarks();
+          await Promise.all(rewritten.map((path) => rewrite(session, path, wasDrained)));
+        };
+        throw await rollBack(error, { undo, left: `the changed drain state of container ${containerId.slice(0, 12)}` });
+      }
+      return changed;
+    },
+  };
 }
 
 /** An agent does the same, but not every record has one. */

@@ -3,6 +3,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { hasReason, ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { makeNode } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
@@ -14,10 +15,11 @@ const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
  * with `conflict` if its node contains anything else.
  */
 export async function identifyRegistry(session: ZooKeeperSession): Promise<string> {
-  return (await read(session)) ?? (await make(session)) ?? (await readAgain(session));
+  return (await findRegistryId(session)) ?? (await make(session)) ?? (await readAgain(session));
 }
 
-async function read(session: ZooKeeperSession): Promise<string | undefined> {
+/** Returns the id of the registry, or undefined if it has none yet. Changes nothing. */
+export async function findRegistryId(session: ZooKeeperSession): Promise<string | undefined> {
   try {
     const id = (await session.get(PATH)).data.toString();
     if (UUID.test(id)) return id;
@@ -26,7 +28,7 @@ async function read(session: ZooKeeperSession): Promise<string | undefined> {
     throw error;
   }
   throw new ZkdError('conflict', `"${PATH}" does not hold the id of a registry`, {
-    suggestions: [`zkd znode get ${PATH}`],
+    suggestions: [cmd`zkd znode get ${PATH}`],
     details: { path: PATH },
   });
 }
@@ -46,7 +48,7 @@ async function make(session: ZooKeeperSession): Promise<string | undefined> {
 /** The other client may have written through another server: `sync` makes its write visible here. */
 async function readAgain(session: ZooKeeperSession): Promise<string> {
   await session.sync(PATH);
-  const id = await read(session);
+  const id = await findRegistryId(session);
   if (id !== undefined) return id;
   throw new ZkdError('conflict', `"${PATH}" is created and removed again and again`, { details: { path: PATH } });
 }

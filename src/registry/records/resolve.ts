@@ -1,6 +1,7 @@
 /** Chooses an instance of a service. For round-robin, independent processes share a counter in ZooKeeper. */
 import { createHash } from 'node:crypto';
 import { hasReason, ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { makeNode } from '../../znodes/index.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Registration } from './join-containers.js';
@@ -67,7 +68,7 @@ function noneToChoose(service: string, count: number): ZkdError {
   const why = count === 0 ? 'nothing is registered' : `none of ${count} registered is healthy`;
   return new ZkdError('not-found', `Service "${service}" has no usable instance: ${why}`, {
     details: { service, registered: count },
-    suggestions: ['zkd containers ls'],
+    suggestions: [cmd`zkd containers ls`],
   });
 }
 

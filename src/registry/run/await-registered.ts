@@ -3,13 +3,13 @@ import { ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Registration } from '../records/join-containers.js';
 import { listRegistrations, viewEngine } from '../records/list-registrations.js';
 import { SERVICE_LABEL } from '../records/labels.js';
 import { awaitsConfiguration, readMarks } from '../records/marks.js';
 import { encodeName, servicePath } from '../records/registry-paths.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 
 const LOOK_EVERY_MS = 200;
 const LOG_LINES_SHOWN = 8;
@@ -95,8 +95,8 @@ async function notRegistered(
   const why = isHopeless ? 'cannot all be registered' : `are not all registered within ${formatDurationMs(timeoutMs)}`;
   return new ZkdError('timeout', [`The containers of service "${service}" ${why}`, ...words].join('\n'), {
     suggestions: [
-      ...(lacks.some(({ cause }) => cause.startsWith('no record')) ? ['zkd containers agent'] : []),
-      `zkd containers ls ${asShellWord(service)}`,
+      ...(lacks.some(({ cause }) => cause.startsWith('no record')) ? [cmd`zkd containers agent`] : []),
+      cmd`zkd containers ls ${service}`,
     ],
     details: { service, lacking: lacks },
   });

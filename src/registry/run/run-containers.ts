@@ -2,11 +2,14 @@
  * `containers run`: runs app containers on an ensemble's network, with its connection string and labels for the
  * registry.
  */
-import type { PullPolicy } from '../../cluster/index.js';
+import type { ImageRequest, PullPolicy } from '../../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { leftBehindBy, rollBack } from '../../runtime/rollback.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import {
   actionOn,
   appContainer,
@@ -38,6 +41,13 @@ export interface RunResult {
   readonly changed: boolean;
 }
 
+export interface RunPreview {
+  readonly service: string;
+  readonly changed: boolean;
+  /** What would be done. */
+  readonly plan: readonly string[];
+}
+
 export interface RunContext {
   readonly engine: Engine;
   readonly pull: PullPolicy;
@@ -55,14 +65,15 @@ interface Failed {
 }
 
 /**
- * Creates missing containers and starts those that do not run; safe to repeat. Running containers are left alone, and
- * none is ever replaced: if another container has one of the names, this rejects with `conflict` before any change. A
- * new container that cannot be started is removed again. If a container fails, rejects with the cause if none runs, and
- * with `partial` (9) if some do. Rejects with `engine-unavailable` if the image is missing, and with `not-found` if the
- * network is.
+ * Plans to create missing containers and to start those that do not run; safe to repeat. No container is ever replaced:
+ * if another one has one of the names, this rejects with `conflict`. Rejects with `engine-unavailable` if the image is
+ * missing, and with `not-found` if the network is.
  */
-export async function runContainers(request: RunRequest, context: RunContext): Promise<RunResult> {
-  const { engine, signal } = context;
+export async function planContainers(
+  request: RunRequest,
+  context: RunContext,
+): Promise<ChangePlan<RunResult | RunPreview>> {
+  const { engine } = context;
   const plan = planRun(request, await engine.listContainers({}));
   if (plan.surplus.length > 0)
     context.observer.caution(
@@ -73,7 +84,35 @@ export async function runContainers(request: RunRequest, context: RunContext): P
       `old connection string in ${plan.outdated.join(', ')}; the ensemble is at ${request.connect} now`,
     );
   }
-  await prepareRun(request, plan, context);
+  await checkNetwork(request, plan, engine);
+  const pulls = createsContainer(plan) ? await planPull(request, context) : [];
+  const steps = [...pulls, ...plan.steps.flatMap((step) => describeStep(step, request))];
+  const changed = plan.steps.some(({ action }) => action !== 'kept');
+  return {
+    steps,
+    preview: () => ({ service: request.service, changed, plan: steps }),
+    apply: () => applyRun(request, plan, context),
+  };
+}
+
+const createsContainer = ({ steps }: RunPlan): boolean => steps.some(({ action }) => action === 'created');
+
+function describeStep({ name, action }: RunStep, { files }: RunRequest): string[] {
+  if (action === 'created') return [`create container ${name}`];
+  const writes = files ? [`overwrite the user files in container ${name}`] : [];
+  return action === 'started' ? [...writes, `start container ${name}`] : writes;
+}
+
+/**
+ * Applies the plan. A new container that cannot be started is removed again. If a container fails, rejects with the
+ * cause if none runs, and with `partial` if some do.
+ */
+async function applyRun(request: RunRequest, plan: RunPlan, context: RunContext): Promise<RunResult> {
+  const { engine, signal } = context;
+  if (createsContainer(plan)) {
+    const { chooseImage } = await loadClusterModule();
+    await chooseImage(engine, imageRequest(request, context));
+  }
   const outcomes = await Promise.all(
     plan.steps.map((step) =>
       perform(step, request, context).catch((error: unknown): Failed => ({ name: step.name, error })),
@@ -90,25 +129,27 @@ export async function runContainers(request: RunRequest, context: RunContext): P
   };
 }
 
-/**
- * Checks the network and the image before anything is created: the engine reports a missing network only when a
- * container starts.
- */
-async function prepareRun({ container, network }: RunRequest, { steps }: RunPlan, context: RunContext): Promise<void> {
+/** Checks the network before anything is created: the engine reports a missing one only when a container starts. */
+async function checkNetwork({ network }: RunRequest, { steps }: RunPlan, engine: Engine): Promise<void> {
   if (steps.every(({ action }) => action === 'kept')) return;
-  if ((await context.engine.listNetworks({ name: network })).length === 0) {
-    throw new ZkdError('not-found', `There is no network "${network}"`, {
-      suggestions: ['zkd cluster ls', `docker network create ${network}`],
-      details: { reason: 'no-such-network', network },
-    });
-  }
-  if (steps.some(({ action }) => action === 'created')) {
-    const { image } = container;
-    const suggestions = ['docker image ls', `docker pull ${image}`];
-    // Imported only when needed, because it loads the whole cluster module.
-    const { chooseImage } = await import('../../cluster/index.js');
-    await chooseImage(context.engine, { ...context, given: image, suggestions });
-  }
+  if ((await engine.listNetworks({ name: network })).length > 0) return;
+  throw new ZkdError('not-found', `There is no network "${network}"`, {
+    suggestions: [cmd`zkd cluster ls`, cmd`docker network create ${network}`],
+    details: { reason: 'no-such-network', network },
+  });
+}
+
+/** Imports the cluster module only when an image is needed, because it is large. */
+const loadClusterModule = () => import('../../cluster/index.js');
+
+function imageRequest({ container: { image } }: RunRequest, { pull, signal, observer }: RunContext): ImageRequest {
+  return { given: image, pull, signal, observer, suggestions: [cmd`docker image ls`, cmd`docker pull ${image}`] };
+}
+
+async function planPull(request: RunRequest, context: RunContext): Promise<readonly string[]> {
+  const { previewImage } = await loadClusterModule();
+  const { steps } = await previewImage(context.engine, request.container.image, imageRequest(request, context));
+  return steps;
 }
 
 async function perform({ name, id, action }: RunStep, request: RunRequest, context: RunContext): Promise<Done> {
@@ -132,7 +173,10 @@ async function create(name: string, request: RunRequest, { engine, signal }: Run
     if (request.files) await engine.writeFiles(id, request.files);
     await engine.startContainer(id);
   } catch (error) {
-    throw await removeAfterFailure(id, name, error, engine);
+    throw await rollBack(error, {
+      undo: () => engine.removeContainer(id, { force: true, anonymousVolumes: true }),
+      left: `container ${name}`,
+    });
   }
   return { id, name, action: 'created' };
 }
@@ -162,26 +206,6 @@ async function adoptContainer(name: string, request: RunRequest, { engine, signa
   return { id: other.id, name, action: actionOn(other) };
 }
 
-/**
- * Removes a container that cannot be started, and returns the error to throw. If the removal fails too, the error says
- * so.
- */
-async function removeAfterFailure(id: string, name: string, error: unknown, engine: Engine): Promise<unknown> {
-  try {
-    await engine.removeContainer(id, { force: true, anonymousVolumes: true });
-    return error;
-  } catch (failure) {
-    const { code, suggestions, details } =
-      error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error));
-    const left = `container ${name} (${messageOf(failure)})`;
-    return new ZkdError(code, `${messageOf(error)}\nLeft behind: ${left}`, {
-      cause: error,
-      suggestions,
-      details: { ...details, left: [left] },
-    });
-  }
-}
-
 async function start(engine: Engine, id: string, network: string): Promise<void> {
   try {
     await engine.startContainer(id);
@@ -201,8 +225,13 @@ function notAll({ service, replicas }: RunRequest, done: readonly Done[], failed
       : new ZkdError('failure', messageOf(first?.error), { cause: first?.error });
   const { suggestions } = cause;
   const errors = failed.map(({ name, error }): FailedContainer => ({ name, error: messageOf(error) }));
-  const details = { ...cause.details, service, containers: done, failed: errors };
-  if (done.length === 0) return new ZkdError(cause.code, cause.message, { cause: cause.cause, suggestions, details });
+  const left = failed.flatMap(({ error }) => leftBehindBy(error));
+  const details = { ...cause.details, service, containers: done, failed: errors, ...(left.length > 0 && { left }) };
+  if (done.length === 0) {
+    const others = failed.slice(1).flatMap(({ error }) => leftBehindBy(error));
+    const message = [cause.message, ...others.map((what) => `Left behind: ${what}`)].join('\n');
+    return new ZkdError(cause.code, message, { cause: cause.cause, suggestions, details });
+  }
   const words = errors.map(({ name, error }) => `  ${name}: ${error}`);
   const names = done.map(({ name }) => name).join(', ');
   return new ZkdError(

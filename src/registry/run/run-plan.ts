@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { ZkdError } from '../../errors.js';
 import { isUp, type ContainerSpec, type ContainerSummary, type FileEntry } from '../../engine/index.js';
 import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { METADATA_LABEL, SERVICE_LABEL, type HealthPolicy } from '../records/labels.js';
 import type { OwnRecord } from '../records/records.js';
 
@@ -313,7 +314,7 @@ export function nameConflict(conflicts: readonly Conflict[]): ZkdError {
     suggestions: [
       '--name ANOTHER',
       ...(replaceable.length > 0
-        ? [`docker rm --force ${replaceable.join(' ')}, then repeat the command to create them again`]
+        ? [advice`To create them again, remove them and repeat the command: ${cmd`docker rm --force ${replaceable}`}`]
         : []),
     ],
     details: { reason: 'name-taken', conflicts },

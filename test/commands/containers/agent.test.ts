@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { stepByStep } from '../../support/run-command.js';
 import { signalsFromNow } from '../../support/signals.js';
+import { CONNECT } from '../../support/worlds/znode-world.js';
 
 let world: RegistryWorld;
 let id: string;
@@ -37,7 +38,8 @@ describe('containers agent', () => {
     expect({ exitCode, sessionStates }).toEqual({ exitCode: 143, sessionStates: ['closed'] });
     expect(stdout).toMatch(/^\S+Z registered   api\/[0-9a-f]{12}-8080: api-1 at 172[.\d]+:8080\n$/);
     expect(stderr.replaceAll(/^\S+Z /gm, '')).toBe(
-      'leading      Registering the containers of fake-host below /docker\nstopped      Stopped; records removed: 1\n',
+      `leading      Registering the containers of fake-host below /docker (on ${CONNECT})\n` +
+        'stopped      Stopped; records removed: 1\n',
     );
     expect(during).toMatch(/^0x/);
     expect(world.znodes.tree.stat(`/docker/api/${id.slice(0, 12)}-8080`)).toBeNull();
@@ -82,15 +84,17 @@ describe('containers agent', () => {
       exitCode: 0,
       document: { registered: 1, changes: [{ type: 'registered', service: 'api' }], problems: [] },
     });
-    expect((await world.run('agent', ['--once'])).stdout).toBe('1 registered, nothing to do\n');
+    expect((await world.run('agent', ['--once'])).stdout).toBe(`1 registered, nothing to do (on ${CONNECT})\n`);
     expect((await world.run('agent', ['--once', '--tag', 'new'])).stdout).toMatch(
-      /^changed {6}api\/.*: api-1 at .*\n1 registered\n$/,
+      /^changed {6}api\/.*: api-1 at .*\n1 registered \(on .*\)\n$/,
     );
     expect((await world.json('ls', [])).document).toMatchObject({
       containers: [{ session: null, tags: ['new'], container: { name: 'api-1' } }],
     });
     await world.engine.stopContainer(id, { timeoutMs: 0 });
-    expect((await world.run('agent', ['--once'])).stdout).toMatch(/^deregistered api\/.*: api-1\n0 registered\n$/);
+    expect((await world.run('agent', ['--once'])).stdout).toMatch(
+      /^deregistered api\/.*: api-1\n0 registered \(on .*\)\n$/,
+    );
   });
 
   it('tells what cannot be registered', async () => {

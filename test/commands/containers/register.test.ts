@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { RunOptions } from '../../support/run-command.js';
 import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { signalsFromNow } from '../../support/signals.js';
+import { CONNECT } from '../../support/worlds/znode-world.js';
 
 let world: RegistryWorld;
 let id: string;
@@ -68,7 +69,10 @@ describe('containers register', () => {
       send('SIGINT');
     };
     const { exitCode, stdout, stderr } = await world.run('register', [...WEB, '--id', 'one'], onceShown(pressCtrlC));
-    expect([exitCode, stdout]).toEqual([130, expect.stringMatching(/^\/docker\/web\/one: [\d.]+:80\n$/) as string]);
+    expect([exitCode, stdout]).toEqual([
+      130,
+      expect.stringMatching(/^\/docker\/web\/one: [\d.]+:80 \(on .*\)\n$/) as string,
+    ]);
     expect(during).toMatch(/^0x/);
     expect(stderr).not.toMatch(/has ended|Error/);
     expect(world.znodes.tree.stat('/docker/web/one')).toBeNull();
@@ -142,9 +146,9 @@ describe('containers deregister', () => {
   it('takes away all records of a container, or one', async () => {
     for (const service of ['web', 'api'])
       await world.run('register', ['app-1', '--service', service, '--port', '80', '--id', 'x', '--persistent']);
-    expect((await world.json('deregister', ['web/x'])).document).toEqual({ removed: ['/docker/web/x'] });
+    expect((await world.json('deregister', ['web/x'])).document).toEqual({ removed: ['/docker/web/x'], dryRun: false });
     expect((await world.run('deregister', [''])).exitCode).toBe(2);
-    expect((await world.run('deregister', [id.slice(0, 12)])).stdout).toBe('/docker/api/x: removed\n');
+    expect((await world.run('deregister', [id.slice(0, 12)])).stdout).toBe(`/docker/api/x: removed (on ${CONNECT})\n`);
     expect(await world.run('deregister', ['app-1'])).toMatchObject({
       exitCode: 3,
       stderr: expect.stringContaining('Nothing is registered for "app-1"') as string,

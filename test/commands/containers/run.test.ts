@@ -35,6 +35,7 @@ describe('containers run', () => {
     expect(exitCode).toBe(0);
     expect(document).toEqual({
       service: 'web',
+      dryRun: false,
       containers: [
         {
           id: world.engine.container('web-1').id,
@@ -61,7 +62,7 @@ describe('containers run', () => {
   it('says to a person what it did, and what comes next', async () => {
     expect(await run(['--replicas', '2', 'web:1'])).toMatchObject({
       exitCode: 0,
-      stdout: 'web-1: created\nweb-2: created\n',
+      stdout: 'web-1: created (on ensemble "zk")\nweb-2: created (on ensemble "zk")\n',
       stderr: 'next: zkd containers ls web\n',
     });
   });
@@ -401,7 +402,7 @@ describe('containers run once more', () => {
     await world.down({ volumes: true });
     await world.up({ given: { size: 1, clientPort: 12_181 } });
     const { exitCode, stdout, stderr } = await run(['--replicas', '2', 'web:1']);
-    expect([exitCode, stdout]).toEqual([0, 'web-1: started\nweb-2: created\n']);
+    expect([exitCode, stdout]).toEqual([0, 'web-1: started (on ensemble "zk")\nweb-2: created (on ensemble "zk")\n']);
     expect(stderr).toContain('Warning: old connection string in web-1; the ensemble is at zkd-zk-1:12181 now');
   });
 

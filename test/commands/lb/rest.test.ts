@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
 import { createBalancerWorld, type BalancerWorld } from '../../support/worlds/balancer-world.js';
 import { signalsFromNow } from '../../support/signals.js';
+import { CONNECT } from '../../support/worlds/znode-world.js';
 
 let world: BalancerWorld;
 beforeEach(async () => {
@@ -78,7 +79,7 @@ describe('lb sync', () => {
     const [came, went] = [await server('web-3'), await server('web-1')];
     expect([exitCode, stdout]).toEqual([
       0,
-      `second: added ${came}; removed ${went}\nzkd-lb-web: added ${came}; removed ${went}\n`,
+      ['second', 'zkd-lb-web'].map((name) => `${name}: added ${came}; removed ${went} (on ${CONNECT})\n`).join(''),
     ]);
     expect(new Set(world.haproxy.changes)).toEqual(new Set(['runtime']));
     expect((await world.json('sync', [])).document).toMatchObject({
@@ -91,7 +92,7 @@ describe('lb sync', () => {
     const before = world.servers('small');
     await world.serve('web', 'web-3');
     const { stdout } = await world.run('sync', ['small']);
-    expect(stdout).toBe(`small: added ${await server('web-3')} (by a reload)\n`);
+    expect(stdout).toBe(`small: added ${await server('web-3')} (by a reload) (on ${CONNECT})\n`);
     expect(world.servers('small').slice(0, 2)).toEqual(before);
     expect(world.haproxy.changes).toEqual(['reload', 'runtime']);
   });
@@ -113,7 +114,7 @@ describe('lb sync', () => {
     await world.serve('other', 'other-1');
     const address = await server('web-1');
     swapAddresses('web-1', 'other-1');
-    expect((await world.run('sync', [])).stdout).toBe(`zkd-lb-web: removed ${address}\n`);
+    expect((await world.run('sync', [])).stdout).toBe(`zkd-lb-web: removed ${address} (on ${CONNECT})\n`);
     expect(world.servers()).toEqual([expect.stringContaining(await server('web-2'))]);
   });
 
@@ -160,7 +161,7 @@ describe('lb sync', () => {
     const before = world.servers('second');
     world.haproxy.onReload = () => false;
     const { stdout, stderr, exitCode } = await world.run('sync', []);
-    expect([exitCode, stdout]).toEqual([9, `zkd-lb-web: added ${await server('web-3')}\n`]);
+    expect([exitCode, stdout]).toEqual([9, `zkd-lb-web: added ${await server('web-3')} (on ${CONNECT})\n`]);
     expect(stderr).toContain(
       'second: HAProxy of balancer "second" did not start with its new configuration, and continues with the previous one',
     );
@@ -188,7 +189,7 @@ describe('lb sync', () => {
     world.znodes.put('/zkd/registry', { data: '00000000-0000-4000-8000-000000000000' });
     world.forget('web');
     const { stderr, exitCode } = await world.run('sync', []);
-    expect([exitCode, stderr]).toEqual([0, 'No balancer on this engine follows this registry\n']);
+    expect([exitCode, stderr]).toEqual([0, `No balancer on this engine follows this registry (on ${CONNECT})\n`]);
     expect(world.servers()).toHaveLength(2);
   });
 
@@ -211,7 +212,7 @@ describe('lb sync', () => {
     await world.serve('web', 'named', { address: 'db.local' });
     await world.serve('web', 'lost', { address: 'nowhere.local' });
     const { stdout, stderr } = await world.run('sync', []);
-    expect(stdout).toBe('zkd-lb-web: added 10.9.9.9:80\n');
+    expect(stdout).toBe(`zkd-lb-web: added 10.9.9.9:80 (on ${CONNECT})\n`);
     expect(stderr).toContain('"nowhere.local:80" is registered, but the balancer cannot use this address');
   });
 
@@ -223,12 +224,12 @@ describe('lb sync', () => {
     world.haproxy.hosts.set('new.local', null);
     await world.serve('web', 'unknown', { address: 'new.local' });
     await world.serve('web', 'other', { address: '10.9.9.8' });
-    expect((await world.run('sync', [])).stdout).toBe('zkd-lb-web: added 10.9.9.8:80\n');
+    expect((await world.run('sync', [])).stdout).toBe(`zkd-lb-web: added 10.9.9.8:80 (on ${CONNECT})\n`);
     // Another container starts with it, too.
     await world.run('up', ['web', '--publish', '8081']);
     expect(world.servers().join()).toContain('10.9.9.9:80');
     world.haproxy.hosts.delete('db.local');
-    expect((await world.run('sync', [])).stdout).toBe('zkd-lb-web: removed 10.9.9.9:80\n');
+    expect((await world.run('sync', [])).stdout).toBe(`zkd-lb-web: removed 10.9.9.9:80 (on ${CONNECT})\n`);
   });
 
   it('keeps all servers whatever text a record has for an address', async () => {
@@ -238,7 +239,10 @@ describe('lb sync', () => {
     const before = world.servers();
     for (const address of ['a\n== names 0\n', 'db.local\n== x', 'a\tb', '::ffff:127.0.0.1', '::1.2.3.4'])
       await world.serve('web', `a-${Buffer.from(address).toString('hex')}`, { address });
-    expect(await world.run('sync', [])).toMatchObject({ exitCode: 0, stdout: 'zkd-lb-web: nothing to do\n' });
+    expect(await world.run('sync', [])).toMatchObject({
+      exitCode: 0,
+      stdout: `zkd-lb-web: nothing to do (on ${CONNECT})\n`,
+    });
     expect(world.servers()).toEqual(before);
   });
 });
@@ -398,6 +402,7 @@ describe('lb rm', () => {
       balancer: 'zkd-lb-web',
       service: 'web',
       changed: true,
+      dryRun: false,
     });
     expect((await world.run('rm', ['web', '--force'])).exitCode).toBe(3);
   });
@@ -405,7 +410,7 @@ describe('lb rm', () => {
   it('removes a stopped one, and what a killed replacement left', async () => {
     await world.engine.stopContainer('zkd-lb-web', { timeoutMs: 0 });
     await world.engine.createContainer({ ...world.container().spec, name: 'zkd-lb-web-new' });
-    expect((await world.run('rm', ['zkd-lb-web'])).stdout).toBe('zkd-lb-web: removed\n');
+    expect((await world.run('rm', ['zkd-lb-web'])).stdout).toBe(`zkd-lb-web: removed (on ${CONNECT})\n`);
     expect(await world.engine.listContainers({ 'zkd.role': 'balancer' })).toEqual([]);
   });
 

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createBalancerWorld, HAPROXY_IMAGE, type BalancerWorld } from '../../support/worlds/balancer-world.js';
 import { signalsFromNow } from '../../support/signals.js';
+import { CONNECT } from '../../support/worlds/znode-world.js';
 
 let world: BalancerWorld;
 beforeEach(async () => {
@@ -20,7 +21,7 @@ describe('lb up', () => {
     const { stdout, stderr, exitCode } = await world.run('up', ['web', '--publish', '8080']);
     expect([exitCode, stdout]).toEqual([
       0,
-      'zkd-lb-web: create container zkd-lb-web\nzkd-lb-web: 127.0.0.1:8080, 1 of 1 servers up\n',
+      `zkd-lb-web: create container zkd-lb-web (on ${CONNECT})\nzkd-lb-web: 127.0.0.1:8080, 1 of 1 servers up\n`,
     ]);
     expect(stderr).toContain('next: zkd lb ls');
     expect(world.servers()).toEqual([`s1 ${await addressOf('web-1')}:80 3`]);
@@ -35,11 +36,11 @@ describe('lb up', () => {
     expect(Object.keys(world.container().spec.labels ?? {}).sort()).toEqual(['zkd.balancer', 'zkd.role', 'zkd.schema']);
   });
 
-  it('names the service in the suggestion for an unavailable image', async () => {
+  it('suggests only the flag to change if the image is unavailable', async () => {
     await world.serve('web', 'web-1');
     const { stderr, exitCode } = await world.run('up', ['web', '--image', 'missing:1']);
     expect(exitCode).toBe(5);
-    expect(stderr).toContain('zkd lb up web --image REFERENCE');
+    expect(stderr).toContain('The same command with --image REFERENCE');
   });
 
   it('answers the documented fields', async () => {
@@ -64,6 +65,7 @@ describe('lb up', () => {
       againAtMs: null,
     };
     expect(document).toEqual({
+      dryRun: false,
       balancer: {
         name: 'zkd-lb-web',
         service: 'web',

@@ -92,6 +92,7 @@ describe('containers run', () => {
     const before = await inspect(`${service}-1`, '{{.State.StartedAt}}');
     const again = await start(service, '--replicas', '2', ...flags, image);
     expect(again).toEqual({
+      dryRun: false,
       ...first,
       containers: first.containers.map((one) => ({ ...one, action: 'kept' })),
       changed: false,

@@ -36,6 +36,14 @@ describe('a change of the servers', () => {
     const load = startLoad(port);
     await load.round();
     await here.register('runtime', third, 2);
+    const before = await here.haproxy(name);
+    expect(await succeed(['lb', 'sync', name, '--dry-run'], here.only)).toMatchObject({
+      balancers: [{ servers: { added: [third.key] } }],
+    });
+    expect(await here.up('runtime', name, '--check-path', '/', '--dry-run')).toMatchObject({
+      plan: ['reload HAProxy', `add server ${third.key}`],
+    });
+    expect(await here.haproxy(name)).toMatchObject({ worker, servers: before.servers });
     expect((await sync(name)).balancers).toMatchObject([
       { name, changed: true, servers: { how: 'runtime', added: [third.key] } },
     ]);

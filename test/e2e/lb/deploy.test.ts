@@ -61,6 +61,9 @@ it('a drain waits for open connections, and a rollout keeps the settings', async
   }
   expect(await (await fetch(`http://127.0.0.1:${port}/`)).text()).toContain('kept');
   expect(await settings()).toBe(before);
-  expect(await run(next)).toMatchObject({ exitCode: 0, stdout: `${name}: kept` });
+  expect(await run(next)).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining(`${name}: kept (on `) as string,
+  });
   await docker('rm', '--force', name);
 });

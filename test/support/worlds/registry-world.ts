@@ -1,6 +1,7 @@
 /** Commands about registered containers, on a registry and an engine in memory. */
 import { formatRecord, type OwnRecord } from '../../../src/registry/records/records.js';
 import type { FakeEngine } from '../../fakes/fake-engine.js';
+import { isLook } from '../../fakes/intercepted-engine.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
 import { createWorld } from './ensemble-world.js';
 import { runCommand, runJson, type RunOptions, type RunResult } from '../run-command.js';
@@ -60,5 +61,19 @@ export async function createRegistryWorld(): Promise<RegistryWorld> {
     },
     run: (id, argv, options = {}) => runCommand(`containers:${id}`, argv, world, env(options)),
     json: (id, argv, options = {}) => runJson(`containers:${id}`, argv, world, env(options)),
+  };
+}
+
+/** Returns a function that lists the mutating calls to ZooKeeper and the engine from now on, apart from `exec`. */
+export function recordMutations({ engine, znodes }: RegistryWorld): () => string[] {
+  const firstCall = engine.calls.length;
+  const firstRequest = znodes.requests.length;
+  return () => {
+    const calls = engine.calls.slice(firstCall).map(({ method }) => method);
+    const requests = znodes.requests.slice(firstRequest).map(({ method }) => method);
+    return [
+      ...calls.filter((method) => !isLook(method) && !['exec', 'close'].includes(method)),
+      ...requests.filter((method) => /^(create|set|delete|transact)/.test(method)),
+    ];
   };
 }

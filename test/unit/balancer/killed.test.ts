@@ -1,6 +1,7 @@
 /** `lb up` that dies at any of its calls to the engine: the next one goes on from what is there. */
 import { expect, it } from 'vitest';
-import { bringUpBalancer, parsePublication, readInstances } from '../../../src/balancer/index.js';
+import { parsePublication, readInstances } from '../../../src/balancer/index.js';
+import { bringUpBalancer } from '../../../src/balancer/up.js';
 import type { UpContext, UpRequest } from '../../../src/balancer/up-request.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { interceptEngine, type Interceptor } from '../../fakes/intercepted-engine.js';

@@ -16,8 +16,8 @@ import {
 import { versionOf } from '../../../src/configuration/delivery/delivery-source.js';
 import { weighEvidence, refuseToBreak } from '../../../src/recipes/inspect/break-lock.js';
 import type { QueuedNode } from '../../../src/recipes/inspect/contender.js';
-import { registerContainer } from '../../../src/registry/agent/register.js';
-import { registerOnce } from '../../../src/registry/agent/register-once.js';
+import { planRegistration } from '../../../src/registry/agent/register.js';
+import { planRegisterOnce } from '../../../src/registry/agent/register-once.js';
 import { newerFormat } from '../../../src/runtime/stored-format.js';
 import type { SessionsView } from '../../../src/sessions/index.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
@@ -111,9 +111,9 @@ describe('on a container', () => {
   });
 
   const RULES = { root: '/docker', how: 'network', isExplicit: false, tags: [], payload: 'none' } as const;
-  const once = async () => registerOnce(RULES, engine, await openFakeSession(server));
+  const once = async () => (await planRegisterOnce(RULES, engine, await openFakeSession(server))).apply();
   const byHand = async () =>
-    registerContainer(await openFakeSession(server), engine, 'web-1', {
+    planRegistration(await openFakeSession(server), engine, 'web-1', {
       root: '/docker',
       service: 'web',
       port: 80,
@@ -123,7 +123,7 @@ describe('on a container', () => {
       weight: 1,
       payload: 'none',
       isPersistent: true,
-    });
+    }).then((plan) => plan.apply());
   const path = () => `/docker/web/${id.slice(0, 12)}-80`;
   const withOwn = (fields: object) => {
     const record = json(server.text(path()));

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it, afterEach } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
 import { runAgent, type AgentEntry, type AgentRules } from '../../../src/registry/agent/agent.js';
 import { formatRecord, parseRecord } from '../../../src/registry/records/records.js';
-import { registerOnce } from '../../../src/registry/agent/register-once.js';
+import { planRegisterOnce } from '../../../src/registry/agent/register-once.js';
 import type { ContainerSpec } from '../../../src/engine/index.js';
 import { makeNode } from '../../../src/znodes/index.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
@@ -355,7 +355,8 @@ describe('looking once', () => {
   const once = async (rules: Partial<AgentRules> = {}) => {
     const session = await openFakeSession(server);
     try {
-      return await registerOnce({ ...RULES, ...rules }, engine, session);
+      const plan = await planRegisterOnce({ ...RULES, ...rules }, engine, session);
+      return await plan.apply();
     } finally {
       await session.close();
     }

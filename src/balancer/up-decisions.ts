@@ -1,0 +1,87 @@
+/** Decides what `lb up` has to do, and describes it. Shared by the plan and its execution. Pure. */
+import type { ContainerSummary } from '../engine/index.js';
+import { ZkdError } from '../errors.js';
+import { cmd, type Suggestion } from '../runtime/text/suggestion.js';
+import { DEFAULT_IMAGE } from './model/names.js';
+import { DEFAULTS, nameRegistry, type CreationSettings, type LiveSettings } from './model/settings.js';
+import { asBalancer, newerBalancer, type Balancer } from './observe.js';
+import type { Synced } from './sync.js';
+import type { UpRequest } from './up-request.js';
+
+export const liveOf = (given: UpRequest['given']): Partial<LiveSettings> =>
+  Object.fromEntries(Object.entries(given).filter(([key]) => key in DEFAULTS));
+
+/** Returns the balancer in this container. Throws `conflict` if it is not that of the requested service and registry. */
+export function requireOwn(container: ContainerSummary, { service, registry }: UpRequest): Balancer {
+  const { name } = container;
+  const conflict = (what: string, suggestions: readonly Suggestion[]): ZkdError =>
+    new ZkdError('conflict', `Container "${name}" is ${what}`, {
+      suggestions,
+      details: { reason: 'name-taken', container: name },
+    });
+  const balancer = asBalancer(container);
+  if (!balancer) throw newerBalancer(container) ?? conflict('not a balancer of zkd', ['--name NAME']);
+  const { creation } = balancer;
+  const remedies = [cmd`zkd lb rm ${name} --force`, '--name NAME'];
+  if (creation.service !== service) throw conflict(`the balancer of service "${creation.service}"`, remedies);
+  if (creation.registry.id !== registry.id || creation.registry.root !== registry.root) {
+    const where = `${nameRegistry(creation.registry)}, ${creation.registry.root}`;
+    throw conflict(`a balancer of service "${service}" in another registry (${where})`, remedies);
+  }
+  return balancer;
+}
+
+export function creationOf(
+  { service, registry, given, network }: UpRequest,
+  existing: Balancer | undefined,
+): CreationSettings {
+  const old = existing?.creation;
+  const wantedNetwork = given.network ?? old?.network ?? network;
+  if (wantedNetwork === undefined) {
+    throw new ZkdError('usage', 'With --connect you also have to give the network of the servers: --network', {
+      suggestions: ['--network NAME'],
+    });
+  }
+  return {
+    ...old,
+    service,
+    registry: old?.registry ?? registry,
+    publish: given.publish ?? old?.publish ?? null,
+    network: wantedNetwork,
+    image: given.image ?? old?.image ?? DEFAULT_IMAGE,
+  };
+}
+
+/** What has to happen to the container, with its line in the plan. */
+export type ContainerStep =
+  | { readonly action: 'create'; readonly text: string }
+  | { readonly action: 'replace' | 'start'; readonly text: string; readonly existing: Balancer }
+  | { readonly action: 'keep'; readonly existing: Balancer };
+
+export function decideContainer(name: string, existing: Balancer | undefined, wanted: CreationSettings): ContainerStep {
+  if (!existing) return { action: 'create', text: `create container ${name}` };
+  const keys = ['publish', 'network', 'image'] as const;
+  const differences = keys.filter((key) => JSON.stringify(existing.creation[key]) !== JSON.stringify(wanted[key]));
+  if (differences.length > 0)
+    return { action: 'replace', text: `replace container ${name} (${differences.join(', ')})`, existing };
+  if (existing.container.state === 'running') return { action: 'keep', existing };
+  return { action: 'start', text: `start container ${name}`, existing };
+}
+
+export function linesOf({
+  how,
+  added,
+  removed,
+  reweighted,
+}: Pick<Synced, 'how' | 'added' | 'removed' | 'reweighted'>): string[] {
+  return [
+    ...(how === 'reload' ? ['reload HAProxy'] : []),
+    ...added.map((server) => `add server ${server}`),
+    ...removed.map((server) => `remove server ${server}`),
+    ...reweighted.map((server) => `change weight of server ${server}`),
+  ];
+}
+
+/** Reports a change of settings that affects only the configuration file. */
+export const noteOf = (before: LiveSettings, after: LiveSettings, { how }: Pick<Synced, 'how'>): string[] =>
+  how !== 'reload' && JSON.stringify(before) !== JSON.stringify(after) ? ['save settings'] : [];

@@ -1,0 +1,105 @@
+/** Plans `lb up`: validates the request and predicts the changes, without making any. */
+import { previewImage } from '../cluster/index.js';
+import { acquireLease, findRegistryId, identifyRegistry } from '../registry/index.js';
+import type { ChangePlan } from '../runtime/change.js';
+import { unlessAborted } from '../runtime/process/interruption.js';
+import type { ZooKeeperSession } from '../zookeeper/index.js';
+import { imageRequest } from './containers.js';
+import { serversIn } from './haproxy/configuration.js';
+import { containerNameOf, leasePath } from './model/names.js';
+import { DEFAULTS, type FollowedRegistry } from './model/settings.js';
+import { findSuccessor, readFiles, readSettings, type Balancer } from './observe.js';
+import { keyOf } from './servers/servers.js';
+import { previewSync } from './sync.js';
+import { creationOf, decideContainer, linesOf, liveOf, noteOf, requireOwn } from './up-decisions.js';
+import type { UpContext, UpPreview, UpRequest, UpResult } from './up-request.js';
+import { bringUpBalancer, firstFiles } from './up.js';
+
+interface PlanRequest extends Omit<UpRequest, 'registry'> {
+  readonly registry: Omit<FollowedRegistry, 'id'>;
+}
+
+interface PlanContext extends UpContext {
+  readonly session: ZooKeeperSession;
+  /** Called with a description of the other `lb up` if this one has to wait for it. */
+  readonly onWait: (other: string) => void;
+}
+
+/**
+ * Rejects with `conflict` if the container name is taken, with `usage` without a network, with `denied` if the
+ * instances cannot be read, and with `engine-unavailable` if the image is missing and may not be pulled.
+ */
+export async function planBalancer(
+  given: PlanRequest,
+  context: PlanContext,
+): Promise<ChangePlan<UpResult | UpPreview>> {
+  const { engine, session, signal } = context;
+  const { service } = given;
+  const name = given.name ?? containerNameOf(service);
+  const withRegistryId = (id: string): UpRequest => ({ ...given, registry: { ...given.registry, id } });
+  // Another `lb up` may be running. In this order, the reads agree: it creates the id first and renames last.
+  const successor = await findSuccessor(engine, name, service);
+  const named = await engine.findContainer(name);
+  const request = withRegistryId((await unlessAborted(findRegistryId(session), signal)) ?? '');
+  const container = named ?? successor?.container;
+  const existing = container && requireOwn(container, request);
+  const creation = creationOf(request, existing);
+  const step = decideContainer(name, existing, creation);
+  const needsImage = step.action === 'create' || step.action === 'replace';
+  const [image] = await Promise.all([
+    needsImage ? previewImage(engine, creation.image, imageRequest(creation.image, request, context)) : undefined,
+    context.instances(),
+  ]);
+  return {
+    async preview() {
+      const plan: string[] = [];
+      if (successor) plan.push(named ? `remove container ${successor.name}` : `rename ${successor.name} to ${name}`);
+      plan.push(...(image?.steps ?? []));
+      if (step.action === 'keep') plan.push(...(await previewUpdate(step.existing, request, context)));
+      else plan.push(step.text, ...(await previewStart(existing, creation.network, request, context)));
+      return { name, service, changed: plan.length > 0, plan };
+    },
+    async apply() {
+      const registryId = await unlessAborted(identifyRegistry(session), signal);
+      const { id: engineId } = await engine.identify();
+      // Two concurrent calls would undo each other's changes. The lease ends with the session.
+      await acquireLease(session, leasePath(engineId, service, name), signal, context.onWait);
+      return bringUpBalancer(withRegistryId(registryId), context);
+    },
+  };
+}
+
+/** Describes the changes to a balancer that keeps running. */
+async function previewUpdate(balancer: Balancer, request: UpRequest, context: UpContext): Promise<string[]> {
+  const before = await readSettings(context.engine, balancer);
+  const settings = { ...before, ...liveOf(request.given) };
+  const synced = await previewSync(context.engine, {
+    name: balancer.name,
+    containerId: balancer.container.id,
+    network: balancer.creation.network,
+    service: request.service,
+    instances: await context.instances(),
+    settings,
+    windowMs: request.windowMs,
+  });
+  return [...linesOf(synced), ...noteOf(before, settings, synced)];
+}
+
+/** Describes how the files with which HAProxy starts differ from the current ones. */
+async function previewStart(
+  existing: Balancer | undefined,
+  network: string,
+  request: UpRequest,
+  context: UpContext,
+): Promise<string[]> {
+  const before = existing ? await readSettings(context.engine, existing) : DEFAULTS;
+  const settings = { ...before, ...liveOf(request.given) };
+  const [current] = existing ? await readFiles(context.engine, existing) : [''];
+  const { configuration } = await firstFiles({ ...request, network, settings, existing }, context);
+  const present = serversIn(current).map(keyOf);
+  const desired = serversIn(configuration).map(keyOf);
+  const added = desired.filter((server) => !present.includes(server));
+  const removed = present.filter((server) => !desired.includes(server));
+  const changes = { how: 'runtime', added, removed, reweighted: [] } as const;
+  return [...linesOf(changes), ...(existing ? noteOf(before, settings, changes) : [])];
+}
