@@ -18,6 +18,7 @@ const loadedByName = [
   // They look for these programs beside their own folder.
   ...['runtime/watchdog/watchdog-client', 'configuration/templates/template-limits'],
   // By what makes and measures things here.
+  'cli/flags/topic-variables',
   ...['exit-codes', 'backup/formats/transaction-log', 'configuration/index', 'recipes/hold/acquire', 'zookeeper/index'],
 ];
 

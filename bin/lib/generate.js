@@ -54,6 +54,7 @@ function usage(command) {
 
 async function reference(text) {
   const { EXIT_CODES } = await import(join(root, 'dist/exit-codes.js'));
+  const { topicVariableOf } = await import(join(root, 'dist/cli/flags/topic-variables.js'));
   const commands = commandsOf(text);
   const overview = commands.map(
     ({ id, summary }) => `| [\`${words(id)}\`](#${id.replaceAll(':', '-')}) | ${plain(summary)} |`,
@@ -66,7 +67,8 @@ async function reference(text) {
           flag.type === 'option' ? ` ${flag.helpValue ?? (flag.options ? flag.options.join('|') : 'VALUE')}` : '';
         const name = `${flag.char ? `-${flag.char}, ` : ''}--${flag.allowNo ? '[no-]' : ''}${flag.name}${value}`;
         const escape = (cell) => plain(cell).replaceAll('|', '\\|');
-        return `| \`${escape(name)}\` | ${flag.env ? `\`${flag.env}\`` : ''} | ${escape(flag.summary ?? flag.description)} |`;
+        const variable = flag.env ? `\`${topicVariableOf(flag.env, command.id.split(':')[0])}\`` : '';
+        return `| \`${escape(name)}\` | ${variable} | ${escape(flag.summary ?? flag.description)} |`;
       });
     const examples = (command.examples ?? []).map((example) => `# ${example.description}\n${plain(example.command)}`);
     return [
@@ -88,8 +90,7 @@ async function reference(text) {
   const head = [
     '# Commands',
     'This page is generated from the commands. `zkd help COMMAND` prints the same.',
-    // `topic-variables.test.ts` compares this list.
-    `Some variables have another meaning for each topic, such as \`ZKD_MODE\`. So each topic also has variables of its own, which come first: \`ZKD_LOCK_MODE\`, \`ZKD_CONFIG_MODE\` and so on. This holds for \`ZKD_CHECK\`, \`ZKD_CONTAINER\`, \`ZKD_EPHEMERAL\`, \`ZKD_FILE\`, \`ZKD_FORMAT\`, \`ZKD_IMAGE\`, \`ZKD_MODE\`, \`ZKD_NAME\`, \`ZKD_OWNER\`, \`ZKD_ROOT\` and \`ZKD_WAIT\`.`,
+    `A variable with a topic in its name, such as \`ZKD_CLUSTER_FILE\`, applies only to the commands of that topic. Its short name works too, but [reaches all topics](changes.md#variables).`,
   ].join('\n\n');
   return `${[wrapped(head), `| command | what it does |\n| --- | --- |\n${overview.join('\n')}`, ...sections].join('\n\n')}\n`;
 }

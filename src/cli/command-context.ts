@@ -26,6 +26,8 @@ export interface CommandContext {
   readonly askServer: ServerProbe;
   readonly openSession: OpenSession;
   startWatchdog(): Promise<Watchdog>;
+  /** Call this only if the terminal is interactive. */
+  askConsent(question: string): Promise<boolean>;
 }
 
 const CONTEXT = Symbol.for('zkd.context');
@@ -53,6 +55,7 @@ export function contextOf(config: object): CommandContext {
     ),
     openSession: async (options) => (await import('../zookeeper/index.js')).openSession(options),
     startWatchdog: async () => (await import('../runtime/watchdog/watchdog-client.js')).startWatchdog(process.env),
+    askConsent: async (question) => (await import('./terminal/prompt.js')).askConsent(question),
     ...replaced,
   };
 }

@@ -8,6 +8,7 @@ import { CommandHelp, Help } from '@oclif/core/help';
 import { EXIT_CODES, type ExitCodeName } from '../exit-codes.js';
 import { formatJson } from '../runtime/text/encode-text.js';
 import { asksForJson } from './flags/output.js';
+import { topicVariableOf } from './flags/topic-variables.js';
 import { contextOf } from './command-context.js';
 import { unknownCommand } from './pointers/unknown-command.js';
 
@@ -25,6 +26,12 @@ class ZkdCommandHelp extends CommandHelp {
   /** oclif trims a list, which takes the indent from a first flag without a letter. */
   override renderList(...[rows, options]: Parameters<CommandHelp['renderList']>): string {
     return `${/^ */.exec(rows[0]?.[0] ?? '')?.[0] ?? ''}${super.renderList(rows, options).trimStart()}`;
+  }
+
+  /** Shows the names with a topic, because a short name also reaches the commands of other topics. */
+  protected override flags(flags: Command.Flag.Any[]): ReturnType<CommandHelp['flags']> {
+    const [topic = ''] = this.command.id.split(/[: ]/);
+    return super.flags(flags.map((flag) => (flag.env ? { ...flag, env: topicVariableOf(flag.env, topic) } : flag)));
   }
 
   protected override sections(): ReturnType<CommandHelp['sections']> {

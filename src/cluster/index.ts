@@ -68,3 +68,4 @@ export { drill, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
 export { nameForRun, withEnsemble } from './drill/with-ensemble.js';
 export { traceEnsemble, traceFolder, type TraceEvent } from './logs/trace.js';
+export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';

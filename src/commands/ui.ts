@@ -1,5 +1,6 @@
 import { boolean, custom } from '@oclif/core/flags';
 import { SessionCommand } from '../cli/base/session-command.js';
+import { dryRunFlag } from '../cli/flags/confirm.js';
 import { showSecretsFlag } from '../cli/flags/keys.js';
 import { registryFlag } from '../cli/flags/registry.js';
 import { withoutVariable } from '../cli/flags/without-variable.js';
@@ -19,7 +20,7 @@ export default class Ui extends SessionCommand<Streamed> {
   static override changes = ['write'];
   static override summary = 'See the ensemble, the tree and who holds what in a browser.';
   static override description = `Serves a page on 127.0.0.1 until Ctrl-C, prints its address, and opens the browser if zkd runs at a terminal. The address has a token: anyone on this machine who knows it sees what you see.
-The page is read-only without --write. The data of a znode is hidden if not everybody may read it or one above it.`;
+The page is read-only without --write, and in a dry run. The data of a znode is hidden if not everybody may read it or one above it.`;
   static override examples = [
     { description: 'An ensemble of zkd', command: '<%= config.bin %> ui --cluster zk' },
     { description: 'With editing, and without opening the browser', command: '<%= config.bin %> ui --write --no-open' },
@@ -32,6 +33,7 @@ The page is read-only without --write. The data of a znode is hidden if not ever
     })(),
     'no-open': boolean({ summary: 'Do not open the browser.' }),
     write: boolean({ summary: 'Allow creating, editing and removing znodes.' }),
+    ...dryRunFlag,
     ...showSecretsFlag,
     registry: withoutVariable(registryFlag.registry),
   };
@@ -45,7 +47,7 @@ The page is read-only without --write. The data of a znode is hidden if not ever
     const ground = {
       name: name ?? (flags.connect ? formatConnectString(flags.connect) : ''),
       own: name === undefined ? undefined : { name, engine: await this.engine(flags) },
-      mayWrite: flags.write,
+      mayWrite: flags.write && !this.isDryRun,
       showsSecrets: flags['show-secrets'],
       registry: flags.registry,
       ask: this.context.askServer,
@@ -58,7 +60,8 @@ The page is read-only without --write. The data of a znode is hidden if not ever
     await withCleanUp(async (later) => {
       const onListen = async (url: string): Promise<void> => {
         await this.writePart({ url }, () => url);
-        this.talk(`Serving ${ground.name}${flags.write ? '' : ' read-only'} until Ctrl-C`);
+        this.talk(`Serving ${ground.name}${ground.mayWrite ? '' : ' read-only'} until Ctrl-C`);
+        if (this.isDryRun) this.caution('--write has no effect in a dry run (--dry-run or ZKD_DRY_RUN)');
         if (this.terminal.interactive && !flags['no-open']) await openBrowser(url, this.context.env, later);
       };
       await this.stream((signal) =>

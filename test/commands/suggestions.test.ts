@@ -1,7 +1,11 @@
 /** A suggested command works where the command that suggests it has worked. */
+import { execFileSync } from 'node:child_process';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { keepTarget } from '../../src/cli/suggestion-text.js';
+import { renderSuggestion } from '../../src/cli/suggestion.js';
 import { ZkdError } from '../../src/errors.js';
+import { isOneLine } from '../../src/runtime/text/encode-text.js';
+import { advice, cmd, type Advice } from '../../src/runtime/text/suggestion.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
 import { createWorld } from '../support/worlds/ensemble-world.js';
@@ -22,35 +26,43 @@ const PLACE = {
 
 describe.each(commands)('%s', (id, command) => {
   const [topic = ''] = id.split(':');
-  const bare = `zkd ${id.replaceAll(':', ' ')}`;
+  const bare = cmd`zkd ${id.split(':')}`;
 
   it('is suggested with every flag of the target that it takes, and with no other', () => {
-    const [text = ''] = keepTarget(bare, { topic, typed: PLACE, implied: {} });
+    const [text = ''] = renderSuggestion(bare, { topic, typed: PLACE, implied: {} });
     const carried = Object.entries(PLACE).filter(([name, value]) => text.includes(` --${name} ${value}`));
     expect(carried.map(([name]) => name)).toEqual(Object.keys(PLACE).filter((name) => name in flagsOf(command)));
   });
 });
 
-it.each<[string, Record<string, string>, string[]]>([
-  ['zkd lock run /a -- COMMAND', { cluster: 'b' }, ['zkd lock run /a --cluster b -- COMMAND']],
-  ['zkd znode get /a | diff - f', { connect: 'a:1,b:2' }, ['zkd znode get /a --connect a:1,b:2 | diff - f']],
+it.each<[Advice, Record<string, string>, string[]]>([
+  [cmd`zkd lock run /a -- COMMAND`, { cluster: 'b' }, ['zkd lock run /a --cluster b -- COMMAND']],
   [
-    String.raw`zkd znode rm '/a, | --connect '\''b'`,
+    advice`${cmd`zkd znode get /a`} | diff - f`,
+    { connect: 'a:1,b:2' },
+    ['zkd znode get /a --connect a:1,b:2 | diff - f'],
+  ],
+  [
+    cmd`zkd znode rm ${"/a, | --connect 'b"}`,
     { connect: 'a/$&' },
     [String.raw`zkd znode rm '/a, | --connect '\''b' --connect 'a/$&'`],
   ],
-  ['eval "$(zkd cluster env zk)"', { context: 'c' }, ['eval "$(zkd cluster env zk --context c)"']],
-  ['zkd cluster up --set a=b', { cluster: 'b' }, ['zkd cluster up b --set a=b']],
-  ['zkd cluster up --set a=b', { connect: 'a:1' }, ['zkd cluster up NAME --set a=b']],
-  ['zkd cluster stop other', { cluster: 'b' }, ['zkd cluster stop other']],
-  ['zkd cluster status --connect HOST:PORT', { cluster: 'b' }, ['zkd cluster status --connect HOST:PORT']],
-  ['zkd znode rm --help', { cluster: 'b' }, ['zkd znode rm --help']],
-  ['docker stop a', { 'docker-host': 'ssh://a,ssh://b' }, ['docker --host ssh://a stop a']],
-  ['docker context ls', { context: 'c' }, ['docker context ls']],
-  ['zkd znode ls /', { connect: 'a', 'to-cluster': 'b' }, ['zkd znode ls / --connect a', 'zkd znode ls / --cluster b']],
-  ['zkd znode rm /a', { connect: 'a', 'to-cluster': 'b' }, []],
+  [advice`eval "$(${cmd`zkd cluster env zk`})"`, { context: 'c' }, ['eval "$(zkd cluster env zk --context c)"']],
+  [cmd`zkd cluster up --set a=b`, { cluster: 'b' }, ['zkd cluster up b --set a=b']],
+  [cmd`zkd cluster up --set a=b`, { connect: 'a:1' }, ['zkd cluster up NAME --set a=b']],
+  [cmd`zkd cluster stop other`, { cluster: 'b' }, ['zkd cluster stop other']],
+  [cmd`zkd cluster status --connect HOST:PORT`, { cluster: 'b' }, ['zkd cluster status --connect HOST:PORT']],
+  [cmd`zkd znode rm --help`, { cluster: 'b' }, ['zkd znode rm --help']],
+  [cmd`docker stop a`, { 'docker-host': 'ssh://a,ssh://b' }, ['docker --host ssh://a stop a']],
+  [cmd`docker context ls`, { context: 'c' }, ['docker context ls']],
+  [
+    cmd`zkd znode ls /`,
+    { connect: 'a', 'to-cluster': 'b' },
+    ['zkd znode ls / --connect a', 'zkd znode ls / --cluster b'],
+  ],
+  [cmd`zkd znode rm /a`, { connect: 'a', 'to-cluster': 'b' }, []],
 ])('%s, with %j', (text, typed, completed) =>
-  expect(keepTarget(text, { topic: 'znode', typed, implied: {} })).toEqual(completed),
+  expect(renderSuggestion(text, { topic: 'znode', typed, implied: {} })).toEqual(completed),
 );
 
 it.each([
@@ -65,7 +77,26 @@ it.each([
 });
 
 it('no password is carried over', async () => {
-  const failure = new ZkdError('failure', 'No', { suggestions: ['docker ps'] });
+  const failure = new ZkdError('failure', 'No', { suggestions: [cmd`docker ps`] });
   const { stderr } = await runCommand('cluster:ls', ['-H', 'ssh://me:secret@host'], failure);
   expect(stderr).toContain('docker --host ssh://me@host ps\n');
+});
+
+describe('a rendered suggestion', () => {
+  const special = fc.constantFrom(...Array.from(` \t\n\r'"\\$\`!*?~=,;|&<>(){}[]#%\u001b\u0085\u2028\u202eé`), 'zkd ');
+  const character = fc.oneof(special, fc.string({ unit: 'binary', minLength: 1, maxLength: 1 }));
+  /** A process cannot get a null byte in an argument. */
+  const text = fc.string({ unit: character }).filter((one) => !one.includes('\0'));
+
+  it.each(['bash', 'zsh'])('parses back to the same arguments in %s', { tags: ['zsh'] }, (shell) => {
+    const samples = fc.sample(fc.tuple(text, text, text), 500).map(([name, data, file]) => {
+      const target = { topic: 'znode', typed: { connect: 'a:1', 'auth-file': `./${file}` }, implied: {} };
+      const [line = ''] = renderSuggestion(cmd`zkd znode set /${name} ${data}`, target);
+      return { line, words: ['znode', 'set', `/${name}`, data, '--connect', 'a:1', '--auth-file', `./${file}`] };
+    });
+    const script = [`zkd() { printf '%s\\0' "$@"; }`, ...samples.map(({ line }) => line)].join('\n');
+    const printed = execFileSync(shell, ['-s'], { input: script, encoding: 'utf8' });
+    expect(printed.split('\0').slice(0, -1)).toEqual(samples.flatMap(({ words }) => words));
+    expect(samples.filter(({ line }) => !isOneLine(line))).toEqual([]);
+  });
 });

@@ -48,6 +48,8 @@ export interface RunOptions {
   readonly onWrite?: () => Promise<boolean> | boolean;
   /** What servers answer to four-letter words, in place of those of the world. */
   readonly askServer?: CommandContext['askServer'];
+  /** Answers the questions of a command on a terminal. */
+  readonly answer?: (question: string) => boolean | Promise<boolean>;
   /** Makes each opening of a session fail with this error. */
   readonly openError?: Error;
   /** Called once the command has opened the engine; for signals in the middle of the work. */
@@ -149,7 +151,7 @@ function inputOf({ tty = false, input = '', onRawMode }: RunOptions): CommandCon
 
 /** The ports of a run on fakes, and what came out of it. */
 export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
-  const { tty = false, columns, readerLeavesAfter, onOutput, onOpen, onWrite } = options;
+  const { tty = false, columns, readerLeavesAfter, onOutput, onOpen, onWrite, answer } = options;
   const tell = (): void => onOutput?.({ stdout: stdout.text(), stderr: stderr.text() });
   const stdout = sink(tty, { columns, tell, leavesAfter: readerLeavesAfter, onWrite });
   const stderr = sink(tty, { columns, tell });
@@ -183,6 +185,7 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
       opened.push(session);
       return session;
     },
+    ...(answer && { askConsent: async (question) => answer(question) }),
     startWatchdog: async () => (world instanceof Error ? undefined : world.watchdog) ?? new FakeWatchdog(),
   };
   const sessionStates = () => opened.map(({ state }) => state);

@@ -1,6 +1,6 @@
 /**
  * The base class of commands that talk to ZooKeeper. It selects the ensemble, and opens a session that is always closed
- * at the end. With a connection string it opens no container engine, and does not load the modules for it.
+ * at the end. With only a connection string it opens no container engine, and does not load the modules for it.
  */
 import {
   Connection,
@@ -12,6 +12,7 @@ import {
   type Credentials,
   type InsightOptions,
 } from '../../connection/index.js';
+import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { demandConsent } from '../../runtime/consent.js';
@@ -26,9 +27,10 @@ import {
   type TlsOptions,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
+import { ambiguousEphemeral, findOwners, variableConflict } from '../ensemble-variables.js';
 import { OTHER_SIDE_FLAGS } from '../flags/target.js';
 import { ZkdCommand } from './base-command.js';
-import { engineFlags, type EngineFlagValues } from '../flags/engine.js';
+import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
 import {
   adminUrlsOf,
   ofOtherSide,
@@ -56,6 +58,8 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   protected readonly sessions = new OpenSessions();
   #isEngineAway = false;
   #hasOtherSide = false;
+  /** The results of {@link #compareVariables}, by the flag of the connection string. */
+  readonly #comparisons = new Map<string, Promise<boolean>>();
   /** Names of the selected ensembles, by the flag that selects them. */
   readonly #chosen = new Map<string, string>();
   /**
@@ -128,6 +132,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
 
   /** Opens a session with the ensemble that the flags select. It is closed at the end of the command. */
   protected async connect(flags: Flags, further: Credentials = []): Promise<Connected> {
+    if (this.isFromSharedVariable('ephemeral')) await this.#rejectEnsembleVariable(flags);
     return this.#open(flags, firstSide(flags), [...(await this.#credentials(flags)), ...further]);
   }
 
@@ -184,6 +189,33 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     return demandConsent({ yes, confirm: this.confirm }, { text: question });
   }
 
+  /** Checks that two variables agree about the ensemble. Returns whether the addresses are known to belong to it. */
+  async #compareVariables(
+    flags: Flags,
+    { servers }: ConnectTarget,
+    cluster: string,
+    { names }: Named,
+  ): Promise<boolean> {
+    const owners = await this.#ownersOf(flags, servers);
+    const other = owners.find(({ name }) => name !== cluster);
+    if (!other) return owners.length > 0;
+    const conflict = variableConflict(other.name, cluster, names);
+    if (this.isChanging) throw conflict;
+    this.caution(`${conflict.message}. This command reads "${other.name}"`);
+    return false;
+  }
+
+  #ownersOf(flags: Flags, servers: ConnectTarget['servers']): Promise<AddressOwner[]> {
+    return findOwners(servers, engineChoice(flags, this.argv), this.context);
+  }
+
+  /** On an ephemeral ensemble, ZKD_EPHEMERAL was most likely set for `cluster up`. */
+  async #rejectEnsembleVariable(flags: Flags): Promise<void> {
+    const { servers } = await this.connection(flags);
+    const ephemeral = (await this.#ownersOf(flags, servers)).find(({ isEphemeral }) => isEphemeral);
+    if (ephemeral) throw ambiguousEphemeral(ephemeral.name);
+  }
+
   /** A command between two ensembles changes the second one. */
   #nameSide({ names }: Named, name: string): void {
     this.#hasOtherSide ||= names[0] === 'to-connect';
@@ -236,7 +268,8 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       return accessOf(name);
     }
     const { servers, chroot } = named.connect as ConnectTarget;
-    this.#nameSide(named, `${servers.map(formatServer).join()}${chroot ?? ''}`);
+    const isOwn = chroot === null && (await this.#comparisons.get(named.names[0])) === true;
+    this.#nameSide(named, isOwn ? `ensemble "${named.cluster}"` : `${servers.map(formatServer).join()}${chroot ?? ''}`);
     let tls = await this.#readTls(flags, named);
     // `cluster env` sets both variables. The ensemble's keys are only for its own addresses.
     if (!tls && named.cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === named.cluster)) {
@@ -273,15 +306,21 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   }
 
   /**
-   * A flag overrides a variable. If both variables are set, the connection string wins, because it needs no engine:
-   * then this returns undefined.
+   * A flag overrides a variable. If both variables are set, the connection string wins, because it also works without
+   * an engine: then this returns undefined.
    */
-  async #clusterOf(flags: Flags, { connect, cluster, names }: Named): Promise<string | undefined> {
+  async #clusterOf(flags: Flags, named: Named): Promise<string | undefined> {
+    const { connect, cluster, names } = named;
     const [isConnectTyped, isClusterTyped] = [this.isTyped(names[0]), this.isTyped(names[1])];
     if (isConnectTyped && isClusterTyped) {
       throw new ZkdError('usage', `Two ensembles are named: give --${names[0]} or --${names[1]}, not both`);
     }
-    if (connect !== undefined && !isClusterTyped) return undefined;
+    if (connect !== undefined && !isClusterTyped) {
+      if (cluster !== undefined && !isConnectTyped && !this.#comparisons.has(names[0]))
+        this.#comparisons.set(names[0], this.#compareVariables(flags, connect, cluster, named));
+      await this.#comparisons.get(names[0]);
+      return undefined;
+    }
     const { selectCluster } = await import('../../cluster/index.js');
     // Remember the answer, so that the user is not asked again when the session is reopened.
     const name =

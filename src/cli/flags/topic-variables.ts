@@ -60,6 +60,11 @@ export function removeCarriageReturns(env: NodeJS.ProcessEnv): void {
     if (name.startsWith('ZKD_') && value?.endsWith('\r') === true) env[name] = value.slice(0, -1);
 }
 
+/** Returns the name that help shows for a variable: the one with the topic, if it has one. */
+export function topicVariableOf(variable: string, topic: string): string {
+  return SHARED_VARIABLES.includes(variable) ? variable.replace('ZKD_', `ZKD_${topic.toUpperCase()}_`) : variable;
+}
+
 /** Returns the flag definitions with the variables that hold for this topic. Pure. */
 export function topicVariables<Flags extends Readonly<Record<string, Flag>>>(
   flags: Flags,
@@ -71,7 +76,7 @@ export function topicVariables<Flags extends Readonly<Record<string, Flag>>>(
     if (short === undefined || !SHARED_VARIABLES.includes(short)) return short;
     // A balancer follows the registry of the topic `containers`.
     const topics = topic === 'lb' && short === 'ZKD_ROOT' ? [topic, 'containers'] : [topic];
-    const own = topics.map((name) => short.replace('ZKD_', `ZKD_${name.toUpperCase()}_`)).find((name) => env[name]);
+    const own = topics.map((name) => topicVariableOf(short, name)).find((name) => env[name]);
     if (own !== undefined) return own;
     return isForeign(flag, topic, env[short] ?? '') ? undefined : short;
   };

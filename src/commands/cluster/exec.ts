@@ -9,6 +9,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 export default class ClusterExec extends ExecCommand {
   static override takesChild = true;
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'refused'];
+  static override changes = true;
   static override summary = "Run a command in a member's container.";
   static override usage = 'cluster exec [NAME] [--member ID] -- COMMAND...';
   static override description = `Ends with the exit code of the command: 128+n if a signal ended it, 127 if there is no such command, 126 if it cannot be run. If the exit code is zkd's own, the last line on stderr begins with "zkd: ".

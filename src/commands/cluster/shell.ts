@@ -6,6 +6,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterShell extends ExecCommand {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'refused'];
+  static override changes = true;
   static override summary = "Open ZooKeeper's own shell in a member.";
   static override description = `Runs zkCli.sh from the member's image, connected to that member. Ends with the exit code of zkCli.sh.
 At a terminal it is interactive; otherwise it reads commands from stdin, one per line. The output includes the log lines of zkCli.sh.`;

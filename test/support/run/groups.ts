@@ -48,7 +48,7 @@ const GROUPS = {
   openssl: ['TLS', 'OpenSSL, not the LibreSSL of macOS', 'openssl version | grep -q ^OpenSSL'],
   script: ['terminals', 'script of util-linux', 'script --version'],
   chromium: ['the page of zkd ui', "Debian's chromium-headless-shell", 'command -v chromium-headless-shell'],
-  zsh: ['completion', 'zsh', 'command -v zsh'],
+  zsh: ['completion and quoting', 'zsh', 'command -v zsh'],
 } as const;
 
 export type Group = keyof typeof GROUPS;

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readFile } from 'node:fs/promises';
+import { SHARED_WITHOUT_TOPIC } from '../../../src/cli/flags/shared-variables.js';
 import { SHARED_VARIABLES, topicVariables } from '../../../src/cli/flags/topic-variables.js';
 
 const lockMode = { type: 'option', env: 'ZKD_MODE', options: ['read', 'write'] };
@@ -72,8 +73,7 @@ describe('a variable that several topics have', () => {
   });
 
   it('is named in the documentation', async () => {
-    const page = await readFile(new URL('../../../docs/commands.md', import.meta.url), 'utf8');
-    const sentence = page.split('\n\n').find((text) => text.startsWith('Some variables')) ?? '';
-    expect(SHARED_VARIABLES.filter((each) => !sentence.includes(`\`${each}\``))).toEqual([]);
+    const page = await readFile(new URL('../../../docs/changes.md', import.meta.url), 'utf8');
+    expect([...SHARED_VARIABLES, ...SHARED_WITHOUT_TOPIC].filter((each) => !page.includes(`\`${each}\``))).toEqual([]);
   });
 });

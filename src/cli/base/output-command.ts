@@ -1,0 +1,242 @@
+/**
+ * Implements the output contract: stdout carries the result (text, or exactly one JSON document with `--json`), and
+ * stderr everything else. It also handles the signals, which end a wait for the reader.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { Command } from '@oclif/core/command';
+import { formatJson } from '../../runtime/text/encode-text.js';
+import { listenForInterruption, unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
+import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import type { OutputFormat } from '../flags/output.js';
+import { isTyped } from '../flags/typed.js';
+import { written } from '../terminal/flow.js';
+import type { CommandContext } from '../command-context.js';
+import { createLineProgress, createLiveProgress, SILENT_PROGRESS, type Progress } from '../terminal/progress.js';
+import { summaryLines, VERBOSE_LINES } from '../terminal/progress-lines.js';
+import type { ListView } from '../render/list.js';
+import { asLine, asTalk, loadStyle, PLAIN_STYLE, type Style } from '../terminal/style.js';
+import type { TableLayout } from '../terminal/table.js';
+import { describeTerminal, widthOf, type Terminal } from '../terminal/terminal.js';
+import { wrapLine, wrapMessage } from '../terminal/wrap.js';
+
+/** How long an interrupted command waits for the reader of its last output, which may include an error. */
+const UNREAD_MS = 500;
+
+export abstract class OutputCommand extends Command {
+  protected terminal!: Terminal;
+  protected style: { stdout: Style; stderr: Style } = { stdout: PLAIN_STYLE, stderr: PLAIN_STYLE };
+  protected context!: CommandContext;
+  /**
+   * Whether the command writes its JSON documents itself, one per line. Then the return value of `run()` is not
+   * printed, and a failure is also one line.
+   */
+  protected isStream = false;
+  /** Whether a signal is the normal way to end the command. Then it prints no error, but keeps its exit code. */
+  protected runsUntilInterrupted = false;
+
+  #quiet = false;
+  readonly #readerGone = new AbortController();
+  #interruption: Interruption | undefined;
+  #progress: Progress | undefined;
+
+  /** Examines the terminal and loads the colours. It has to run before any output. */
+  protected async openOutput(): Promise<void> {
+    const { env, stdin, stdout, stderr } = this.context;
+    this.#quiet =
+      this.argv.some((arg) => arg === '--quiet' || arg === '-q') || booleanOf(env['ZKD_QUIET'] ?? '') === true;
+    const noColor = this.argv.includes('--no-color');
+    this.terminal = describeTerminal({
+      env,
+      stdin,
+      stdout,
+      stderr,
+      json: this.jsonEnabled(),
+      noColor,
+      quiet: this.#quiet,
+    });
+    const { color } = this.terminal;
+    const [stdoutStyle, stderrStyle] = await Promise.all([loadStyle(color.stdout), loadStyle(color.stderr)]);
+    this.style = { stdout: stdoutStyle, stderr: stderrStyle };
+  }
+
+  protected isTyped(name: string, letter?: string): boolean {
+    return isTyped(this.argv, name, letter);
+  }
+
+  /** Runs work until the reader of stdout has gone, or until a signal, which rejects with its reason. */
+  protected async stream(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    this.runsUntilInterrupted = true;
+    const interruption = this.interruption();
+    const signal = AbortSignal.any([interruption, this.#readerGone.signal]);
+    await work(signal).catch((error: unknown) => {
+      if (error !== signal.reason && error !== interruption.reason) throw error;
+    });
+    interruption.throwIfAborted();
+  }
+
+  override logJson(document: object | undefined): void {
+    if (document === undefined) return;
+    this.context.stdout.write(`${formatJson(document, this.isStream ? undefined : 2)}\n`);
+  }
+
+  override toSuccessJson(result: unknown): unknown {
+    return this.isStream ? undefined : result;
+  }
+
+  /**
+   * Writes the result for people on stdout, after ending the progress display. Writes nothing with `--json`. Each text
+   * becomes exactly one line, whatever it contains: pass several lines as several texts.
+   */
+  protected print(lines: string | readonly string[]): void {
+    if (this.jsonEnabled() || lines.length === 0) return;
+    this.closeProgress();
+    this.context.stdout.write(`${(typeof lines === 'string' ? [lines] : lines).map(asLine).join('\n')}\n`);
+  }
+
+  /** Prints like {@link print}, and wraps the lines on a terminal. Not for data, because wrapping adds spaces. */
+  protected printReport(lines: readonly string[]): void {
+    this.print(lines.map((line) => this.wrap(line)));
+  }
+
+  /** Wraps a line between words if stdout is a terminal. */
+  protected wrap(line: string): string {
+    return wrapLine(line, widthOf(this.context.stdout));
+  }
+
+  /** The colours and the width for a table on stdout. */
+  protected get layout(): TableLayout {
+    return { style: this.style.stdout, width: widthOf(this.context.stdout) };
+  }
+
+  /**
+   * Writes a list in the requested format, as fast as the reader takes it. Writes nothing with `--json`. `document` is
+   * the form for programs.
+   */
+  protected async printList<Row>(
+    rows: readonly Row[],
+    document: object,
+    view: ListView<Row>,
+    format: OutputFormat,
+  ): Promise<void> {
+    if (this.jsonEnabled()) return;
+    this.#progress?.close();
+    if (format === 'json') {
+      await this.#write(`${formatJson(document, 2)}\n`);
+      return;
+    }
+    const { listParts } = await import('../render/list.js');
+    const signal = this.#interruption?.signal;
+    const dropped: string[] = [];
+    const layout: TableLayout = { ...this.layout, onDropped: (titles) => dropped.push(...titles) };
+    for await (const lines of listParts(rows, document, view, format, layout)) {
+      await setImmediate();
+      signal?.throwIfAborted();
+      if (!(await this.writeLines(...lines))) return;
+    }
+    if (dropped.length > 0) this.talk(this.style.stderr.faint(`Use -o wide to also see ${dropped.join(', ')}.`));
+  }
+
+  /**
+   * Writes one part of a continuous result: its JSON document with `--json`, else a line. Returns false once the reader
+   * has gone.
+   */
+  protected writePart(document: object, line: () => string): Promise<boolean> {
+    return this.writeParts([document], line);
+  }
+
+  protected writeParts<Part extends object>(
+    documents: readonly Part[],
+    line: (part: Part) => string,
+  ): Promise<boolean> {
+    return this.#write(
+      documents.map((part) => `${this.jsonEnabled() ? formatJson(part) : asLine(line(part))}\n`).join(''),
+    );
+  }
+
+  /**
+   * Writes lines of a continuous result, no faster than the reader takes them. Returns false once the reader has gone.
+   */
+  protected async writeLines(...lines: readonly string[]): Promise<boolean> {
+    return lines.length === 0 || this.#write(`${lines.map(asLine).join('\n')}\n`);
+  }
+
+  /**
+   * Writes a file on stdout: byte for byte, except on a terminal, where control characters are escaped. Returns false
+   * once the reader has gone.
+   */
+  protected writeFile(content: string | Uint8Array): Promise<boolean> {
+    if (this.context.stdout.isTTY !== true) return this.#write(content);
+    return this.#write(Buffer.from(content).toString().split(/\r?\n/).map(asLine).join('\n'));
+  }
+
+  /** If the reader has stopped reading, a signal ends the wait: this rejects with the signal's reason. */
+  async #write(data: string | Uint8Array): Promise<boolean> {
+    const writing = written(this.context.stdout, data);
+    const isRead = await (this.#interruption ? unlessAborted(writing, this.#interruption.signal) : writing);
+    if (!isRead) this.#readerGone.abort();
+    return isRead;
+  }
+
+  /** Writes a message on stderr, unless `--quiet` is given. */
+  protected talk(text: string): void {
+    if (this.#quiet) return;
+    const message = wrapMessage(text, widthOf(this.context.stderr));
+    if (this.#progress) this.#progress.say(message);
+    else this.context.stderr.write(`${asTalk(message)}\n`);
+  }
+
+  /** Writes an error message on stderr, even with `--quiet`. */
+  protected complain(text: string): void {
+    const message = wrapMessage(`Error: ${text}`, widthOf(this.context.stderr));
+    this.context.stderr.write(`${asTalk(message)}\n`);
+  }
+
+  /** Aborts at the first SIGINT, SIGTERM or SIGHUP. A second one ends the process at once. */
+  protected interruption(): AbortSignal {
+    this.#interruption ??= listenForInterruption();
+    return this.#interruption.signal;
+  }
+
+  /** Leaves SIGINT to a program in the foreground of the terminal while `work` runs. */
+  protected inFront<T>(work: () => Promise<T>): Promise<T> {
+    this.#interruption ??= listenForInterruption();
+    return this.#interruption.leaveTo(work);
+  }
+
+  /** Stops handling signals in this command, because the caller handles them from now on. */
+  protected leaveSignals(): void {
+    this.#interruption?.signal.throwIfAborted();
+    this.#interruption?.release();
+    this.#interruption = undefined;
+  }
+
+  protected async progress(): Promise<Progress> {
+    if (this.#quiet) return SILENT_PROGRESS;
+    const isSummary = 'verbose' in { ...this.ctor.flags } && !this.isTyped('verbose');
+    const lines = isSummary ? summaryLines() : VERBOSE_LINES;
+    this.#progress ??= this.terminal.animated
+      ? await createLiveProgress(this.context.stderr, this.style.stderr)
+      : createLineProgress((line) => void this.context.stderr.write(`${asTalk(line)}\n`), lines);
+    return this.#progress;
+  }
+
+  protected closeProgress(): void {
+    this.#progress?.close();
+    this.#progress = undefined;
+  }
+
+  /** Whether the error is the signal that normally ends this command. */
+  protected isNormalEnd(error: unknown): boolean {
+    return this.runsUntilInterrupted && error === this.#interruption?.signal.reason;
+  }
+
+  protected releaseSignals(): void {
+    this.#interruption?.release();
+  }
+
+  /** After a signal, ends the process soon if a reader has stopped reading. */
+  protected abandonUnreadOutput(): void {
+    const isUnread = (this.context.stdout.writableLength ?? 0) > 0;
+    if (this.#interruption?.signal.aborted && isUnread) setTimeout(() => process.exit(), UNREAD_MS).unref();
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * Finds the variables that several topics read, and that have decided what a command writes. Such a variable may have
+ * been set for another command, so zkd reports it. Pure.
+ */
+import { SHARED_VARIABLES, topicVariableOf } from './topic-variables.js';
+
+/** Several topics read these too, but they have no names with a topic. */
+export const SHARED_WITHOUT_TOPIC: readonly string[] = [
+  ...['ZKD_CPUS', 'ZKD_MEMORY', 'ZKD_NETWORK', 'ZKD_PUBLISH', 'ZKD_RECURSIVE', 'ZKD_RESTART', 'ZKD_SERVICE'],
+  ...['ZKD_USER', 'ZKD_VERSION'],
+];
+/** These decide how long a command waits, or what it verifies. */
+const WITHOUT_EFFECT_ON_DATA = ['ZKD_CHECK', 'ZKD_WAIT'];
+
+export interface SharedVariable {
+  readonly name: string;
+  readonly value: string;
+  readonly flag: string;
+}
+
+interface Parsed {
+  readonly args: Readonly<Record<string, unknown>>;
+  readonly flags: Readonly<Record<string, unknown>>;
+  readonly raw: readonly { readonly type: string; readonly flag?: string }[];
+}
+
+export function findSharedVariables(
+  definitions: Readonly<Record<string, { readonly env?: string | undefined }>>,
+  { args, flags, raw }: Parsed,
+  env: Readonly<Record<string, string | undefined>>,
+): SharedVariable[] {
+  // Data that is given as an argument overrides the variable of --file.
+  const hasData = args['data'] !== undefined || args['value'] !== undefined;
+  return Object.entries(definitions).flatMap(([flag, { env: name = '' }]) => {
+    const value = env[name];
+    const isShared = SHARED_VARIABLES.includes(name) || SHARED_WITHOUT_TOPIC.includes(name);
+    if (!value || !isShared || WITHOUT_EFFECT_ON_DATA.includes(name)) return [];
+    const isOverridden = raw.some((token) => token.flag === flag) || (flag === 'file' && hasData);
+    return isOverridden || flags[flag] === false ? [] : [{ name, value, flag }];
+  });
+}
+
+export function describeSharedVariable({ name, value, flag }: SharedVariable, topic: string): string {
+  const own = topicVariableOf(name, topic);
+  const remedy = own === name ? '' : ` Only ${topic} commands read ${own}.`;
+  return `Using --${flag} from ${name}=${value}, which other commands read too.${remedy}`;
+}

@@ -1,0 +1,25 @@
+/** Keeps the settings file of an ensemble, which `ZKD_FILE` names for `cluster up`, out of znodes and keys. */
+import { stat } from 'node:fs/promises';
+import { ZkdError } from '../errors.js';
+import { topicVariableOf } from './flags/topic-variables.js';
+
+/** Rejects with `usage` if the file of `ZKD_FILE` has the settings of an ensemble. */
+export async function rejectSettingsFile(path: string, topic: string): Promise<void> {
+  if (!(await isSettingsFile(path))) return;
+  throw new ZkdError('usage', `ZKD_FILE names "${path}", which has the settings of an ensemble, so it is not written`, {
+    suggestions: [
+      'If the file is for the ensemble, set ZKD_CLUSTER_FILE instead of ZKD_FILE',
+      `To write this file, use --file or ${topicVariableOf('ZKD_FILE', topic)}`,
+    ],
+  });
+}
+
+async function isSettingsFile(path: string): Promise<boolean> {
+  // A pipe or /dev/stdin can be read only once.
+  const found = await stat(path).catch(() => undefined);
+  if (!found?.isFile() || path.startsWith('/dev/')) return false;
+  const { readSpecFile } = await import('../cluster/index.js');
+  const file = await readSpecFile(path).catch(() => undefined);
+  // `{}` is valid as settings, but more likely to be data.
+  return file !== undefined && (file.name !== undefined || Object.keys(file.given).length > 0);
+}

@@ -1,0 +1,40 @@
+/** Finds out which ensembles the addresses of a connection string belong to. Queries only the engine. */
+import { isUp, type Engine } from '../../engine/index.js';
+import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
+import { LABEL } from '../model/names.js';
+import { isKnownSchema, readRecord, type EnsembleRecord } from '../model/record.js';
+import { externalAddress, internalAddress } from './describe.js';
+import { publishedBy, reachOf, type Vantage } from './reach.js';
+
+export interface AddressOwner {
+  readonly name: string;
+  readonly isEphemeral: boolean;
+}
+
+/** Only running members count: the port of a stopped one may lead to any other server, for example through a tunnel. */
+export async function findAddressOwners(engine: Engine, servers: readonly ServerAddress[]): Promise<AddressOwner[]> {
+  const [containers, ownContainer] = await Promise.all([
+    engine.listContainers({ [LABEL.cluster]: true, [LABEL.member]: true }),
+    engine.findOwnContainer(),
+  ]);
+  const vantage = { endpoint: engine.endpoint, ownContainer };
+  const given = servers.map((server) => normalize(formatServer(server)));
+  const owners = new Map<string, AddressOwner>();
+  for (const { labels } of containers.filter(isUp)) {
+    const record = isKnownSchema(labels) ? readRecord(labels) : undefined;
+    if (!record) continue;
+    const addresses = addressesOf(vantage, record, Number(labels[LABEL.member]));
+    if (addresses.some((address) => given.includes(normalize(address))))
+      owners.set(record.cluster, { name: record.cluster, isEphemeral: record.settings.ephemeral });
+  }
+  return [...owners.values()];
+}
+
+function addressesOf(vantage: Vantage, record: EnsembleRecord, id: number): string[] {
+  const internal = internalAddress(record, id);
+  // For example, the loopback address of a remote engine's host is not the one of this machine.
+  const isReachable = reachOf(vantage, publishedBy(record.cluster, record.settings)).kind !== 'none';
+  return isReachable ? [internal, externalAddress(vantage, record, id)] : [internal];
+}
+
+const normalize = (address: string): string => address.toLowerCase().replace(/^localhost:/, '127.0.0.1:');
