@@ -112,6 +112,7 @@ async function describe(
   return {
     cluster: null,
     changed: true,
+    dryRun: true,
     plan: lines,
     outages: [],
     tookMs: up?.tookMs ?? 0,

@@ -18,3 +18,17 @@ export interface StepObserver {
   /** Reports a warning. */
   caution(text: Suggestion): void;
 }
+
+/** Returns an observer that drops each warning that it has reported before. */
+export function warnOnce(observer: StepObserver): StepObserver {
+  const reported = new Set<string>();
+  return {
+    start: (step, summary) => observer.start(step, summary),
+    end: (step, outcome, note) => observer.end(step, outcome, note),
+    update: (step, note) => observer.update(step, note),
+    caution(text) {
+      if (!reported.has(String(text))) observer.caution(text);
+      reported.add(String(text));
+    },
+  };
+}

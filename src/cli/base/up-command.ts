@@ -10,6 +10,7 @@ import {
   type UpResult,
 } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
+import { cmd, suggestsCommand, type Suggestion } from '../../runtime/text/suggestion.js';
 import { rebuildFlag } from '../flags/member.js';
 import { ClusterCommand } from './cluster-command.js';
 import { clusterArgument } from '../flags/cluster.js';
@@ -24,6 +25,21 @@ interface UpInput {
   readonly args: InferredArgs<typeof UpCommand.args>;
   readonly flags: InferredFlags<typeof UpCommand.flags & typeof UpCommand.baseFlags>;
 }
+
+/** Other commands suggest `up` or `run` with one of these flags. Here that would drop the user's other arguments. */
+const FLAGS_TO_ADD = ['--accept-data-loss', '--keep-on-failure'];
+
+const flagToAdd = (suggestion: Suggestion): string | undefined =>
+  FLAGS_TO_ADD.find((flag) => ['up', 'run'].some((verb) => suggestsCommand(suggestion, verb, flag)));
+
+/** Replaces a suggestion to repeat this command with the flag that has to be added. */
+function keepArguments(suggestion: Suggestion): Suggestion {
+  const flag = flagToAdd(suggestion);
+  return flag === undefined ? suggestion : `The same command with ${flag}`;
+}
+
+const renderPlan = (name: string, steps: readonly string[]): string[] =>
+  steps.length > 0 ? [`${name}: planned changes`, ...steps] : [`${name}: nothing to do`];
 
 export abstract class UpCommand extends ClusterCommand<UpResult> {
   static override args = clusterArgument;
@@ -68,9 +84,15 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   };
   protected abstract readonly mode: 'up' | 'run';
 
+  override catch(error: Error): Promise<void> {
+    if (!(error instanceof ZkdError) || !error.suggestions.some(flagToAdd)) return super.catch(error);
+    return super.catch(error.suggesting(error.suggestions.map(keepArguments)));
+  }
+
   protected async bringUp(parsed: UpInput): Promise<UpResult> {
     const request = await this.request(parsed, DEFAULT_CLUSTER);
-    const result = await bringUp(request, await this.acting(parsed.flags));
+    const showPlan = (steps: readonly string[]): void => this.talk(renderPlan(request.name, steps).join('\n'));
+    const result = await bringUp(request, { ...(await this.acting(parsed.flags)), showPlan });
     this.show(request, result);
     return result;
   }
@@ -110,10 +132,12 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   }
 
   protected show({ name, given }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {
-    if (!cluster) return this.print(plan.length > 0 ? plan : `${name}: nothing to do`);
+    if (!cluster) return this.print(renderPlan(name, plan));
     this.print(renderUp({ cluster, changed, outages }, this.style.stdout));
     this.next(
-      given.secure && changed ? `zkd cluster user add NAME --out DIR --cluster ${name}` : `zkd cluster status ${name}`,
+      given.secure && changed
+        ? cmd`zkd cluster user add NAME --out DIR --cluster ${name}`
+        : cmd`zkd cluster status ${name}`,
     );
   }
 }

@@ -1,47 +1,82 @@
-/** Asks the user to confirm what a change of an ensemble means. */
+/** The questions with which the user confirms what a change of an ensemble means. */
 import { ZkdError } from '../../errors.js';
-import { demandConsent, type Consent } from '../../runtime/consent.js';
+import { demandConsent, type Consent, type Question } from '../../runtime/consent.js';
 import { differences } from '../model/differences.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { withoutSessions } from '../plan/plan-security.js';
 import type { Resize } from '../plan/prepare-resize.js';
+import type { UpContext } from '../plan/up-request.js';
+
+type Confirmed = UpContext['confirmed'];
 
 const suggestions = ['The same command with --yes'];
-const meaning = (name: string, questions: readonly string[]): string =>
-  `This change of ensemble "${name}" means ${questions.join('. It also means ')}`;
 
-export async function agree(name: string, questions: readonly string[], consent: Consent): Promise<void> {
-  if (questions.length === 0) return;
-  const what = meaning(name, questions);
-  await demandConsent(consent, {
-    text: `${what}. Continue?`,
-    unasked: new ZkdError('usage', `${what}. Confirm it with --yes`, {
-      suggestions,
-      details: { cluster: name, questions },
-    }),
-    declined: new ZkdError('refused', `Ensemble "${name}" was not changed`, {
-      details: { cluster: name, override: '--yes' },
-    }),
-  });
+/** Returns the consequences that the user has not confirmed yet. */
+function unconfirmed(consequences: readonly string[], confirmed: Confirmed = []): string[] {
+  const known = confirmed.map(withoutSessions);
+  return consequences.filter((consequence) => !known.includes(withoutSessions(consequence)));
 }
 
-/** Without a terminal this is exit 12 instead of 2, because scripts rely on another size being refused. */
-export async function agreeToResize(
-  { questions, removed, result }: Resize,
-  record: EnsembleRecord,
-  consent: Consent,
-): Promise<void> {
-  if (questions.length === 0) return;
-  const [{ cluster }, { size, observers }] = [record, result.settings];
-  const what = meaning(cluster, questions);
+/** Returns the texts of a question. One that comes after the first change must not claim that nothing has changed. */
+function textsOf(
+  name: string,
+  consequences: readonly string[],
+  confirmed: Confirmed,
+): { meaning: string; declined: string } {
+  const list = consequences.join('. It also means ');
+  if (confirmed === undefined)
+    return {
+      meaning: `This change of ensemble "${name}" means ${list}`,
+      declined: `Ensemble "${name}" was not changed`,
+    };
+  return {
+    meaning: `This change of ensemble "${name}" has begun, and the rest of it means ${list}`,
+    declined: `Ensemble "${name}" was changed only in part`,
+  };
+}
+
+/** Returns the question about a change of the present members, if one is needed. */
+export function membersQuestions(name: string, consequences: readonly string[], confirmed?: Confirmed): Question[] {
+  const questions = unconfirmed(consequences, confirmed);
+  if (questions.length === 0) return [];
+  const { meaning, declined } = textsOf(name, questions, confirmed);
+  return [
+    {
+      text: `${meaning}. Continue?`,
+      unasked: new ZkdError('usage', `${meaning}. Confirm it with --yes`, {
+        suggestions,
+        details: { cluster: name, questions },
+      }),
+      declined: new ZkdError('refused', declined, { details: { cluster: name, override: '--yes' } }),
+    },
+  ];
+}
+
+/**
+ * Returns the question about a change of size, if one is needed. Without a terminal this is exit 12 instead of 2,
+ * because scripts rely on another size being refused.
+ */
+export function resizeQuestions(resize: Resize, record: EnsembleRecord, confirmed: Confirmed): Question[] {
+  const questions = unconfirmed(resize.questions, confirmed);
+  if (questions.length === 0) return [];
+  const { cluster } = record;
+  const { size, observers } = resize.result.settings;
+  const { meaning, declined } = textsOf(cluster, questions, confirmed);
   const details = {
     cluster,
-    removed: removed.map(({ id }) => id),
+    removed: resize.removed.map(({ id }) => id),
     differences: differences({ size, observers }, record),
     override: '--yes',
   };
-  await demandConsent(consent, {
-    text: `${what}. Continue?`,
-    unasked: new ZkdError('refused', `${what}. Confirm it with --yes`, { suggestions, details }),
-    declined: new ZkdError('refused', `Ensemble "${cluster}" was not changed`, { details }),
-  });
+  return [
+    {
+      text: `${meaning}. Continue?`,
+      unasked: new ZkdError('refused', `${meaning}. Confirm it with --yes`, { suggestions, details }),
+      declined: new ZkdError('refused', declined, { details }),
+    },
+  ];
+}
+
+export async function agree(name: string, consequences: readonly string[], consent: Consent): Promise<void> {
+  for (const question of membersQuestions(name, consequences)) await demandConsent(consent, question);
 }

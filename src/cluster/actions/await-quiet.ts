@@ -1,5 +1,6 @@
 /** Waits until no other zkd is working on an incomplete ensemble. */
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { rollName } from '../model/names.js';
@@ -69,7 +70,7 @@ export async function lookWhenQuiet(
   );
   if (!isDecided) {
     throw new ZkdError('conflict', `Another zkd is still creating ensemble "${name}"`, {
-      suggestions: [`zkd cluster status ${name}`],
+      suggestions: [cmd`zkd cluster status ${name}`],
       details: { cluster: name },
     });
   }

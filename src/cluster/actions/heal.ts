@@ -50,17 +50,11 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
   return { cluster: name, changed: steps.length > 0, steps, tookMs: Math.round(performance.now() - startedAt) };
 }
 
-/** For `up`, which does the rest itself. Returns the lines for its plan. */
-export async function endNetworkFault(
-  observed: ObservedEnsemble,
-  { dryRun }: { readonly dryRun: boolean },
-  context: ActionContext,
-): Promise<string[]> {
-  const cut = activeCut(observed);
-  if (!dryRun) await endCuts(context.engine, observed.cuts);
-  if (!cut) return [];
-  if (!dryRun) for (const step of await restartLooking(observed, context)) context.observer.caution(step);
-  return [`end the ${nameCut(cut)}`];
+/** Ends a fault of the network for `up`, which does the rest itself. Also removes the containers of past faults. */
+export async function endNetworkFault(observed: ObservedEnsemble, context: ActionContext): Promise<void> {
+  await endCuts(context.engine, observed.cuts);
+  if (!activeCut(observed)) return;
+  for (const step of await restartLooking(observed, context)) context.observer.caution(step);
 }
 
 /** Restarts members that have run all the time, and do not find their leader soon. Says what it has done. */

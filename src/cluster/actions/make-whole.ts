@@ -7,9 +7,9 @@ import { afterFailure, noQuorumBeforeRecreation } from '../apply/up-failure.js';
 import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
 import type { Cluster } from '../observe/describe.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { flagsBack } from '../plan/change.js';
+import { suggestUndo } from '../plan/change.js';
 import type { MembersStage } from '../plan/up-plan.js';
-import { withoutPort, type UpContext, type UpRequest } from '../plan/up-request.js';
+import { suggestContinuation, withoutPort, type UpContext, type UpRequest } from '../plan/up-request.js';
 import { awaitAnswer, awaitMembers, currentCluster, readyCluster } from './up-waits.js';
 
 export async function makeWhole(
@@ -21,8 +21,7 @@ export async function makeWhole(
   const { engine, observer, signal } = context;
   const { name, timeoutMs } = request;
   const order = plan.operations.flatMap((operation) => ('position' in operation ? [operation.member.id] : []));
-  const back = flagsBack(plan.differences);
-  const ways = [`zkd cluster up ${name}`, ...(back === '' ? [] : [`zkd cluster up ${name} ${back}`])];
+  const ways = [suggestContinuation(request), ...suggestUndo(name, plan.differences)];
   const rollingSteps = rollingStepsOf({ name, timeoutMs, verb: 'replaced', order, ways, isForced: false }, context);
   const made: Made = { containers: [], networks: [] };
   // Without the containers nothing would show a fault in the data, and it could not be cured.

@@ -3,8 +3,10 @@
  * before the others count on them, and members leave the servers' configuration before they are stopped.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Engine } from '../../engine/index.js';
+import { isUp, type Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { executeChange } from '../../runtime/change.js';
 import type { Made } from '../apply/apply-context.js';
 import { membershipOf, type MemberEntry, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -15,18 +17,27 @@ import { isServing } from '../observe/health.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { correctMembers } from '../observe/served-members.js';
 import { addressOf, PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { formatPlan } from '../plan/plan.js';
 import { prepareResize, type Resize } from '../plan/prepare-resize.js';
 import { type ResizePlan } from '../plan/resize-plan.js';
-import { sayOtherPorts, withoutPort, type UpContext, type UpRequest } from '../plan/up-request.js';
+import {
+  changeOptionsOf,
+  sayOtherPorts,
+  suggestContinuation,
+  withoutPort,
+  type UpContext,
+  type UpRequest,
+} from '../plan/up-request.js';
 import { applyPlan, takenAway } from '../apply/apply.js';
 import type { JoinWaits } from '../apply/join-member.js';
 import type { Outage } from '../apply/roll.js';
+import { rollBack, type Rollback } from '../apply/rollback.js';
 import { rollingStepsOf } from '../apply/rolling-steps.js';
 import { anotherIsChanging } from '../apply/name-reservation.js';
 import { isOutdated, refuseOutdated, saveRecord } from '../apply/save-record.js';
 import type { ServerListWaits } from '../apply/server-list.js';
 import { afterFailure, notReady } from '../apply/up-failure.js';
-import { agreeToResize } from './agree.js';
+import { resizeQuestions } from './agree.js';
 
 /** The record as if all of these were its members, to ask them for their state. */
 const withAll = (record: EnsembleRecord, members: readonly MemberEntry[]): EnsembleRecord => ({
@@ -40,7 +51,7 @@ export async function resizeAsAgreed(
   request: UpRequest,
   context: UpContext,
 ): Promise<readonly Outage[]> {
-  const { engine, confirm, ask, signal } = context;
+  const { engine, ask, signal } = context;
   const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const observed = await correctMembers(engine, await observe(engine, request.name, { details: true }), probe);
   const { record } = observed;
@@ -50,18 +61,24 @@ export async function resizeAsAgreed(
   const isAgreed =
     plan.removed.every(({ id }) => agreed.removed.some((other) => other.id === id)) &&
     (plan.restarted === undefined || agreed.restarted !== undefined);
-  await agreeToResize(plan, record, { yes: request.yes || isAgreed, confirm });
-  try {
-    return await resize({ ...request, record, observed }, plan, context);
-  } catch (error) {
-    const again = request.keepOnFailure ? undefined : withoutPort(error, context);
-    if (!again) throw error;
-    sayOtherPorts(error, context);
-    return resizeAsAgreed(plan, request, again);
-  }
+  const apply = async (): Promise<readonly Outage[]> => {
+    try {
+      return await resize({ ...request, record, observed }, plan, context);
+    } catch (error) {
+      const again = request.keepOnFailure ? undefined : withoutPort(error, context);
+      if (!again) throw error;
+      sayOtherPorts(error, context);
+      return resizeAsAgreed(plan, request, again);
+    }
+  };
+  const questions = isAgreed ? [] : resizeQuestions(plan, record, context.confirmed);
+  return executeChange(
+    { steps: formatPlan(plan), questions, preview: () => [], apply },
+    changeOptionsOf(request, context),
+  );
 }
 
-interface ResizeRequest extends Pick<UpRequest, 'name' | 'mode' | 'keepOnFailure' | 'timeoutMs'> {
+interface ResizeRequest extends UpRequest {
   /** The record before the change. */
   readonly record: EnsembleRecord;
   readonly observed: ObservedEnsemble;
@@ -73,7 +90,7 @@ async function resize(request: ResizeRequest, plan: ResizePlan, context: UpConte
   const { engine, observer, signal } = context;
   const made: Made = { containers: [], networks: [] };
   const order = plan.restarted ? [plan.restarted.id] : [];
-  const ways = [`zkd cluster up ${name}`];
+  const ways = [suggestContinuation(request)];
   const rollingSteps = rollingStepsOf({ name, timeoutMs, verb: 'restarted', order, ways, isForced: false }, context);
   const resizeWaits = waitsFor(plan, request, context);
   try {
@@ -90,10 +107,20 @@ async function resize(request: ResizeRequest, plan: ResizePlan, context: UpConte
     });
     const isOurs = plan.record.revision > record.revision && !isUnderWay(record);
     // Otherwise the next `up` finishes the change.
-    if (isOurs && !made.isKept && !request.keepOnFailure)
-      await saveRecord(engine, { ...record, revision: plan.record.revision + 1 }).catch(() => undefined);
-    throw failure;
+    if (!isOurs || made.isKept || request.keepOnFailure) throw failure;
+    throw await rollBack(failure, [restoreRecord(record, plan, engine)]);
   }
+}
+
+/** Calls off a change of the members. As long as it stays saved, any later `up` continues it. */
+function restoreRecord(record: EnsembleRecord, plan: ResizePlan, engine: Engine): Rollback {
+  const { size, observers } = record.settings;
+  const undo = cmd`zkd cluster up ${record.cluster} --size ${size} --observers ${observers}`;
+  return {
+    description: 'cancel the saved change of the members, so the next "up" would continue it',
+    suggestions: [advice`To cancel the change: ${undo}`],
+    run: () => saveRecord(engine, { ...record, revision: plan.record.revision + 1 }),
+  };
 }
 
 /**
@@ -114,14 +141,30 @@ async function resolveConflict(
     isDeepStrictEqual(membership, later?.membership),
   );
   if (!later || isAsPlanned) return anotherIsChanging(name, error);
-  // The engine refuses to remove one that the other zkd has started.
-  await Promise.allSettled(made.containers.map((id) => engine.removeContainer(id, { anonymousVolumes: true })));
-  return new ZkdError('conflict', `Another zkd has changed the members of ensemble "${name}" meanwhile`, {
+  const conflict = new ZkdError('conflict', `Another zkd has changed the members of ensemble "${name}" meanwhile`, {
     cause: error,
-    suggestions: [`zkd cluster status ${name}`],
+    suggestions: [cmd`zkd cluster status ${name}`],
     details: { cluster: name },
   });
+  return rollBack(
+    conflict,
+    made.containers.map((id) => removeUnstarted(id, engine)),
+  );
 }
+
+const removeUnstarted = (id: string, engine: Engine): Rollback => ({
+  description: `remove container ${id.slice(0, 12)}`,
+  suggestions: [cmd`docker rm --volumes ${id.slice(0, 12)}`],
+  async run() {
+    try {
+      await engine.removeContainer(id, { anonymousVolumes: true });
+    } catch (error) {
+      // The engine refuses to remove one that the other zkd has started.
+      const container = await engine.findContainer(id);
+      if (container && !isUp(container)) throw error;
+    }
+  },
+});
 
 const isUnderWay = (record: EnsembleRecord): boolean => {
   const { joining, leaving } = membershipOf(record);

@@ -1,17 +1,23 @@
 /** `up` and `run`: observe the ensemble, plan the changes, have them confirmed, apply them, and wait. */
+import { isDeepStrictEqual } from 'node:util';
 import { hasReason } from '../../errors.js';
-import { planUp, type Stage } from '../plan/up-plan.js';
-import { agree, agreeToResize } from './agree.js';
-import { lookWhenQuiet } from './await-quiet.js';
-import { type Cluster } from '../observe/describe.js';
-import { refuseUnreachableChange } from '../plan/make-plan.js';
-import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
+import { executeChange } from '../../runtime/change.js';
+import type { Question } from '../../runtime/consent.js';
+import { warnOnce } from '../../runtime/step-observer.js';
+import { anotherIsChanging } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
 import { setAsideUnfit } from '../apply/unfit-data.js';
-import { sayOtherPorts, withoutPort, type UpContext, type UpRequest } from '../plan/up-request.js';
+import { type Cluster } from '../observe/describe.js';
+import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { correctMembers } from '../observe/served-members.js';
 import { PROBE_TIMEOUT_MS } from '../observe/view.js';
+import { refuseUnreachableChange } from '../plan/make-plan.js';
+import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
+import { formatPreparation, planPreparation, stateAfter, type Preparation } from '../plan/preparation.js';
+import { planUp, type Stage, type UpPlan } from '../plan/up-plan.js';
+import { changeOptionsOf, sayOtherPorts, withoutPort, type UpContext, type UpRequest } from '../plan/up-request.js';
+import { membersQuestions, resizeQuestions } from './agree.js';
+import { lookWhenQuiet } from './await-quiet.js';
 import { endNetworkFault } from './heal.js';
 import { makeWhole } from './make-whole.js';
 import { resizeAsAgreed } from './resize.js';
@@ -20,6 +26,7 @@ import { awaitMembers, currentCluster, readyCluster } from './up-waits.js';
 export interface UpResult {
   readonly cluster: Cluster | null;
   readonly changed: boolean;
+  readonly dryRun: boolean;
   readonly plan: readonly string[];
   /** How long each healthy member was unavailable while it was replaced. */
   readonly outages: readonly Outage[];
@@ -35,10 +42,12 @@ const RESERVATION_ATTEMPTS = 5;
  */
 export async function bringUp(request: UpRequest, context: UpContext): Promise<UpResult> {
   const startedAt = performance.now();
+  // The plan may be made more than once.
+  const observer = warnOnce(context.observer);
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const result = await bringUpOnce(request, context);
-      return { ...result, tookMs: Math.round(performance.now() - startedAt) };
+      const result = await bringUpOnce(request, { ...context, observer });
+      return { ...result, dryRun: request.dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
       // Another zkd is working on the same name: start again from the new state. `run` and a restore must create a new
       // ensemble, so they fail.
@@ -48,63 +57,127 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
   }
 }
 
-async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Omit<UpResult, 'tookMs'>> {
-  const { observed, prepared } = await observeFit(request, context);
-  const { stages, lines, warnings } = await planUp(request, observed, context);
-  const planned = { changed: prepared.length + lines.length > 0, plan: [...prepared, ...lines] };
-  for (const warning of warnings) context.observer.caution(warning);
-  for (const stage of stages) await confirmStage(stage, request, observed, context);
-  if (request.dryRun) return { cluster: null, ...planned, outages: [] };
-  return { cluster: null, ...planned, ...(await applyStages(stages, request, observed, context)) };
+type Outcome = Omit<UpResult, 'dryRun' | 'tookMs'>;
+
+/** Observes, plans and validates without any change. The first change comes after the last question. */
+async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outcome> {
+  const observed = await observeEnsemble(request, context, { waitsUntilIdle: !request.dryRun && !context.data });
+  const preparation = await planPreparation(request, observed, context);
+  const expected = stateAfter(preparation, observed);
+  const plan = await planStages(request, expected, context);
+  const prepared = formatPreparation(preparation);
+  const steps = [...prepared, ...plan.lines];
+  const questions = questionsOf(plan, request, expected, context);
+  const preview = (): Outcome => {
+    for (const consequence of consequencesOf(plan))
+      context.observer.caution(`this change of ensemble "${request.name}" means ${consequence}. It needs --yes`);
+    return { cluster: null, changed: steps.length > 0, plan: steps, outages: [] };
+  };
+  const apply = async (): Promise<Outcome> => {
+    const begun = withConfirmed(context, consequencesOf(plan));
+    const mayBeStale = prepared.length > 0 && questions.length > 0 && !request.yes;
+    const current = mayBeStale ? await observeAfterPrompt(preparation, request, context) : observed;
+    if (request.mode === 'up') await endNetworkFault(current, context);
+    if (prepared.length === 0) return applyStages(plan, request, observed, begun);
+    await setAsideUnfit(preparation, request, current, context);
+    const rest = await continueAfterPreparation(plan, request, begun);
+    return { ...rest, changed: true, plan: [...prepared, ...rest.plan] };
+  };
+  return executeChange({ steps, questions, preview, apply }, changeOptionsOf(request, context));
 }
 
-/** Observes the ensemble when no other zkd changes it. Ends a fault, and sets aside data that is unfit for a start. */
-async function observeFit(request: UpRequest, context: UpContext) {
-  const { engine, observer, signal, ask, data } = context;
-  const { name, timeoutMs, given, dryRun } = request;
-  const look = () => observe(engine, name, given.network ? { networkName: given.network } : {});
-  const correct = (found: ObservedEnsemble) =>
-    correctMembers(engine, found, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const first = await (dryRun || data ? look() : lookWhenQuiet(look, { name, timeoutMs, observer, signal }));
-  const ended = request.mode === 'up' ? await endNetworkFault(first, request, context) : [];
-  const before = await correct(ended.length > 0 ? await look() : first);
-  if (!data) refuseUnfinishedRestore(before);
-  const setAside = await setAsideUnfit(request, before, context);
-  return { observed: setAside.length > 0 ? await correct(await look()) : before, prepared: [...ended, ...setAside] };
+/** Observes the ensemble, and corrects its members by what the servers say. */
+async function observeEnsemble(
+  { name, timeoutMs, given }: UpRequest,
+  { engine, observer, signal, ask, data }: UpContext,
+  { waitsUntilIdle = false } = {},
+): Promise<ObservedEnsemble> {
+  const look = (): Promise<ObservedEnsemble> =>
+    observe(engine, name, given.network ? { networkName: given.network } : {});
+  const found = await (waitsUntilIdle ? lookWhenQuiet(look, { name, timeoutMs, observer, signal }) : look());
+  if (!data) refuseUnfinishedRestore(found);
+  return correctMembers(engine, found, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
 }
 
-async function confirmStage(
-  stage: Stage,
-  { name, yes, dryRun }: UpRequest,
-  { record, ownContainer }: ObservedEnsemble,
-  { engine, observer, confirm }: UpContext,
-): Promise<void> {
-  if (!('plan' in stage)) return;
-  const { questions } = stage.plan;
-  if (dryRun) for (const question of questions) observer.caution(`this change means ${question}. It needs --yes`);
-  else if (stage.kind === 'members') {
-    if (record)
-      refuseUnreachableChange({ name, wait: stage.awaited !== undefined }, stage.plan, {
-        endpoint: engine.endpoint,
-        ownContainer,
-      });
-    await agree(name, questions, { yes, confirm });
-  } else if (record) await agreeToResize(stage.plan, record, { yes, confirm });
+/** Plans the stages after the preparation, prints the warnings, and rejects a plan that zkd could not verify. */
+async function planStages(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
+  const plan = await planUp(request, observed, context);
+  for (const warning of plan.warnings) context.observer.caution(warning);
+  const [first] = plan.stages;
+  const vantage = { endpoint: context.engine.endpoint, ownContainer: observed.ownContainer };
+  if (observed.record)
+    refuseUnreachableChange({ name: request.name, wait: first.awaited !== undefined }, first.plan, vantage);
+  return plan;
 }
 
-type Applied = Partial<UpResult> & Pick<UpResult, 'outages'>;
+const consequencesOf = ({ stages }: UpPlan): string[] =>
+  stages.flatMap((stage) => ('plan' in stage ? stage.plan.questions : []));
+
+const withConfirmed = (context: UpContext, consequences: readonly string[]): UpContext => ({
+  ...context,
+  confirmed: [...(context.confirmed ?? []), ...consequences],
+});
+
+function questionsOf(
+  { stages }: UpPlan,
+  { name }: UpRequest,
+  { record }: ObservedEnsemble,
+  { confirmed }: UpContext,
+): Question[] {
+  return stages.flatMap((stage) => {
+    if (stage.kind === 'members') return membersQuestions(name, stage.plan.questions, confirmed);
+    return stage.kind === 'resize' && record ? resizeQuestions(stage.plan, record, confirmed) : [];
+  });
+}
+
+/** Checks the preparation again after a prompt, which may have been open for long. If it differs, `up` starts again. */
+async function observeAfterPrompt(
+  shown: Preparation,
+  request: UpRequest,
+  context: UpContext,
+): Promise<ObservedEnsemble> {
+  const observed = await observeEnsemble(request, context);
+  const current = await planPreparation(request, observed, context);
+  if (!isDeepStrictEqual(current, shown)) throw anotherIsChanging(request.name);
+  return observed;
+}
+
+/** Plans the other stages again from the real state. Asks only about consequences that were not confirmed. */
+async function continueAfterPreparation(shown: UpPlan, request: UpRequest, context: UpContext): Promise<Outcome> {
+  const observed = await observeEnsemble(request, context);
+  const plannedImage = observed.record && shown.stages[0].plan.record.image;
+  const plan = await planStages(request, observed, { ...context, plannedImage });
+  return executeChange(
+    {
+      steps: plan.lines,
+      questions: questionsOf(plan, request, observed, context),
+      preview: () => outcomeOf(plan),
+      apply: () => applyStages(plan, request, observed, withConfirmed(context, consequencesOf(plan))),
+    },
+    changeOptionsOf(request, context),
+  );
+}
+
+const outcomeOf = ({ lines }: UpPlan): Outcome => ({
+  cluster: null,
+  changed: lines.length > 0,
+  plan: lines,
+  outages: [],
+});
+
+type Applied = Partial<Outcome> & Pick<Outcome, 'outages'>;
 
 async function applyStages(
-  stages: readonly Stage[],
+  plan: UpPlan,
   request: UpRequest,
   observed: ObservedEnsemble,
   context: UpContext,
-): Promise<Applied> {
-  let applied: Applied = { outages: [] };
-  for (const stage of stages) {
+): Promise<Outcome> {
+  let outcome = outcomeOf(plan);
+  for (const stage of plan.stages) {
     try {
       const { cluster = null, outages } = await applyStage(stage, request, observed, context);
-      applied = { cluster, outages: [...applied.outages, ...outages] };
+      outcome = { ...outcome, cluster, outages: [...outcome.outages, ...outages] };
     } catch (error) {
       const withOtherPorts = stage.kind === 'members' && stage.isMovable && withoutPort(error, context);
       if (!withOtherPorts) throw error;
@@ -113,7 +186,7 @@ async function applyStages(
     }
   }
   await Promise.all((observed.restore?.volumes ?? []).map((volume) => context.engine.removeVolume(volume.name)));
-  return applied;
+  return outcome;
 }
 
 async function applyStage(
@@ -129,7 +202,7 @@ async function applyStage(
     case 'resize':
       return { outages: await resizeAsAgreed(stage.plan, request, context) };
     case 'plan-again':
-      return bringUpOnce(stage.request, { ...context, data: undefined });
+      return bringUpOnce(stage.request, { ...withConfirmed(context, stage.implied), data: undefined });
     case 'wait': {
       if (!stage.awaited) return { cluster: await currentCluster(request.name, context), outages: [] };
       const result = await awaitMembers(request, context, {

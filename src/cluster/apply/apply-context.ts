@@ -48,8 +48,6 @@ export interface DataWaits {
 export interface ApplyContext extends ApplyRequest {
   readonly made: Made;
   readonly placement: Placement;
-  /** Prints a warning, unless another member has already caused the same one. */
-  readonly warnOnce: (text: string) => void;
 }
 
 /** State shared by all operations of one run. */

@@ -3,12 +3,15 @@
  * removed after a failure.
  */
 import { hasReason, ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { Lazy } from '../../runtime/async/lazy.js';
+import { warnOnce } from '../../runtime/step-observer.js';
 import { placementOf } from '../placement/placement-of.js';
 import type { ApplyContext, ApplyRequest } from './apply-context.js';
 import { anotherIsChanging, isTakenOver } from './name-reservation.js';
 import { checkImageConf } from './check-image-conf.js';
 import { createNetwork } from './create-network.js';
+import { hasFailedRollback } from './rollback.js';
 import { runOperation } from './run-operation.js';
 import { formatOperation, type Operation } from '../plan/operations.js';
 import { ReadAhead } from './read-ahead.js';
@@ -24,12 +27,8 @@ const CONFIGURING: readonly Operation['kind'][] = ['configure-member', 'roll-mem
  */
 export async function applyPlan(request: ApplyRequest): Promise<void> {
   const placement = placementOf(request.engine, request.plan.record.settings);
-  const warned = new Set<string>();
-  const warnOnce = (text: string): void => {
-    if (!warned.has(text)) request.observer.caution(text);
-    warned.add(text);
-  };
-  const context = { ...request, placement, warnOnce, made: request.made ?? { containers: [], networks: [] } };
+  const observer = warnOnce(request.observer);
+  const context = { ...request, placement, observer, made: request.made ?? { containers: [], networks: [] } };
   const { plan, observed, engine, signal } = context;
   const toReplace = new Set(
     plan.operations.flatMap((operation) => (operation.kind === 'replace-member' ? [operation.member.id] : [])),
@@ -87,7 +86,7 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
 
 /** Explains why a container has disappeared: another zkd took over the ensemble, or someone is removing it. */
 async function whyGone(error: unknown, { engine, plan, observed, made }: ApplyContext): Promise<unknown> {
-  if (!hasReason(error, 'no-such-container')) return error;
+  if (!hasReason(error, 'no-such-container') || hasFailedRollback(error)) return error;
   return (await isTakenOver(engine, plan.record, { observed, made: made.containers }))
     ? anotherIsChanging(plan.record.cluster, error)
     : takenAway(plan.record.cluster, error);
@@ -97,7 +96,7 @@ async function whyGone(error: unknown, { engine, plan, observed, made }: ApplyCo
 export function takenAway(name: string, cause?: unknown): ZkdError {
   return new ZkdError('conflict', `Somebody else, perhaps another zkd, is removing containers of ensemble "${name}"`, {
     cause,
-    suggestions: [`zkd cluster ps ${name}`, `zkd cluster up ${name}`],
+    suggestions: [cmd`zkd cluster ps ${name}`, 'The same command again, when the removal has finished'],
     details: { cluster: name },
   });
 }

@@ -5,13 +5,13 @@ import { variableWarnings } from '../model/image-layout.js';
 import type { ApplyContext } from './apply-context.js';
 
 /** Reads the image's /conf and warns about it. The members are configured from the same reading. */
-export async function checkImageConf({ engine, plan, observed, warnOnce, placement }: ApplyContext): Promise<void> {
+export async function checkImageConf({ engine, plan, observed, observer, placement }: ApplyContext): Promise<void> {
   const { record } = plan;
   const [files, image] = await Promise.all([readImageConf(engine, record), engine.findImage(record.image.id)]);
   if (!files || !image) return;
   const warnings = [...imageConfWarnings(files, record), ...variableWarnings(record.image.used, image)];
-  for (const warning of warnings) warnOnce(warning);
+  for (const warning of warnings) observer.caution(warning);
   const isOtherImage = observed.record !== undefined && observed.record.image.id !== record.image.id;
   if (isOtherImage && !placement.updatesImageConf && files.size > 0)
-    warnOnce(`members on a swarm keep the files in /conf of their first image, not of ${record.image.used}`);
+    observer.caution(`members on a swarm keep the files in /conf of their first image, not of ${record.image.used}`);
 }

@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerSpec, Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { LABEL, replacementName } from '../model/names.js';
 import { createdAtOf, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -139,7 +140,7 @@ export async function isTakenOver(
 export function anotherIsChanging(name: string, cause?: unknown): ZkdError {
   return new ZkdError('conflict', `Another zkd is changing ensemble "${name}"`, {
     cause,
-    suggestions: [`zkd cluster up ${name}`],
+    suggestions: ['The same command again, when the other zkd has finished'],
     details: { reason: 'claimed', cluster: name },
   });
 }
@@ -157,7 +158,7 @@ async function nameTaken(
     `Container name "${container}" is taken by a container that does not belong to ensemble "${cluster}"`,
     {
       cause,
-      suggestions: [`docker inspect ${container}`],
+      suggestions: [cmd`docker inspect ${container}`],
       details: { reason: 'name-taken', container },
     },
   );

@@ -7,6 +7,8 @@ import { isTakenOver } from './name-reservation.js';
 import { LABEL } from '../model/names.js';
 import { SETTINGS_VOLUME } from '../model/record.js';
 
+export const LEFT_TO_ANOTHER_ZKD = 'everything (another zkd continues to use it)';
+
 type Cleaning = Required<Pick<ApplyRequest, 'engine' | 'made' | 'observed' | 'plan'>>;
 
 /**
@@ -31,7 +33,7 @@ export async function volumesMade({ engine, observed, plan }: Omit<Cleaning, 'ma
 export async function removeMade({ engine, made, observed, plan }: Cleaning): Promise<string[]> {
   const left: string[] = [];
   if (await isTakenOver(engine, plan.record, { observed, made: made.containers }).catch(() => false)) {
-    return ['everything (another zkd continues to use it)'];
+    return [LEFT_TO_ANOTHER_ZKD];
   }
   const attempt = async (name: string, work: () => Promise<void>): Promise<void> => {
     try {

@@ -5,13 +5,15 @@
  * are in sync, and the step then waits until it is in sync again.
  */
 import type { ContainerSpec, Engine } from '../../engine/index.js';
-import type { ZkdError } from '../../errors.js';
+import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { AwaitResult } from '../observe/await-ready.js';
 import type { Placement } from '../placement/placement.js';
 import { anotherIsChanging, createContainer } from './name-reservation.js';
 import { rollName } from '../model/names.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
+import { withCleanup, withRollback, type Rollback } from './rollback.js';
 import { endContainer } from './stop-container.js';
 
 /** How long a member was unavailable because it was replaced or restarted. */
@@ -69,24 +71,28 @@ export async function replaceMember(request: RollRequest, context: RollContext):
   const { step, isCareful } = await beginStep(request, context);
   const stoppedAt = performance.now();
   let configured: Promise<void> | undefined;
-  await orElse(
-    async () => {
-      await endContainer(engine, old.container, TO_ITS_END);
-      // Stopping takes time. If another zkd has removed the step's container since, do not remove the old one, or the
-      // member would have no container.
-      if (!(await engine.findContainer(step))) throw anotherIsChanging(record.cluster);
-      configured = request.configure(step);
-      const settled = configured.catch(() => undefined);
-      await engine.removeContainer(old.container.id, { anonymousVolumes: true });
-      // An update in podman 5 writes back the name that the container had when it began.
-      await settled;
-      await engine.renameContainer(step, spec.name);
+  let isOldRemoved = false;
+  const startOldContainer: Rollback = {
+    description: `start member ${request.id} again`,
+    suggestions: [cmd`zkd cluster up ${record.cluster}`],
+    async run() {
+      if (isOldRemoved) throw new ZkdError('failure', 'its container has been removed already');
+      await engine.startContainer(old.container.id);
     },
-    async () => {
-      await endStep(step, engine);
-      if (await engine.findContainer(old.container.id)) await engine.startContainer(old.container.id);
-    },
-  );
+  };
+  await withRollback(async () => {
+    await endContainer(engine, old.container, TO_ITS_END);
+    // Stopping takes time. If another zkd has removed the step's container since, do not remove the old one, or the
+    // member would have no container.
+    if (!(await engine.findContainer(step))) throw anotherIsChanging(record.cluster);
+    configured = request.configure(step);
+    const settled = configured.catch(() => undefined);
+    await engine.removeContainer(old.container.id, { anonymousVolumes: true });
+    isOldRemoved = true;
+    // An update in podman 5 writes back the name that the container had when it began.
+    await settled;
+    await engine.renameContainer(step, spec.name);
+  }, [endStep(step, context), startOldContainer]);
   return {
     containerId: step,
     outage: await startAndWait(step, { configured, stoppedAt, isCareful }, request, context),
@@ -99,16 +105,15 @@ export async function restartMember(request: RollRequest, context: RollContext):
   const { old } = request;
   const { step, isCareful } = await beginStep(request, context);
   const stoppedAt = performance.now();
-  try {
+  const restart = async (): Promise<Rolled> => {
     await endContainer(engine, old.container, TO_ITS_END);
     const { id } = old.container;
     return {
       containerId: id,
       outage: await startAndWait(id, { configured: request.configure(id), stoppedAt, isCareful }, request, context),
     };
-  } finally {
-    await endStep(step, engine).catch(() => undefined);
-  }
+  };
+  return withCleanup(restart, endStep(step, context));
 }
 
 /** The engine ends the old container and starts the new one, also if zkd has gone meanwhile. */
@@ -117,21 +122,23 @@ export async function changeInPlace(
   context: RollContext,
   change: NonNullable<Placement['changeInPlace']>,
 ): Promise<Rolled> {
-  const { engine } = context;
   const { old, spec } = request;
   const { step, isCareful } = await beginStep(request, context);
-  try {
+  const update = async (): Promise<Rolled> => {
     const stoppedAt = performance.now();
     const { id } = old.container;
     const configured = change(id, spec, context.signal);
     return { containerId: id, outage: await startAndWait(id, { configured, stoppedAt, isCareful }, request, context) };
-  } finally {
-    await endStep(step, engine).catch(() => undefined);
-  }
+  };
+  return withCleanup(update, endStep(step, context));
 }
 
-const endStep = (step: string, engine: Engine): Promise<void> =>
-  engine.removeContainer(step, { anonymousVolumes: true });
+/** Removes the container that reserves the step. */
+const endStep = (step: string, { engine, record }: RollContext): Rollback => ({
+  description: `remove container ${rollName(record.cluster)}`,
+  suggestions: [cmd`zkd cluster up ${record.cluster}`],
+  run: () => engine.removeContainer(step, { anonymousVolumes: true }),
+});
 
 interface RollingStep {
   /** The id of the container that reserves the step. */
@@ -146,19 +153,16 @@ async function beginStep(request: RollRequest, context: RollContext): Promise<Ro
   const { id, old, spec } = request;
   let isCareful = request.isHealthy;
   const step = await createContainer({ ...spec, name: rollName(record.cluster) }, { engine, record, made: [] });
-  await orElse(
-    async () => {
-      // The member may have recovered since the plan was made.
-      isCareful ||= await context.serves(id);
-      await Promise.all([request.lookAhead(), isCareful && inSync('before', id, context)]);
-      if (isCareful) await request.prepare();
-      signal.throwIfAborted();
-      const [own, its] = await Promise.all([engine.findContainer(step), engine.findContainer(old.container.id)]);
-      // Another zkd has assumed that this one is dead and taken over, or has already replaced this member.
-      if (!own || !its) throw anotherIsChanging(record.cluster);
-    },
-    () => endStep(step, engine),
-  );
+  await withRollback(async () => {
+    // The member may have recovered since the plan was made.
+    isCareful ||= await context.serves(id);
+    await Promise.all([request.lookAhead(), isCareful && inSync('before', id, context)]);
+    if (isCareful) await request.prepare();
+    signal.throwIfAborted();
+    const [own, its] = await Promise.all([engine.findContainer(step), engine.findContainer(old.container.id)]);
+    // Another zkd has assumed that this one is dead and taken over, or has already replaced this member.
+    if (!own || !its) throw anotherIsChanging(record.cluster);
+  }, [endStep(step, context)]);
   return { step, isCareful };
 }
 
@@ -189,14 +193,4 @@ async function startAndWait(
 async function inSync(when: 'before' | 'after', member: number, context: RollContext): Promise<void> {
   const result = await context.awaitAll();
   if (result.ended !== 'ready') throw context.notReady(when, member, result);
-}
-
-/** Runs `work`; if it fails, runs `putBack` and throws the first error. */
-async function orElse(work: () => Promise<void>, putBack: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    await putBack().catch(() => undefined);
-    throw error;
-  }
 }

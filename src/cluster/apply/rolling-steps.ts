@@ -1,11 +1,13 @@
 /** Defines how a roll waits for members and which errors it reports, for both replacing and restarting. */
 import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
+import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { quorumOf } from '../model/members.js';
 import { isVoter } from '../observe/member-view.js';
 import { proveMembers } from '../observe/prove.js';
 import { judge } from '../observe/readiness.js';
+import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
 import { takenAway } from './apply.js';
 import type { RollingSteps } from './roll.js';
 import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
@@ -21,7 +23,7 @@ export interface RollingStepsRequest {
   /** The ids of the members, in the order of the roll. */
   readonly order: readonly number[];
   /** Suggested commands to continue or to undo the change. */
-  readonly ways: readonly string[];
+  readonly ways: readonly Suggestion[];
   /** Restart members without waiting for the others first. */
   readonly isForced: boolean;
 }
@@ -82,7 +84,7 @@ function rollStopped(
     'timeout',
     `${what}: the command stopped there, and the remaining members were not ${verb}\n${message}`,
     {
-      suggestions: [...new Set([...suggestions, ...ways])],
+      suggestions: uniqueSuggestions([...suggestions, ...ways]),
       details: { ...details, ...progressOf(request, member, when === 'after') },
     },
   );
@@ -97,7 +99,7 @@ function notStarted(request: RollingStepsRequest, member: number, error: unknown
     `Member ${member} cannot be started after it was ${verb}: the command stopped there, and the remaining members were not ${verb}\n${messageOf(error)}`,
     {
       cause: error,
-      suggestions: [...ways, ...error.suggestions.filter((line) => !String(line).includes('--client-port auto'))],
+      suggestions: [...ways, ...error.suggestions.filter((suggestion) => suggestion !== CHOOSE_FREE_PORTS)],
       details: { ...error.details, ...progressOf(request, member, true) },
     },
   );

@@ -220,7 +220,7 @@ async function configure(
   containerId: string,
   member: WantedMember,
   isNew: boolean,
-  { placement, plan, observed, observer, warnOnce }: ApplyContext,
+  { placement, plan, observed, observer }: ApplyContext,
   secrets: Secrets,
 ): Promise<void> {
   const { members } = plan;
@@ -230,7 +230,7 @@ async function configure(
   const internalPort = own ? internalPortOf(own, member.id) : member.internalPort;
   const record = { ...plan.record, image: own?.image ?? plan.record.image };
   const request = { containerId, member: { ...member, internalPort }, members, record, secrets, isNew };
-  const edited = await placement.configure({ ...request, warn: warnOnce });
+  const edited = await placement.configure({ ...request, warn: (text) => observer.caution(text) });
   if (edited.length > 0)
     observer.caution(`the configuration of member ${member.id} was edited (${edited.join(', ')}); it is left as it is`);
 }

@@ -89,7 +89,7 @@ export async function dropClientParts(
   const refusal = await askMember(member, { action: 'add', members: [], listed, version }, context);
   if (refusal)
     throw new ZkdError('failure', `The client addresses cannot be removed from the server list: ${refusal.why}`, {
-      suggestions: [`zkd cluster up ${context.record.cluster}`],
+      suggestions: ['The same command again'],
       details: { member: member.id },
     });
 }

@@ -1,55 +1,18 @@
 /** Takes a member's data away without destroying it: the files move to a volume of their own. */
-import { createHash } from 'node:crypto';
 import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import {
-  containerName,
-  DATA_KINDS,
-  filesName,
-  OLD_FILES_LABEL,
-  TEMPORARY_LABEL,
-  volumeName,
-  volumeTarget,
-} from '../model/names.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { filesName, OLD_FILES_LABEL, TEMPORARY_LABEL, volumeName } from '../model/names.js';
 import { removeFilesContainer } from '../observe/member-files.js';
-import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { formatRemoval, type Removal } from '../plan/plan-removal.js';
 import type { UpContext } from '../plan/up-request.js';
+import { withCleanup } from './rollback.js';
 import { keepRecord } from './save-record.js';
 import { endContainer } from './stop-container.js';
 
 /** The copy ends by itself after this time, if zkd is killed. */
 const COPY_SECONDS = 3600;
-
-export interface Removal {
-  readonly id: number;
-  readonly mounts: readonly { readonly volume: string; readonly target: string }[];
-  /** The volume for the files. */
-  readonly to: string;
-  /** On a swarm the files stay in their volumes on this host, which zkd then knows under other names. */
-  readonly host: string | undefined;
-}
-
-/** Undefined if the member has no data volume. The name stays the same until that volume is gone. Pure. */
-export function planRemoval({ name, record, members, volumes }: ObservedEnsemble, id: number): Removal | undefined {
-  const mounts = DATA_KINDS.flatMap((kind) => {
-    const target = volumeTarget(kind);
-    const volume = members.get(id)?.container.volumes[target] ?? volumes.get(volumeKey(id, kind))?.name;
-    return volume === undefined ? [] : [{ volume, target }];
-  });
-  if (mounts[0]?.target !== volumeTarget('data')) return undefined;
-  const hash = createHash('sha256').update(`${mounts[0].volume} ${volumes.get(volumeKey(id, 'data'))?.createdAt}`);
-  return {
-    id,
-    mounts,
-    host: record?.hosts?.[id]?.name,
-    to: `${containerName(name, id)}-old-${hash.digest('hex').slice(0, 8)}`,
-  };
-}
-
-export const formatRemoval = ({ id, to, host }: Removal): string =>
-  host === undefined
-    ? `move the files of member ${id} to volume ${to}`
-    : `give member ${id} new volumes; its old ones stay on ${host}`;
 
 /** Afterwards the member has neither a container nor data volumes. Safe to repeat. */
 export async function setAside(removal: Removal, observed: ObservedEnsemble, context: UpContext): Promise<void> {
@@ -101,7 +64,7 @@ async function copyFiles(
       { volume: to, target: '/to' },
     ],
   });
-  try {
+  const copy = async (): Promise<void> => {
     await engine.startContainer(container);
     const { exitCode, stderr } = await engine.exec(container, {
       command: ['sh', '-c', 'cp -a /from/. /to && sync -f /to'],
@@ -110,10 +73,13 @@ async function copyFiles(
     if (exitCode === 0) return;
     const [why] = stderr.toString().split('\n');
     throw new ZkdError('failure', `Cannot keep the files of member ${id}, so they stay where they are: ${why}`, {
-      suggestions: ['docker system df'],
+      suggestions: [cmd`docker system df`],
       details: { cluster: name, member: id },
     });
-  } finally {
-    await engine.removeContainer(container, { force: true, anonymousVolumes: true });
-  }
+  };
+  await withCleanup(copy, {
+    description: `remove container ${filesName(name)}`,
+    run: () => engine.removeContainer(container, { force: true, anonymousVolumes: true }),
+    suggestions: [cmd`docker rm --force --volumes ${filesName(name)}`],
+  });
 }

@@ -1,15 +1,15 @@
 /** Creates the errors of a failed `up`, and cleans up after it. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { advice, cmd, suggestsCommand, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { uniqueSuggestions } from '../../runtime/text/suggestion.js';
 import { tellingLog } from '../observe/container-problems.js';
 import { curesFor } from '../observe/cures.js';
 import type { AwaitResult } from '../observe/await-ready.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';
 import type { Made } from './apply-context.js';
-import { removeMade, volumesMade } from './remove-made.js';
+import { LEFT_TO_ANOTHER_ZKD, removeMade, volumesMade } from './remove-made.js';
 
 /** The parts of the request that are needed to handle a failure. */
 interface FailedRequest {
@@ -27,7 +27,7 @@ export function notReady(
   name: string,
   timeoutMs: number,
   { readiness, ensemble, ended }: AwaitResult,
-  first: readonly string[] = [],
+  first: readonly Suggestion[] = [],
 ): ZkdError {
   const why = ended === 'hopeless' ? 'cannot become ready' : `is not ready within ${formatDurationMs(timeoutMs)}`;
   const members = readiness.causes.map(({ member, cause }) => {
@@ -50,7 +50,7 @@ export function noQuorumBeforeRecreation(name: string, ids: readonly number[], {
     'refused',
     `Members ${ids.join(', ')} of ensemble "${name}" do not get in sync, so the voting member without data cannot be recreated: it could outvote the members that have acknowledged writes`,
     {
-      suggestions: [`zkd cluster status ${name}`, `zkd cluster up ${name} --accept-data-loss`],
+      suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster up ${name} --accept-data-loss`],
       details: { override: '--accept-data-loss', causes: readiness.causes },
     },
   );
@@ -77,27 +77,41 @@ export async function afterFailure(
   const left = request.keepOnFailure
     ? ['everything this run made (--keep-on-failure)']
     : await removeMade({ engine, made, observed, plan });
-  if (!(error instanceof ZkdError))
-    return new ZkdError('failure', messageOf(error), { cause: error, details: { left } });
   const rest = left.length > 0 ? `\nLeft behind: ${left.join(', ')}` : '\nEverything that was created has been removed';
+  const cleanup = request.keepOnFailure || left.length === 0 ? [] : suggestCleanup(request.name, left, plan.isCreation);
+  if (!(error instanceof ZkdError))
+    return new ZkdError('failure', messageOf(error) + rest, { cause: error, suggestions: cleanup, details: { left } });
   // A removed ensemble has no members to look at or to cure.
   const still =
     request.keepOnFailure || !plan.isCreation
       ? error.suggestions
-      : error.suggestions.filter(
-          (line) => !/^zkd cluster (status|logs|restart|rescue|restore)|--rebuild/.test(String(line)),
-        );
+      : error.suggestions.filter((suggestion) => !needsMembers(suggestion));
   const keep =
     error.code === 'timeout' && !request.keepOnFailure
-      ? [`zkd cluster ${request.mode} ${request.name} --keep-on-failure`]
+      ? [cmd`zkd cluster ${request.mode} ${request.name} --keep-on-failure`]
       : [];
-  const suggestions = [...keep, ...still];
+  const suggestions = uniqueSuggestions([...cleanup, ...keep, ...still]);
   return new ZkdError(error.code, error.message + rest, {
     cause: error.cause,
     suggestions,
     details: { ...error.details, left },
   });
 }
+
+/** Suggests what to do about resources that could not be removed. Only a new ensemble has no data to lose. */
+function suggestCleanup(name: string, left: readonly string[], isCreation: boolean): Suggestion[] {
+  if (left.includes(LEFT_TO_ANOTHER_ZKD)) return [];
+  return [
+    isCreation
+      ? advice`To remove what is left: ${cmd`zkd cluster down ${name} --volumes`}`
+      : cmd`zkd cluster ps ${name}`,
+  ];
+}
+
+const needsMembers = (suggestion: Suggestion): boolean =>
+  ['status', 'logs', 'restart', 'rescue', 'restore', '--rebuild'].some((word) =>
+    suggestsCommand(suggestion, 'cluster', word),
+  );
 
 /** Whether the failed creation has left volumes. Does not query an engine that is unreachable. */
 async function hasMadeVolumes(error: unknown, context: Parameters<typeof volumesMade>[0]): Promise<boolean> {

@@ -2,12 +2,9 @@
  * Removes secrets from data that is shown or exported: values of keys that look secret, and known secrets anywhere.
  * Pure.
  */
-import { SECRET_KEY } from '../model/further-settings.js';
+import { isSecretKey, SECRET_KEY } from '../model/further-settings.js';
 
 export const REDACTED = '<redacted>';
-
-/** The digest counts as a secret because it allows offline guessing. */
-const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
 
 /**
  * Matches `name=value` and `name: value` in any text, such as JVM flags. The match starts at the word that indicates a

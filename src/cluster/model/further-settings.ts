@@ -28,6 +28,9 @@ export const javaProperties = (set: Readonly<Record<string, string>>): string[] 
  */
 export const SECRET_KEY = /(password|passwd|secret|credential|token)(?!s?path)/i;
 
+/** The digest counts as a secret because it allows offline guessing. */
+export const isSecretKey = (key: string): boolean => SECRET_KEY.test(key) || /superDigest/i.test(key);
+
 /**
  * Parses one `key=value` for zoo.cfg. Rejects keys managed by zkd, keys of secrets, and values with line breaks with
  * `usage`. Errors never repeat the value or anything else after the key, because it may be a mistyped secret.

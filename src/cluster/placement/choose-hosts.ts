@@ -1,6 +1,7 @@
 /** Chooses hosts of a Docker Swarm for new members: one host each, so that no host takes two of them away. Pure. */
 import { isAway, type SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { compareText } from '../../runtime/text/compare-text.js';
 import type { Hosts, MemberHost, Ports } from '../model/members.js';
 
@@ -90,7 +91,7 @@ function refuseTwins(all: readonly SwarmHost[]): void {
     'refused',
     `Two hosts of the swarm are called "${twin.name}": members find each other by this name`,
     {
-      suggestions: ['docker node ls', `On one of them: hostnamectl set-hostname NAME, then restart its engine`],
+      suggestions: [cmd`docker node ls`, `On one of them: hostnamectl set-hostname NAME, then restart its engine`],
       details: { host: twin.name },
     },
   );
@@ -116,8 +117,8 @@ function tooFew(
     `${members} of ensemble "${name}" need${count > 1 ? '' : 's'} a host each, and ${free.length} of the swarm ${free.length === 1 ? 'is' : 'are'} free: ${words.join(', ')}`,
     {
       suggestions: [
-        'docker node ls',
-        isNew ? `zkd cluster up ${name} --swarm --size ${size}` : 'docker swarm join-token worker',
+        cmd`docker node ls`,
+        isNew ? `The same command with --size ${size}` : cmd`docker swarm join-token worker`,
       ],
       details: { cluster: name, needed: count, free: free.map((host) => host.name) },
     },

@@ -130,7 +130,7 @@ const MAX_PORT = 65_535;
 const NONE: RefusedPorts = new Set();
 
 const noPorts = (message: string): ZkdError =>
-  new ZkdError('conflict', message, { suggestions: ['zkd cluster up --client-port PORT'] });
+  new ZkdError('conflict', message, { suggestions: ['The same command with --client-port PORT'] });
 
 /**
  * Chooses the ports of a new ensemble. `wanted` is what the user gave: a number is used as the first port, or rejected

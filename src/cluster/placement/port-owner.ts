@@ -36,6 +36,9 @@ async function findPortOwner(engine: Engine, address: string, port: number): Pro
   }
 }
 
+/** The suggestion for an ensemble that has no ports yet. */
+export const CHOOSE_FREE_PORTS = 'The same command with --client-port auto';
+
 /**
  * Creates the error for a port that is taken, with the container or process that uses it. `existing` is the ensemble
  * that needs the port, if it has run with it before.
@@ -47,7 +50,7 @@ export async function explainPortTaken(
   { cause, existing }: { readonly cause?: unknown; readonly existing?: EnsembleRecord | undefined } = {},
 ): Promise<ZkdError> {
   const { name, container } = await findPortOwner(engine, address, port);
-  const ways = existing ? waysToRun(existing, container) : ['The same command with --client-port auto'];
+  const ways = existing ? waysToRun(existing, container) : [CHOOSE_FREE_PORTS];
   return new ZkdError('conflict', `Port ${address}:${port} is taken${name ? ` by ${name}` : ''}`, {
     cause,
     suggestions: name?.endsWith(NO_CONTAINER) ? ['sudo systemctl restart docker'] : ways,

@@ -1,6 +1,7 @@
 /** Records in which an ensemble begins again with one member, from which the others get their data. Pure. */
 import type { SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { membershipOf, wantedMember, type MemberEntry } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { howToGiveUp, successorsOf } from '../observe/lost-hosts.js';
@@ -48,12 +49,13 @@ export function aroundOne(
 }
 
 /** Warns if members were left out. */
-export function shrinkWarnings(before: EnsembleRecord, after: EnsembleRecord): string[] {
+export function shrinkWarnings(before: EnsembleRecord, after: EnsembleRecord): Suggestion[] {
   const [had, has] = [allOf(before), allOf(after)];
   const size = had.filter(({ role }) => role === 'participant').length;
-  const grow = `zkd cluster up ${before.cluster} --size ${size}${had.length > size ? ` --observers ${had.length - size}` : ''}`;
+  const observers = had.length > size ? ['--observers', had.length - size] : [];
+  const grow = cmd`zkd cluster up ${before.cluster} --size ${size} ${observers}`;
   return has.length < had.length
-    ? [`the swarm has hosts for ${has.length} of ${had.length} members. Add hosts, then: ${grow}`]
+    ? [advice`the swarm has hosts for ${has.length} of ${had.length} members. Add hosts, then: ${grow}`]
     : [];
 }
 
@@ -65,7 +67,7 @@ export function demandHosts(record: EnsembleRecord, hosts: readonly SwarmHost[])
   if (unfit.length === 0) return;
   const states = unfit.map(({ name, obstacle }) => `${name} is ${obstacle}`).join(', ');
   throw new ZkdError('refused', `Members of ensemble "${record.cluster}" may come back with their data: ${states}`, {
-    suggestions: ['docker node ls', ...howToGiveUp({ record, hosts })],
+    suggestions: [cmd`docker node ls`, ...howToGiveUp({ record, hosts })],
     details: { cluster: record.cluster, hosts: unfit.map(({ name }) => name) },
   });
 }

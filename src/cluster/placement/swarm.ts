@@ -1,6 +1,7 @@
 /** Members as services of a Docker Swarm, each on a host of its own (docs/adr/0023). */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { credentialFrom, keysFrom } from '../member/secrets.js';
 import { formatKeys, keysSecretName } from '../model/keys.js';
 import { firstPort } from '../model/members.js';
@@ -37,7 +38,7 @@ export const onSwarm = (engine: Engine): Placement => ({
   checkNetwork({ name, driver }) {
     if (driver === 'overlay') return;
     throw new ZkdError('refused', `Network "${name}" connects containers of one host only`, {
-      suggestions: ['docker network create --driver overlay --attachable NAME'],
+      suggestions: [cmd`docker network create --driver overlay --attachable NAME`],
       details: { network: name },
     });
   },

@@ -4,9 +4,10 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasAlias } from '../model/alias.js';
 import type { SettingDifference } from '../model/differences.js';
+import { isSecretKey } from '../model/further-settings.js';
 import { ignoredByFirstRelease, isOfFirstRelease } from '../model/ignored-settings.js';
 import { internalPortOf, membershipOf, type WantedMember } from '../model/members.js';
 import type { Security } from '../model/security.js';
@@ -33,7 +34,7 @@ export function refuseFixed(name: string, found: readonly SettingDifference[]): 
     'refused',
     `Some settings of ensemble "${name}" cannot be changed after it has been created: ${words}`,
     {
-      suggestions: [`zkd cluster up ${name}`],
+      suggestions: [`The same command without these settings: ${fixed.map(({ setting }) => setting).join(', ')}`],
       details: { cluster: name, differences: fixed },
     },
   );
@@ -153,17 +154,26 @@ export function outdatedMembers(
 }
 
 /**
- * Returns the flags that undo a change, for the error message of a roll that stopped. Empty if the image or security
- * was changed too, or if the ensemble gets its first alias.
+ * Suggests how to undo a change, for the error of a roll that stopped. Returns nothing if the image or security was
+ * changed too, or if the ensemble gets its first alias.
  */
-export function flagsBack(found: readonly SettingDifference[]): string {
-  if (found.some(({ setting }) => [SETTINGS.image.flag, SETTINGS.secure.flag].includes(setting))) return '';
-  if (found.some(({ setting, is }) => setting === SETTINGS.alias.flag && is === 'none')) return '';
-  return found
-    .map(({ setting, is }) => {
-      const [flag = '', key] = setting.split(' ');
-      if (key === undefined) return `--${flag} ${is.startsWith('heap +') ? 'none' : asShellWord(is)}`;
-      return `--${flag} ${asShellWord(`${key}=${is === 'none' ? '' : is}`)}`;
-    })
-    .join(' ');
+export function suggestUndo(name: string, found: readonly SettingDifference[]): Suggestion[] {
+  if (found.length === 0) return [];
+  if (found.some(({ setting }) => [SETTINGS.image.flag, SETTINGS.secure.flag].includes(setting))) return [];
+  if (found.some(({ setting, is }) => setting === SETTINGS.alias.flag && is === 'none')) return [];
+  const command = cmd`zkd cluster up ${name} ${found.filter((one) => !mayBeSecret(one)).flatMap(undoFlags)}`;
+  const hidden = found.filter(mayBeSecret).map(({ setting }) => `--${setting}`);
+  if (hidden.length === 0) return [command];
+  return [advice`To undo the change, add the previous value of ${hidden.join(' and ')} to: ${command}`];
+}
+
+/** Whether the previous value of a setting may contain a secret. */
+function mayBeSecret({ setting, is }: SettingDifference): boolean {
+  return is !== 'none' && (setting === SETTINGS.javaOptions.flag || isSecretKey(setting));
+}
+
+function undoFlags({ setting, is }: SettingDifference): string[] {
+  const [flag = '', key] = setting.split(' ');
+  if (key === undefined) return [`--${flag}`, is.startsWith('heap +') ? 'none' : is];
+  return [`--${flag}`, `${key}=${is === 'none' ? '' : is}`];
 }

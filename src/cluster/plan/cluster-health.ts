@@ -5,7 +5,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import type { ClusterHealth } from './plan-roll.js';
 import { judge, type ReadinessResult } from '../observe/readiness.js';
 import { isElecting, viewAfterElection } from '../observe/await-election.js';
-import { PROBE_TIMEOUT_MS, type EnsembleView } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 
 /**
@@ -27,6 +27,17 @@ export async function readClusterHealth(
     ? await viewAfterElection(engine, seen.observed, { ...options, timeoutMs: PROBE_TIMEOUT_MS, observer })
     : seen;
   return { view: ensemble, health: healthOf(judge(ensemble.members)) };
+}
+
+/** Predicts the health after a fault of the network has been ended: every member that runs will be in sync again. */
+export async function predictHealthAfterFault(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  { ask, signal }: Pick<AwaitOptions, 'signal' | 'ask'>,
+): Promise<{ readonly health: ClusterHealth; readonly view: EnsembleView }> {
+  const view = await viewMembers(engine, observed, { ask, signal, timeoutMs: PROBE_TIMEOUT_MS });
+  const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
+  return { view, health: { leader: judge(view.members).leader, healthy: new Set(running.map(({ id }) => id)) } };
 }
 
 /** One that says that it serves, but is not in sync, is replaced early. A rolling step still protects it. */

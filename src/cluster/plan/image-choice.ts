@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import type { Engine, ImageSummary } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { IMAGE_VERSION_LABEL } from '../model/names.js';
@@ -63,7 +64,7 @@ export async function chooseImage(engine: Engine, request: ImageRequest): Promis
   throw new ZkdError('engine-unavailable', `Image "${wanted}" is not available: ${reasonOf(failure)}`, {
     suggestions: [
       ...(failure instanceof ZkdError ? failure.suggestions : []),
-      ...(request.suggestions ?? ['zkd cluster up --image REFERENCE']),
+      ...(request.suggestions ?? ['The same command with --image REFERENCE']),
       ...(mayFallBack && canSetupProvideImage(engine, request.pull) ? ['In a clone of zkd: bin/setup --yes'] : []),
     ],
     details: { reason: 'image-unavailable', image: wanted },

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { placementOf } from '../placement/placement-of.js';
 import { compareVersions, imageVersion, upgradeQuestions } from '../model/image-version.js';
 import { type ObservedEnsemble } from '../observe/observe.js';
+import { activeCut } from '../observe/faults.js';
 import { currentImage, findImage } from './plan-image.js';
 import { planSecurity } from './plan-security.js';
 import { needsHealth, planEnsemble, type Plan, type PlanRequest } from './plan.js';
@@ -15,7 +16,7 @@ import { settingWarning } from '../model/server-settings.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { UpContext, UpRequest } from './up-request.js';
 import { type EnsembleView } from '../observe/view.js';
-import { readClusterHealth } from './cluster-health.js';
+import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
 
 /**
  * Makes the plan for the members that the ensemble has; others join later. If some have to be replaced, checks their
@@ -34,8 +35,9 @@ export async function makePlan(wanted: UpRequest, observed: ObservedEnsemble, co
   };
   await cautionSettings(asked, context);
   if (!needsHealth(asked, observed)) return planEnsemble(asked, observed);
+  const readHealth = activeCut(observed) ? predictHealthAfterFault : readClusterHealth;
   const [{ health, view }, images] = await Promise.all([
-    readClusterHealth(engine, observed, { timeoutMs: request.timeoutMs, signal, ask, observer }),
+    readHealth(engine, observed, { timeoutMs: request.timeoutMs, signal, ask, observer }),
     Promise.all([observed.record?.image.id ?? '', asked.creation.image.id].map((id) => engine.findImage(id))),
   ]);
   const [from, to] = images.map(imageVersion);
@@ -78,7 +80,8 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
   if (foreignNetwork) placement.checkNetwork?.(foreignNetwork);
   if (record) {
     const ports = await placement.portsAfter(observed, record, given, refusedPorts);
-    const image = await placement.image(await currentImage(record, observed, context, request));
+    const image =
+      context.plannedImage ?? (await placement.image(await currentImage(record, observed, context, request)));
     return { ...base, creation: { ensemble: record.ensemble, ports, image } };
   }
   const settings = withGiven(DEFAULT_SETTINGS, given);
@@ -103,7 +106,7 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
  * the user must also give the address to publish on.
  */
 function refuseUnreachableCreation(
-  { name, given, wait, dryRun }: UpRequest,
+  { name, given, wait }: UpRequest,
   settings: Settings,
   { endpoint, ownContainer }: Vantage,
   observer: StepObserver,
@@ -111,7 +114,7 @@ function refuseUnreachableCreation(
   const reach = reachOf({ endpoint, ownContainer }, publishedBy(name, settings));
   if (reach.kind !== 'none') return;
   const isBindMissing = endpoint.remoteHost !== null && given.bind === undefined;
-  if (isBindMissing || (wait && !dryRun)) throw sayHowToReach(name, reach, { endpoint, ownContainer });
+  if (isBindMissing || wait) throw sayHowToReach(name, reach, { endpoint, ownContainer });
   observer.caution(`Its members ${outOfReach(reach)}`);
 }
 

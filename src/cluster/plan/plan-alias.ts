@@ -27,7 +27,7 @@ export function refuseAliasRemoval(before: EnsembleRecord | undefined, after: En
   throw new ZkdError(
     'refused',
     `The last alias of ensemble "${cluster}" cannot be removed, because its members keep listening on port ${ALIAS_PORT}. To free the name, replace it with another one`,
-    { suggestions: [`zkd cluster up ${cluster} --alias ${cluster}.zkd`], details: { cluster } },
+    { suggestions: [`The same command with --alias ${cluster}.zkd`], details: { cluster } },
   );
 }
 

@@ -3,6 +3,7 @@
  * Pure.
  */
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { changesServerList, type Outdated } from './change.js';
 import type { ClusterHealth } from './plan-roll.js';
 import { hasAlias } from '../model/alias.js';
@@ -15,7 +16,7 @@ import type { EnsembleRecord } from '../model/record.js';
 export function existsAlready(name: string, observed: ObservedEnsemble): ZkdError {
   const what = observed.members.size > 0 ? 'exists already' : 'exists already: its data volumes were kept';
   return new ZkdError('conflict', `Ensemble "${name}" ${what}`, {
-    suggestions: [`zkd cluster up ${name}`, `zkd cluster down ${name} --volumes`],
+    suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster down ${name} --volumes`],
     details: { cluster: name },
   });
 }
@@ -28,8 +29,8 @@ export function refuseUnfinishedRestore({ name, restore }: ObservedEnsemble): vo
     `Ensemble "${name}" is being restored from a backup, and not all members have its data`,
     {
       suggestions: [
-        `Run the same "zkd cluster restore" again: it finishes the work`,
-        `zkd cluster down ${name} --volumes`,
+        'Run the same restore command again: it finishes the work',
+        cmd`zkd cluster down ${name} --volumes`,
       ],
       details: { cluster: name, reason: 'unfinished-restore' },
     },
@@ -57,7 +58,7 @@ export function refusePortChange(
     'refused',
     `${change} only while all its members run: member${down.length > 1 ? 's' : ''} ${down.join(', ')} ${down.length > 1 ? 'do' : 'does'} not`,
     {
-      suggestions: [`zkd cluster up ${name}`, `zkd cluster status ${name}`],
+      suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster status ${name}`],
       details: { cluster: name, notRunning: down },
     },
   );
@@ -83,7 +84,7 @@ export function refuseEphemeralLoss(
     'refused',
     `Ensemble "${name}" keeps its data in its containers (--ephemeral): replacing member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} loses it`,
     {
-      suggestions: [`zkd cluster start ${name}`, `zkd cluster up ${name} --accept-data-loss`],
+      suggestions: [cmd`zkd cluster start ${name}`, cmd`zkd cluster up ${name} --accept-data-loss`],
       details: { cluster: name, members: ids, override: '--accept-data-loss' },
     },
   );
@@ -102,22 +103,22 @@ export function refuseConflicts(
   const taken = wanted.filter((volume) => observed.conflicts.volumes.includes(volume));
   if (taken.length > 0) {
     throw new ZkdError('conflict', `Volume "${taken[0]}" exists and does not belong to ensemble "${name}"`, {
-      suggestions: [`docker volume inspect ${taken[0]}`, 'zkd cluster up another-name'],
+      suggestions: [cmd`docker volume inspect ${taken}`, 'The same command with another name for the ensemble'],
       details: { volumes: taken },
     });
   }
   if (settings.network === null && observed.conflicts.networks.length > 0) {
     throw new ZkdError('conflict', `Network "${networkName(name)}" exists and does not belong to ensemble "${name}"`, {
       suggestions: [
-        `docker network inspect ${networkName(name)}`,
-        `zkd cluster up ${name} --network ${networkName(name)}`,
+        cmd`docker network inspect ${networkName(name)}`,
+        `The same command with --network ${networkName(name)}`,
       ],
       details: { networks: observed.conflicts.networks },
     });
   }
   if (settings.network !== null && observed.foreignNetwork === undefined) {
     throw new ZkdError('not-found', `Network "${settings.network}" does not exist`, {
-      suggestions: [`docker network create ${settings.network}`],
+      suggestions: [cmd`docker network create ${settings.network}`],
     });
   }
 }
@@ -139,11 +140,11 @@ export function refuseDataLoss(name: string, members: readonly WantedMember[], l
         lost.length < voters.length
           ? [
               'Restore the data volumes, or continue with the most recent data that is left:',
-              `zkd cluster rescue ${name}`,
+              cmd`zkd cluster rescue ${name}`,
               'If the data does not matter:',
-              `zkd cluster up ${name} --accept-data-loss`,
+              cmd`zkd cluster up ${name} --accept-data-loss`,
             ]
-          : ['Restore the data volumes, or start without data:', `zkd cluster up ${name} --accept-data-loss`],
+          : ['Restore the data volumes, or start without data:', cmd`zkd cluster up ${name} --accept-data-loss`],
       details: { membersWithoutData: ids, override: '--accept-data-loss' },
     },
   );

@@ -17,7 +17,7 @@ export async function findImage(
     const warning = checkLayout(reference, image);
     if (warning !== null) observer.caution(warning);
   };
-  if (dryRun) {
+  if (dryRun && pull !== 'never') {
     const wanted = given.image ?? DEFAULT_IMAGE;
     const local = await engine.findImage(wanted);
     if (local) check(wanted, local);
@@ -36,6 +36,8 @@ export async function currentImage(
   const isSame = [undefined, image.wanted, image.used].includes(request.given.image);
   if (!isSame || request.pull === 'always') return findImage(request, context);
   const isComplete = membersOf(observed).every(({ id }) => observed.members.has(id));
-  if (isComplete || request.dryRun || (await context.engine.findImage(image.id))) return image;
-  return { ...image, id: (await findImage({ ...request, given: { image: image.used } }, context)).id };
+  if (isComplete || (await context.engine.findImage(image.id))) return image;
+  const { id } = await findImage({ ...request, given: { image: image.used } }, context);
+  // A dry run does not know the id of an image that it would pull.
+  return id === '' ? image : { ...image, id };
 }

@@ -127,7 +127,12 @@ export function outageQuestions(
 ): string[] {
   const voters = members.filter(({ role }) => role === 'participant');
   const lost = taken.filter(({ member }) => member.role === 'participant' && healthy.has(member.id));
-  if (voters.length > 2 || lost.length === 0) return [];
-  const size = voters.length === 1 ? 'the only voter' : 'either of two voters';
+  return lost.length === 0 ? [] : describeOutage(voters.length);
+}
+
+/** Describes the outage that a roll causes with this number of voting members. Empty if there is none. */
+export function describeOutage(voters: number): string[] {
+  if (voters > 2) return [];
+  const size = voters === 1 ? 'the only voter' : 'either of two voters';
   return [`an outage: nothing can be read or written while ${size} is replaced`];
 }

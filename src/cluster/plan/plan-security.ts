@@ -109,6 +109,9 @@ async function closingQuestions(
   return [`that clients without a certificate are locked out, unless --allow-plain is given (sessions now: ${named})`];
 }
 
+/** Removes the list of sessions from a question. It changes all the time, and is not part of what is confirmed. */
+export const withoutSessions = (question: string): string => question.replace(/ \(sessions now: .*\)$/, '');
+
 const STEPS: Readonly<Record<TlsStep, string>> = {
   prepared: 'accept TLS',
   both: 'TLS between members',

@@ -2,6 +2,7 @@
  * Compares the requested ensemble with the observed one and plans the changes. Pure: uses no engine, clock or random
  * numbers. The plan can be formatted as text, which `--dry-run` prints and tests check.
  */
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { NetworkSummary } from '../../engine/index.js';
 import { changedRecord, changeWarnings, imageDifference, outdatedMembers, refuseFixed } from './change.js';
 import { differences, type SettingDifference } from '../model/differences.js';
@@ -43,7 +44,7 @@ export interface Plan extends OperationPlan {
   readonly differences: readonly SettingDifference[];
   /** What the user has to confirm first. */
   readonly questions: readonly string[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Suggestion[];
 }
 
 /** Makes the plan. Throws `conflict` or `refused`, before any change, if it must not be carried out. */
@@ -160,11 +161,11 @@ function newRecord({ name, given, creation, tls }: PlanRequest): EnsembleRecord 
 }
 
 /** Warns that the members will keep compose from removing a network that it has created. */
-function composeWarnings(name: string, network: NetworkSummary | undefined): string[] {
+function composeWarnings(name: string, network: NetworkSummary | undefined): Suggestion[] {
   const project = network?.labels['com.docker.compose.project'];
   if (!network || project === undefined) return [];
   return [
-    `network ${network.name} belongs to the compose project ${project}, so "docker compose down" cannot remove it until you run "zkd cluster down ${name}". To avoid that, leave out --network, and declare ${networkName(name)} as an external network of the project`,
+    advice`network ${network.name} belongs to the compose project ${project}, so "docker compose down" cannot remove it until you run "${cmd`zkd cluster down ${name}`}". To avoid that, leave out --network, and declare ${networkName(name)} as an external network of the project`,
   ];
 }
 

@@ -3,6 +3,7 @@
  * uses a recent snapshot, so two commands that affect different members at the same time do not see each other.
  */
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { quorumOf } from '../model/members.js';
 import { isVoter, type MemberView } from '../observe/member-view.js';
 import { judge } from '../observe/readiness.js';
@@ -31,13 +32,13 @@ export function findQuorumLoss({ name, members, away, command }: QuorumRisk): Zk
   const needed = quorumOf(voters.length);
   if (serving.length < needed || left.length >= needed || !serving.some((id) => away.includes(id))) return undefined;
   const ids = [...new Set(away)];
-  const flags = ids.map((id) => `--member ${id}`).join(' ');
+  const flags = ids.flatMap((id) => ['--member', id]);
   return new ZkdError(
     'refused',
     `${DOING[command]} member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} would take the quorum of ensemble "${name}" away: ` +
       `${serving.length} of ${voters.length} voting members serve, ${left.length} would be left in sync, ${needed} are needed`,
     {
-      suggestions: [`zkd cluster status ${name}`, `zkd cluster ${command} ${name} ${flags} --force`],
+      suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster ${command} ${name} ${flags} --force`],
       details: { cluster: name, members: ids, serving, needed, override: '--force' },
     },
   );

@@ -4,6 +4,7 @@
  */
 import type { Engine, SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { membershipOf, wantedMembers, type MemberEntry, type Membership, type Places } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { lostHosts } from '../observe/lost-hosts.js';
@@ -70,13 +71,13 @@ export function reinstalledHost(
 function freeHost({ cluster }: EnsembleRecord, all: readonly SwarmHost[], name: string, isTaken: boolean): SwarmHost {
   const named = all.filter((host) => host.name === name);
   const host = named.find(({ obstacle }) => obstacle === null) ?? named[0];
-  if (!host) throw new ZkdError('not-found', `The swarm has no host "${name}"`, { suggestions: ['docker node ls'] });
+  if (!host) throw new ZkdError('not-found', `The swarm has no host "${name}"`, { suggestions: [cmd`docker node ls`] });
   if (host.obstacle === null && !isTaken) return host;
   throw new ZkdError(
     'refused',
     `Host ${name} cannot take a member: ${isTaken ? 'it has one' : `it is ${host.obstacle}`}`,
     {
-      suggestions: ['docker node ls'],
+      suggestions: [cmd`docker node ls`],
       details: { cluster, host: name },
     },
   );
@@ -84,6 +85,6 @@ function freeHost({ cluster }: EnsembleRecord, all: readonly SwarmHost[], name: 
 
 const noMember = ({ cluster, hosts = {} }: EnsembleRecord, from: string): ZkdError =>
   new ZkdError('not-found', `Ensemble "${cluster}" has no member on host "${from}"`, {
-    suggestions: [`zkd cluster ps ${cluster}`],
+    suggestions: [cmd`zkd cluster ps ${cluster}`],
     details: { cluster, hosts: Object.values(hosts).map(({ name }) => name) },
   });

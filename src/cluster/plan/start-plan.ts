@@ -4,6 +4,7 @@
  */
 import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import type { WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
@@ -71,7 +72,7 @@ export function notThere(name: string, members: readonly WantedMember[], code: '
     code,
     `${what} ${listed(members)} of ensemble "${name}" ${members.length > 1 ? 'are' : 'is'} gone`,
     {
-      suggestions: [`zkd cluster up ${name}`],
+      suggestions: [cmd`zkd cluster up ${name}`],
       details: { cluster: name, members: members.map(({ id }) => id) },
     },
   );
@@ -84,7 +85,7 @@ export function notThere(name: string, members: readonly WantedMember[], code: '
 export function neverStarted(name: string, members: readonly { readonly id: number }[]): ZkdError {
   const was = members.length > 1 ? 'were' : 'was';
   return new ZkdError('refused', `${listed(members)} of ensemble "${name}" ${was} never started`.replace(/^m/, 'M'), {
-    suggestions: [`zkd cluster up ${name}`],
+    suggestions: [cmd`zkd cluster up ${name}`],
     details: { cluster: name, members: members.map(({ id }) => id) },
   });
 }
@@ -97,7 +98,7 @@ function refuseMissingNetwork(
   const isForeign = settings.network !== null;
   if (isForeign ? foreignNetwork : networks.length > 0) return;
   throw new ZkdError('not-found', `Network "${network}" of ensemble "${name}" is gone`, {
-    suggestions: [isForeign ? `docker network create ${network}` : `zkd cluster up ${name}`],
+    suggestions: [isForeign ? cmd`docker network create ${network}` : cmd`zkd cluster up ${name}`],
     details: { cluster: name, network },
   });
 }

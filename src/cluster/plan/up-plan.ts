@@ -1,4 +1,5 @@
 /** Plans all that `up` does, as stages that run one after the other. */
+import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { memberIds, membershipOf } from '../model/members.js';
 import { lostHosts } from '../observe/lost-hosts.js';
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
@@ -6,6 +7,7 @@ import { mayMove } from '../placement/one-engine.js';
 import { makePlan } from './make-plan.js';
 import type { Operation } from './operations.js';
 import { checkAliasConflicts } from './plan-alias.js';
+import { describeOutage } from './plan-roll.js';
 import { laterSteps } from './plan-security.js';
 import { formatPlan, sizeWarnings, type Plan } from './plan.js';
 import { prepareResize, type Resize } from './prepare-resize.js';
@@ -26,13 +28,18 @@ export type Stage =
   /** Members join and leave. */
   | { readonly kind: 'resize'; readonly plan: Resize }
   /** What can be planned only from the state that the stages before leave. */
-  | { readonly kind: 'plan-again'; readonly request: UpRequest }
+  | {
+      readonly kind: 'plan-again';
+      readonly request: UpRequest;
+      /** Consequences that belong to the requested change, and need no question of their own. */
+      readonly implied: readonly string[];
+    }
   | { readonly kind: 'wait'; readonly awaited: readonly number[] | undefined };
 
 export interface UpPlan {
   readonly stages: readonly [MembersStage, ...Stage[]];
   readonly lines: readonly string[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Suggestion[];
 }
 
 export async function planUp(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
@@ -44,16 +51,32 @@ export async function planUp(request: UpRequest, observed: ObservedEnsemble, con
   const wasJoining = record.security && membershipOf(record).joining.length > 0;
   if (later.length === 0 && !wasJoining) return planned;
   // Each step of a conversion begins when all members are in sync after the one before.
-  const again = { ...request, yes: true, pull: 'missing', rebuild: undefined, replaceHost: undefined } as const;
+  const resize = others.find((stage) => stage.kind === 'resize');
+  const outage = describeOutage((resize?.plan.result ?? record).settings.size);
+  const unasked = outage.filter((question) => !first.plan.questions.includes(question));
   return {
     ...planned,
     lines: [...planned.lines, ...later],
     stages: [
       { ...first, awaited: first.awaited ?? memberIds(record) },
-      ...others,
-      { kind: 'plan-again', request: again },
+      ...others.map((stage) => withQuestions(stage, unasked)),
+      { kind: 'plan-again', request: remainderOf(request), implied: outage },
     ],
   };
+}
+
+/** Returns the request without what must happen only once. */
+const remainderOf = (request: UpRequest): UpRequest => ({
+  ...request,
+  pull: 'missing',
+  rebuild: undefined,
+  replaceHost: undefined,
+});
+
+/** Adds what a new size means for later stages to the question about that size. */
+function withQuestions(stage: Stage, questions: readonly string[]): Stage {
+  if (stage.kind !== 'resize' || stage.plan.questions.length === 0) return stage;
+  return { ...stage, plan: { ...stage.plan, questions: [...stage.plan.questions, ...questions] } };
 }
 
 async function planMembers(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
@@ -99,7 +122,7 @@ function stagesAround(resize: Resize, { plan, ...stage }: MembersStage, request:
     { ...stage, plan: { ...plan, operations }, awaited },
     { kind: 'resize', plan: resize },
     operations.length < plan.operations.length
-      ? { kind: 'plan-again', request: { ...request, given, yes: true, replaceHost: undefined } }
+      ? { kind: 'plan-again', request: { ...remainderOf(request), given }, implied: [] }
       : { kind: 'wait', awaited: request.wait ? except(resize.lost, memberIds(resize.result)) : undefined },
   ];
 }

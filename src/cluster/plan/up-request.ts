@@ -1,8 +1,11 @@
 /** The request and the context of `up` and `run`. */
 import type { Engine } from '../../engine/index.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
+import type { ChangeOptions } from '../../runtime/change.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { ImageChoice } from '../model/record.js';
 import type { UserCertificate } from '../model/security.js';
 import type { PullPolicy } from './image-choice.js';
 import type { RefusedPorts } from '../placement/port-choice.js';
@@ -52,11 +55,25 @@ export interface UpContext {
   readonly signal: AbortSignal;
   /** Asks the user for confirmation; undefined if that is not possible. */
   readonly confirm?: ((message: string) => Promise<boolean>) | undefined;
+  /** Shows the plan before the first question. */
+  readonly showPlan?: ((steps: readonly string[]) => void) | undefined;
+  /** Set once `up` has begun its changes: the consequences that the user has confirmed. */
+  readonly confirmed?: readonly string[] | undefined;
+  /** Set when `up` plans again after its preparation, so that it keeps the image and does not pull twice. */
+  readonly plannedImage?: ImageChoice | undefined;
   /** Set by a restore, which has created its mark before. */
   readonly data?: MemberData | undefined;
   /** Set when zkd tries again with other ports. */
   readonly refusedPorts?: RefusedPorts;
 }
+
+export const changeOptionsOf = ({ dryRun, yes }: UpRequest, { confirm, showPlan }: UpContext): ChangeOptions => ({
+  dryRun,
+  yes,
+  confirm,
+  // The result of a dry run contains the plan, and so does the progress of a change that is confirmed already.
+  show: dryRun || yes || !confirm ? undefined : showPlan,
+});
 
 /**
  * What to try again with if the engine has refused a port that seemed free: another zkd was faster, or a program on the
@@ -68,6 +85,18 @@ export function withoutPort(error: unknown, context: UpContext): UpContext | und
   const refused = context.refusedPorts ?? new Set();
   if (typeof port !== 'number' || refused.has(port)) return undefined;
   return { ...context, refusedPorts: new Set([...refused, port]) };
+}
+
+/** Suggests the `up` that continues this one. Settings are saved first, but a change of the members is saved later. */
+export function suggestContinuation({
+  name,
+  given,
+  replaceHost,
+}: Pick<UpRequest, 'name' | 'given' | 'replaceHost'>): Suggestion {
+  if (replaceHost) return cmd`zkd cluster up ${name} --replace-host ${replaceHost.from}=${replaceHost.to}`;
+  const size = given.size === undefined ? [] : ['--size', given.size];
+  const observers = given.observers === undefined ? [] : ['--observers', given.observers];
+  return cmd`zkd cluster up ${name} ${size} ${observers}`;
 }
 
 export const sayOtherPorts = (error: unknown, { observer }: UpContext): void =>

@@ -17,7 +17,7 @@ import type { StartRequest } from '../../../src/cluster/actions/start.js';
 import type { StopRequest } from '../../../src/cluster/actions/stop.js';
 import type { WaitRequest } from '../../../src/cluster/actions/wait.js';
 import { bringUp, type UpResult } from '../../../src/cluster/actions/up.js';
-import type { UpRequest } from '../../../src/cluster/plan/up-request.js';
+import type { UpContext, UpRequest } from '../../../src/cluster/plan/up-request.js';
 import type { StepObserver } from '../../../src/runtime/step-observer.js';
 import type { Engine } from '../../../src/engine/index.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
@@ -29,7 +29,7 @@ export interface World {
   /** What was said to the observer, a line each. */
   readonly said: string[];
   readonly observer: StepObserver;
-  up(request?: Partial<UpRequest>, signal?: AbortSignal): Promise<UpResult>;
+  up(request?: Partial<UpRequest>, signal?: AbortSignal, confirm?: UpContext['confirm']): Promise<UpResult>;
   down(request?: {
     readonly name?: string;
     readonly volumes?: boolean;
@@ -77,7 +77,7 @@ export function createWorld(through: (engine: Engine) => Engine = (engine) => en
     zooKeeper,
     said,
     observer,
-    up: (request = {}, signal = never) =>
+    up: (request = {}, signal = never, confirm) =>
       bringUp(
         {
           name: 'zk',
@@ -92,7 +92,7 @@ export function createWorld(through: (engine: Engine) => Engine = (engine) => en
           yes: false,
           ...request,
         },
-        { engine: seen, ask: zooKeeper.ask, observer, signal },
+        { ...context, signal, confirm },
       ),
     down: (request = {}) =>
       takeDown({ name: 'zk', volumes: false, force: false, ...request }, { engine: seen, observer, signal: never }),

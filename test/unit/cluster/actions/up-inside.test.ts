@@ -82,7 +82,7 @@ describe('off the network of the ensemble', () => {
       suggestions: ['docker network connect zkd-zk ci', expect.any(String)],
     });
     expect(await world.inventory()).toEqual(before);
-    expect((await world.up({ dryRun: true })).plan).toHaveLength(1);
+    expect(await failureOf(world.up({ dryRun: true }))).toMatchObject({ code: 'zookeeper-unavailable' });
     expect((await world.up({ wait: false })).changed).toBe(true);
   });
 

@@ -1,0 +1,63 @@
+/** Undoes the steps of a change that has failed. A rollback that fails becomes part of the error. */
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
+
+export interface Rollback {
+  /** Starts with a verb in the imperative, such as `start member 2 again`. */
+  readonly description: string;
+  /** What the user can do if it fails. */
+  readonly suggestions: readonly Suggestion[];
+  run(): Promise<void>;
+}
+
+/** Runs the rollbacks in order, even after one has failed. Returns the error, extended by those that have failed. */
+export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): Promise<unknown> {
+  const failures: { readonly step: string; readonly error: string }[] = [];
+  const suggestions: Suggestion[] = [];
+  for (const rollback of rollbacks) {
+    try {
+      await rollback.run();
+    } catch (failure) {
+      // Somebody else has removed the container, so there is nothing to restore.
+      if (hasReason(failure, 'no-such-container')) continue;
+      failures.push({ step: rollback.description, error: messageOf(failure) });
+      suggestions.push(...rollback.suggestions);
+    }
+  }
+  if (failures.length === 0) return error;
+  const first = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error), { cause: error });
+  const lines = failures.map((failure) => `The rollback failed to ${failure.step}: ${failure.error}`);
+  const earlier: unknown = first.details['failedRollbacks'];
+  return new ZkdError(first.code, [first.message, ...lines].join('\n'), {
+    cause: first.cause,
+    suggestions: uniqueSuggestions([...suggestions, ...first.suggestions]),
+    details: { ...first.details, failedRollbacks: [earlier ?? [], failures].flat() },
+  });
+}
+
+export const hasFailedRollback = (error: unknown): boolean =>
+  error instanceof ZkdError && 'failedRollbacks' in error.details;
+
+/** Runs `work`, and the rollbacks if it fails. */
+export async function withRollback<T>(work: () => Promise<T>, rollbacks: readonly Rollback[]): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw await rollBack(error, rollbacks);
+  }
+}
+
+/** Runs `work`, and then `cleanup` in any case. A failure of the cleanup never hides one of the work. */
+export async function withCleanup<T>(work: () => Promise<T>, cleanup: Rollback): Promise<T> {
+  const result = await withRollback(work, [cleanup]);
+  try {
+    await cleanup.run();
+  } catch (error) {
+    const code = error instanceof ZkdError ? error.code : 'failure';
+    throw new ZkdError(code, `Cannot ${cleanup.description}: ${messageOf(error)}`, {
+      cause: error,
+      suggestions: cleanup.suggestions,
+    });
+  }
+  return result;
+}

@@ -1,0 +1,35 @@
+/** Plans where the files of a member go when its data is set aside. Pure. */
+import { createHash } from 'node:crypto';
+import { containerName, DATA_KINDS, volumeTarget } from '../model/names.js';
+import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
+
+export interface Removal {
+  readonly id: number;
+  readonly mounts: readonly { readonly volume: string; readonly target: string }[];
+  /** The volume for the files. */
+  readonly to: string;
+  /** On a swarm the files stay in their volumes on this host, which zkd then knows under other names. */
+  readonly host: string | undefined;
+}
+
+/** Undefined if the member has no data volume. The name stays the same until that volume is gone. Pure. */
+export function planRemoval({ name, record, members, volumes }: ObservedEnsemble, id: number): Removal | undefined {
+  const mounts = DATA_KINDS.flatMap((kind) => {
+    const target = volumeTarget(kind);
+    const volume = members.get(id)?.container.volumes[target] ?? volumes.get(volumeKey(id, kind))?.name;
+    return volume === undefined ? [] : [{ volume, target }];
+  });
+  if (mounts[0]?.target !== volumeTarget('data')) return undefined;
+  const hash = createHash('sha256').update(`${mounts[0].volume} ${volumes.get(volumeKey(id, 'data'))?.createdAt}`);
+  return {
+    id,
+    mounts,
+    host: record?.hosts?.[id]?.name,
+    to: `${containerName(name, id)}-old-${hash.digest('hex').slice(0, 8)}`,
+  };
+}
+
+export const formatRemoval = ({ id, to, host }: Removal): string =>
+  host === undefined
+    ? `move the files of member ${id} to volume ${to}`
+    : `give member ${id} new volumes; its old ones stay on ${host}`;
