@@ -45,7 +45,7 @@ describe('a lost data volume', () => {
       says: ['The data of members 1, 3', 'may lose acknowledged writes'],
     });
     expect(failure.details).toMatchObject({ membersWithoutData: [1, 3], override: '--accept-data-loss' });
-    expect(failure.suggestions.join('\n')).toContain(`zkd cluster up ${name} --accept-data-loss`);
+    expect(failure.suggestions.join('\n')).toContain('The same command with --accept-data-loss');
     expect(await belongingsOf(name)).toEqual(before);
 
     const risen = await up(name, '--accept-data-loss');

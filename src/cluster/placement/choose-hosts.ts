@@ -118,7 +118,7 @@ function tooFew(
     {
       suggestions: [
         cmd`docker node ls`,
-        isNew ? `The same command with --size ${size}` : cmd`docker swarm join-token worker`,
+        isNew ? `The same command with --size ${size} --observers 0` : cmd`docker swarm join-token worker`,
       ],
       details: { cluster: name, needed: count, free: free.map((host) => host.name) },
     },

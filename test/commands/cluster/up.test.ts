@@ -48,6 +48,7 @@ describe('cluster up', () => {
     expect(exitCode).toBe(0);
     expect(document).toEqual({
       changed: true,
+      dryRun: false,
       tookMs: expect.any(Number) as number,
       outages: [],
       plan: [
@@ -116,7 +117,8 @@ describe('cluster up', () => {
   it('prints the plan of a dry run and does nothing', async () => {
     const { stdout, exitCode } = await runCommand('cluster:up', ['--dry-run', '--size', '1'], world);
     expect(exitCode).toBe(0);
-    expect(stdout.split('\n').slice(0, 2)).toEqual([
+    expect(stdout.split('\n').slice(0, 3)).toEqual([
+      'zk: planned changes',
       'create member 1 (participant, zkd-zk-1, 127.0.0.1:2181): new',
       'create network zkd-zk',
     ]);
@@ -142,7 +144,7 @@ describe('cluster up', () => {
         code: 'refused',
         message: expect.stringContaining('subnet is none, not 172.30.0.0/24') as string,
         exitCode: 12,
-        suggestions: ['zkd cluster up zk'],
+        suggestions: ['The same command without these settings: subnet, ephemeral'],
         details: {
           cluster: 'zk',
           differences: [
@@ -152,6 +154,14 @@ describe('cluster up', () => {
         },
       },
     });
+  });
+
+  it('suggests only the flag to add, so that the other arguments are kept', async () => {
+    await world.up();
+    await world.rm({ members: [1, 2], force: true, volumes: true });
+    const { stderr } = await runCommand('cluster:up', ['--heap', '512m'], world);
+    expect(stderr).toContain('The same command with --accept-data-loss');
+    expect((await runCommand('cluster:up', ['--heap', '512m', '--accept-data-loss'], world)).exitCode).toBe(0);
   });
 
   it('tells why an ensemble does not become ready, and that what was made is gone: exit 7', async () => {

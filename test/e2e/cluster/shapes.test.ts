@@ -197,7 +197,7 @@ describe('settings', () => {
       'start member',
     ]);
     const human = await zkd(['cluster', 'up', name, '--dry-run', '--size', '1', ...AUTO]);
-    expect(human.stdout).toBe(plan.join('\n'));
+    expect(human.stdout).toBe([`${name}: planned changes`, ...plan].join('\n'));
     const four = await zkd(['cluster', 'up', name, '--dry-run', '--size', '4', ...AUTO]);
     expect(four.stderr).toContain('Warning: 4 voting members survive the loss of 1, as 3 do');
     await expectNothingLeft(name);

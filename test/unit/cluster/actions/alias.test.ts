@@ -109,7 +109,7 @@ describe('an ensemble with an alias', () => {
   it('refuses to lose its last alias, and accepts the name that it suggests instead', async () => {
     const world = await worldWith(ALIAS);
     const error = await failureOf(world.up({ given: { alias: [] }, timeoutMs }));
-    expect(error).toMatchObject({ code: 'refused', suggestions: ['zkd cluster up zk --alias zk.zkd'] });
+    expect(error).toMatchObject({ code: 'refused', suggestions: ['The same command with --alias zk.zkd'] });
     await world.up({ given: { alias: SETTINGS.alias.parse('zk.zkd') }, timeoutMs });
     expect(await namesOf(world, 'zkd-zk-1')).toEqual(['zkd-zk-1', 'zk.zkd']);
   });

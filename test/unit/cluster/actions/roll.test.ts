@@ -297,7 +297,7 @@ describe('consent', () => {
     expect(failure.message).toContain('outage');
     expect(await world.inventory()).toEqual(before);
     await world.up({ given: HEAP_512, dryRun: true });
-    expect(world.said.join('\n')).toContain('caution: this change means an outage');
+    expect(world.said.join('\n')).toContain('caution: this change of ensemble "zk" means an outage');
     expect((await world.up({ given: HEAP_512, yes: true })).outages).toHaveLength(size);
     expect(await world.inventory()).toEqual(whole(size, 2));
   });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { planStart } from '../../../../src/cluster/plan/start-plan.js';
 import { formatPlan } from '../../../../src/cluster/plan/plan.js';
 import { ZkdError } from '../../../../src/errors.js';
+import { cmd } from '../../../../src/runtime/text/suggestion.js';
 import { interceptEngine } from '../../../fakes/intercepted-engine.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
@@ -67,7 +68,7 @@ describe('what start decides', () => {
     ],
   ])('%s is left to up', (_, members, ids, code, message) => {
     expect(() => planned(members, ids)).toThrow(
-      expect.objectContaining({ code, message, suggestions: ['zkd cluster up zk'] }) as Error,
+      expect.objectContaining({ code, message, suggestions: [cmd`zkd cluster up zk`] }) as Error,
     );
   });
 

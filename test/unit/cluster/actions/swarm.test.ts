@@ -154,7 +154,7 @@ describe('an ensemble on a swarm', () => {
     const failure = await failureOf(up(world, { size: 5 }));
     expect(failure).toMatchObject({ suggestions: ['docker node ls', 'docker swarm join-token worker'] });
     const creation = await failureOf(up(worldOf('a', 'b'), { swarm: true }));
-    expect(creation).toMatchObject({ suggestions: ['docker node ls', 'zkd cluster up zk --swarm --size 1'] });
+    expect(creation).toMatchObject({ suggestions: ['docker node ls', 'The same command with --size 1 --observers 0'] });
   });
 
   it('cannot be made of one on a plain engine', async () => {
