@@ -36,6 +36,7 @@ type Flags = SessionFlagValues & EngineFlagValues & HoldFlagValues & { readonly 
 
 export abstract class HoldCommand<Result extends object> extends SessionCommand<Result> {
   readonly #watchdogs: Watchdog[] = [];
+  #hasNamedTarget = false;
 
   protected holder(flags: Flags): Holder {
     return {
@@ -51,10 +52,16 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
         return watchdog;
       },
       closeWatchdogs: () => this.#closeWatchdogs(),
-      talk: (text) => this.talk(text),
+      talk: (text) => this.#reportProgress(text),
       caution: (text) => this.caution(text),
       complain: (text) => this.complain(text),
     };
+  }
+
+  /** Names the target in the first message. It gets no message of its own, because cron mails any output. */
+  #reportProgress(text: string): void {
+    this.talk(this.#hasNamedTarget ? text : this.withTarget(text));
+    this.#hasNamedTarget = true;
   }
 
   /** Throws `refused` if zkd could not stop the processes of its work after a lost lock. */

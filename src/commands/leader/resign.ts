@@ -1,7 +1,6 @@
 import { custom } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { booleanOf } from '../../runtime/text/yes-or-no.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
@@ -10,15 +9,17 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { loadLooking, REVOKED, type Contender } from '../../recipes/index.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { readOwners } from '../../sessions/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 const DEFAULT_WAIT = '30s';
 
 interface ResignResult {
   readonly path: string;
-  /** The previous leader. */
+  /** The previous leader; in a dry run, the one that would be asked. */
   readonly resigned: Contender;
   /** The current leader; null if there is none yet. */
   readonly leader: Contender | null;
+  readonly dryRun: boolean;
 }
 
 export default class LeaderResign extends SessionCommand<ResignResult> {
@@ -50,6 +51,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
       parse: async (input) => parseDurationMs(booleanOf(input) === undefined ? input : DEFAULT_WAIT, 'Time to wait'),
       summary: 'Longest time to wait for the leader to resign. [default: 30s]',
     })(),
+    ...dryRunFlag,
     ...idleYesFlag,
   };
 
@@ -62,7 +64,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
       const { leader, recipe } = (await inspectElection(session, path)).state;
       if (!leader)
         throw new ZkdError('not-found', `Nobody leads "${path}"`, {
-          suggestions: [`zkd leader inspect ${asShellWord(path)}`],
+          suggestions: [cmd`zkd leader inspect ${path}`],
         });
       const owners = await readOwners(inquiry, [declarationOf(leader)]);
       const own = withOwner(owners.of);
@@ -73,26 +75,33 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
           'refused',
           `The leader of "${path}" cannot be asked to resign: ${describeContender(own(leader))} was not started with "zkd leader run"`,
           {
-            suggestions: [`zkd leader inspect ${asShellWord(path)}`],
+            suggestions: [cmd`zkd leader inspect ${path}`],
             details: { path, node: leader.node, session: leader.session },
           },
         );
       }
-      await askToResign(session, leader, { waitMs: flags.wait, signal });
-      const next = await inspectElection(session, path).then(
-        ({ state }) => state.leader,
-        (error: unknown) => {
-          // The last candidate has gone, and perhaps the path with it.
-          if (hasReason(error, 'no-node', 'no-contenders')) return null;
-          throw error;
+      const next = await this.execute({
+        preview: () => leader,
+        async apply() {
+          await askToResign(session, leader, { waitMs: flags.wait, signal });
+          try {
+            return (await inspectElection(session, path)).state.leader;
+          } catch (error) {
+            // The last candidate has gone, and perhaps the path with it.
+            if (hasReason(error, 'no-node', 'no-contenders')) return null;
+            throw error;
+          }
         },
-      );
-      return { path, resigned: own(leader), leader: next && own(next) };
+      });
+      return { path, resigned: own(leader), leader: next && own(next), dryRun: this.isDryRun };
     });
-    this.print(
-      `"${path}" ${result.leader ? `is led by ${describeContender(result.leader)}` : 'has no new leader yet'}`,
-    );
-    this.next(`zkd leader inspect ${asShellWord(path)}`);
+    this.summarize(summaryOf(result));
+    this.next(cmd`zkd leader inspect ${path}`);
     return result;
   }
+}
+
+function summaryOf({ path, resigned, leader, dryRun }: ResignResult): string {
+  if (dryRun) return `Would ask ${describeContender(resigned)} to resign as the leader of "${path}"`;
+  return leader ? `"${path}" is led by ${describeContender(leader)}` : `"${path}" has no new leader yet`;
 }

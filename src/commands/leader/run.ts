@@ -7,7 +7,7 @@ import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { lead } from '../../recipes/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class LeaderRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -71,10 +71,7 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
         'usage',
         file === undefined ? `Nothing to run: give ${what}` : `Too many things to run: give either ${what}, not both`,
         {
-          suggestions: [
-            `zkd leader run ${asShellWord(args.path)} -- COMMAND`,
-            `zkd leader run ${asShellWord(args.path)} --container NAME`,
-          ],
+          suggestions: [cmd`zkd leader run ${args.path} -- COMMAND`, cmd`zkd leader run ${args.path} --container NAME`],
         },
       );
     }

@@ -1,11 +1,11 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { loadLooking, type Contender, type MinimumHold } from '../../recipes/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface BreakResult {
   readonly path: string;
@@ -14,6 +14,8 @@ interface BreakResult {
   readonly holders: readonly Contender[];
   /** The minimum hold that was removed; absent if there was none. */
   readonly minimumHold?: MinimumHold;
+  /** If true, the other fields say what would be removed. */
+  readonly dryRun: boolean;
 }
 
 export default class LockBreak extends SessionCommand<BreakResult> {
@@ -44,28 +46,40 @@ If nobody holds the lock, the command succeeds. A znode that has changed in the 
   static override args = pathArgument;
   static override flags = {
     force: boolean({ summary: 'Release the lock even if its holder may still be alive.' }),
+    ...dryRunFlag,
     ...idleYesFlag,
   };
 
   async run(): Promise<BreakResult> {
     const { args, flags } = await this.parse(LockBreak);
     const { path } = args;
-    const { holders, minimumHold } = await this.inquire(flags, async (inquiry) =>
-      (await loadLooking()).breakLock(inquiry, path, flags.force),
-    );
-    for (const holder of holders) this.print(`Released ${holder.node}, held by ${describeContender(holder)}`);
-    if (minimumHold) this.print(`Removed ${minimumHold.node}, which held the lock until ${minimumHold.until}`);
-    if (holders.length === 0 && !minimumHold) this.talk(`Nobody holds "${path}"`);
+    const { holders, minimumHold } = await this.inquire(flags, async (inquiry) => {
+      const { planBreak } = await loadLooking();
+      return this.execute(await planBreak(inquiry, path, flags.force));
+    });
+    const { isDryRun: dryRun } = this;
+    for (const holder of holders)
+      this.summarize(`${dryRun ? 'Would release' : 'Released'} ${holder.node}, held by ${describeContender(holder)}`);
+    if (minimumHold) {
+      const { node, until } = minimumHold;
+      this.summarize(
+        dryRun
+          ? `Would remove ${node}, which holds the lock until ${until}`
+          : `Removed ${node}, which held the lock until ${until}`,
+      );
+    }
+    if (holders.length === 0 && !minimumHold) this.talk(this.withTarget(`Nobody holds "${path}"`));
     if (holders.length > 0 && flags.force)
       this.caution(
         'the old holder may still be alive, and continue to work as if it held the lock: a zkd that is cut off for up to its session timeout, other programs for any time',
       );
-    this.next(`zkd lock inspect ${asShellWord(path)}`);
+    this.next(cmd`zkd lock inspect ${path}`);
     return {
       path,
       broken: holders.length > 0 || minimumHold !== undefined,
       holders,
       ...(minimumHold && { minimumHold }),
+      dryRun,
     };
   }
 }

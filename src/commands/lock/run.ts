@@ -6,8 +6,8 @@ import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { commandWork, runWithLock } from '../../recipes/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class LockRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -70,7 +70,7 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
     const [file, ...rest] = this.childArgv;
     if (file === undefined) {
       throw new ZkdError('usage', 'No command given: put it after "--"', {
-        suggestions: [`zkd lock run ${asShellWord(args.path)} -- COMMAND`],
+        suggestions: [cmd`zkd lock run ${args.path} -- COMMAND`],
       });
     }
     await this.report.open(flags.result);

@@ -7,6 +7,7 @@ import { describeOwner } from '../../cli/render/owner.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { reportSessions, type SessionEntry } from '../../sessions/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface InspectResult {
   readonly session: SessionEntry & {
@@ -63,7 +64,7 @@ export default class SessionInspect extends SessionCommand<InspectResult> {
     if (!entry) {
       throw new ZkdError('not-found', `There is no session ${id}`, {
         details: { session: id },
-        suggestions: ['zkd session ls'],
+        suggestions: [cmd`zkd session ls`],
       });
     }
     const ephemeralPaths = view.ephemerals === null ? null : (view.ephemerals.get(id) ?? []);

@@ -8,8 +8,8 @@
  */
 import { performance } from 'node:perf_hooks';
 import { hasReason, ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { checkPath, joinPath, nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import {
   blockersOf,
   firstOf,
@@ -131,7 +131,7 @@ function noNumberLeft(path: string): ZkdError {
     {
       details: { reason: 'out-of-numbers', path },
       // `znode rm` refuses while the path has contenders. A recreated znode starts again with the first number.
-      suggestions: [`zkd znode rm ${asShellWord(path)}`],
+      suggestions: [cmd`zkd znode rm ${path}`],
     },
   );
 }

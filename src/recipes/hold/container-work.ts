@@ -12,6 +12,7 @@ import { within } from '../../runtime/async/within.js';
 import { containerEnds, findExitCode } from '../../registry/index.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import { pause } from '../../runtime/async/pause.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** How long to wait for the engine before looking for the container's processes on this machine. */
 const PATIENCE_MS = 500;
@@ -49,7 +50,7 @@ export async function checkLedContainer(engine: Engine, name: string): Promise<C
       'refused',
       `Container "${name}" has the restart policy ${container.restartPolicy}: the engine would start it even if this candidate does not lead`,
       {
-        suggestions: [`docker update --restart no ${name}`],
+        suggestions: [cmd`docker update --restart no ${name}`],
         details: { container: name, restartPolicy: container.restartPolicy },
       },
     );
@@ -77,7 +78,7 @@ export async function awaitNotRunning(
   };
   if (await retryUntil(hasEnded, { timeoutMs: patienceMs, intervalMs: BETWEEN_LOOKS_MS, signal })) return;
   throw new ZkdError('conflict', `Container "${name}" is running, but this candidate does not lead`, {
-    suggestions: [`docker stop ${name}`],
+    suggestions: [cmd`docker stop ${name}`],
     details: { reason: 'running', container: name },
   });
 }

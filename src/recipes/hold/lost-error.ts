@@ -1,7 +1,7 @@
 /** The error for a lost lock or leadership, including what happened to the command that ran. */
 import { ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { describeForeign } from '../../runtime/process/foreign-processes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { Acquired } from './acquire.js';
 import type { RunEnd } from './run-holding.js';
 
@@ -42,7 +42,7 @@ export function lostError(
         ...(commandExitCode !== undefined && { commandExitCode }),
         ...(left.length > 0 && { processes: left.map(({ pid }) => pid) }),
       },
-      suggestions: [`zkd ${topic} inspect ${asShellWord(path)}`],
+      suggestions: [cmd`zkd ${topic} inspect ${path}`],
     },
   );
 }

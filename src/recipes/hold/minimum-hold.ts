@@ -9,7 +9,6 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
 import type { MinimumHold } from '../inspect/contender.js';
@@ -17,6 +16,7 @@ import { pauseMs } from './hold-rules.js';
 import { removed } from './holding.js';
 import { Queueing } from './queueing.js';
 import { MINIMUM_HOLD_NODE, readMinimumHold, unlessMissing } from '../inspect/minimum-hold-node.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export interface MinimumHoldWait {
   readonly acquired: Acquired;
@@ -81,7 +81,7 @@ function stillHeld(path: string, { node, until, declared }: MinimumHold): ZkdErr
   const where = declared?.host == null ? '' : `, on ${declared.host}`;
   return new ZkdError('timeout', `"${path}" is held until ${until} because of --at-least in the last run${where}`, {
     details: { reason: 'held', path, holder: node, until },
-    suggestions: [`zkd lock inspect ${asShellWord(path)}`],
+    suggestions: [cmd`zkd lock inspect ${path}`],
   });
 }
 

@@ -1,11 +1,11 @@
 /** Detects contenders of other recipes. Recipes ignore each other's contenders, so zkd refuses to queue beside them. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { joinPath, SEQUENCE_NUMBER } from '../../zookeeper/index.js';
 import type { ContenderKind } from './contender-kind.js';
 import { foreignContenders, type OwnRecipe } from './foreign.js';
 import type { Queueing } from './queueing.js';
 import type { Recipe } from '../inspect/contender.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 const RECIPE_OF: Readonly<Record<ContenderKind['kind'], OwnRecipe>> = {
   mutex: 'curator-mutex',
@@ -44,7 +44,7 @@ export async function refuseOthers(
     'conflict',
     `"${path}" is already used as ${recipe}: "${first}" is in it, and ${wanted} ignores such contenders`,
     {
-      suggestions: [`zkd ${isElection ? 'leader' : 'lock'} inspect ${asShellWord(path)}`],
+      suggestions: [cmd`zkd ${isElection ? 'leader' : 'lock'} inspect ${path}`],
       details: {
         reason: 'other-recipe',
         path,

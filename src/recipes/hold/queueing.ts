@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { joinPath, nodeName, parentPath, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { pauseMs } from './hold-rules.js';
 
 const BETWEEN_TRIES_MS = 100;
@@ -189,7 +189,7 @@ function tooLate({ holder, before }: Wait): ZkdError {
     `"${path}" is held, and the time to wait is over: ${before.length} ahead in the queue`,
     {
       details: { reason: 'held', path, holder, before: before.length, name: nodeName(holder) },
-      suggestions: [`zkd lock inspect ${asShellWord(path)}`],
+      suggestions: [cmd`zkd lock inspect ${path}`],
     },
   );
 }

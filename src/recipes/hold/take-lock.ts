@@ -3,11 +3,11 @@ import type { Connected } from '../../connection/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { outlast } from '../../runtime/async/outlast.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { declareSelf } from '../../sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { MinimumHold } from '../inspect/contender.js';
 import { describeHolder } from '../inspect/describe-holder.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { acquire, type Acquired } from './acquire.js';
 import type { ContenderKind } from './contender-kind.js';
 import { holdRules } from './hold-rules.js';
@@ -148,7 +148,7 @@ function tellOfWait(
       return new ZkdError(error.code, `"${path}" is held by ${who}${hasTime ? ', and the time to wait is over' : ''}`, {
         cause: error.cause,
         details: { ...error.details, path },
-        suggestions: [`zkd ${isElection ? 'leader' : 'lock'} inspect ${asShellWord(path)}`],
+        suggestions: [cmd`zkd ${isElection ? 'leader' : 'lock'} inspect ${path}`],
       });
     },
     stop: () => {

@@ -1,6 +1,6 @@
 /** Removes the node of a lock holder, but only if the holder is certainly gone or the user forces it. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import type { ChangePlan } from '../../runtime/change.js';
 import {
   newerDeclaration,
   readOwners,
@@ -11,6 +11,7 @@ import {
   type SessionsView,
 } from '../../sessions/index.js';
 import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { Contender, MinimumHold, QueuedNode } from './contender.js';
 import { declarationOf, inspectLock, withOwner } from './inspect.js';
 import { endMinimumHold } from './minimum-hold-node.js';
@@ -84,10 +85,7 @@ export function refuseToBreak(
         })),
       },
       // zkd never suggests removing data that it cannot read.
-      suggestions: [
-        `zkd lock inspect ${asShellWord(path)}`,
-        ...(areReadable ? [`zkd lock break ${asShellWord(path)} --force`] : []),
-      ],
+      suggestions: [cmd`zkd lock inspect ${path}`, ...(areReadable ? [cmd`zkd lock break ${path} --force`] : [])],
     },
   );
 }
@@ -116,8 +114,17 @@ export async function removeHolder(
   }
 }
 
-/** Removes the holders of a lock and its minimum hold. Without `force`, only holders that are proven to be gone. */
-export async function breakLock(inquiry: Inquiry, path: string, force: boolean) {
+/** What breaking a lock removes. */
+export interface BrokenLock {
+  readonly holders: readonly Contender[];
+  readonly minimumHold?: MinimumHold;
+}
+
+/**
+ * Plans the removal of a lock's holders and of its minimum hold. Without `force`, rejects unless all holders are
+ * certainly gone.
+ */
+export async function planBreak(inquiry: Inquiry, path: string, force: boolean): Promise<ChangePlan<BrokenLock>> {
   const { session } = inquiry;
   const { state } = await inspectLock(session, path);
   const owners = await readOwners(inquiry, state.holders.map(declarationOf));
@@ -129,11 +136,20 @@ export async function breakLock(inquiry: Inquiry, path: string, force: boolean) 
     refuseToBreak(path, weighed);
     if (state.minimumHold) throw stillHeld(path, state.minimumHold);
   }
-  const removed: Contender[] = [];
-  for (const { holder } of weighed) if (await removeHolder(session, holder)) removed.push(withOwner(owners.of)(holder));
-  if (!state.minimumHold) return { holders: removed };
-  await endMinimumHold(session, path);
-  return { holders: removed, minimumHold: state.minimumHold };
+  const { minimumHold } = state;
+  const resultOf = (holders: typeof state.holders): BrokenLock => ({
+    holders: holders.map(withOwner(owners.of)),
+    ...(minimumHold && { minimumHold }),
+  });
+  return {
+    preview: () => resultOf(state.holders),
+    async apply() {
+      const removed = [];
+      for (const holder of state.holders) if (await removeHolder(session, holder)) removed.push(holder);
+      if (minimumHold) await endMinimumHold(session, path);
+      return resultOf(removed);
+    },
+  };
 }
 
 const stillHeld = (path: string, { until }: MinimumHold): ZkdError =>
@@ -142,6 +158,6 @@ const stillHeld = (path: string, { until }: MinimumHold): ZkdError =>
     `"${path}" is not released: it is held until ${until} because of --at-least in the last run`,
     {
       details: { flag: '--force', path, until },
-      suggestions: [`zkd lock inspect ${asShellWord(path)}`, `zkd lock break ${asShellWord(path)} --force`],
+      suggestions: [cmd`zkd lock inspect ${path}`, cmd`zkd lock break ${path} --force`],
     },
   );

@@ -1,8 +1,8 @@
 /** Reads the state of a lock or an election: its holders and its waiters. */
 import { messageOf, ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { readDeclaration, type DeclaredOwner, type Owner } from '../../sessions/index.js';
 import { compareSequence, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { Contender, ElectionState, LockState, QueuedNode } from './contender.js';
 import { looksLikeLeader, readLeader, type KnownLeader } from './known-systems.js';
 import { readName } from './layouts.js';
@@ -162,10 +162,7 @@ function noContender(what: 'lock' | 'election', path: string, children: readonly
     `"${path}" is not a known kind of ${what}: its children are not contenders (${names.join(', ')}${more})`,
     {
       details: { reason: 'no-contenders', path, children: children.length },
-      suggestions: [
-        `zkd ${what === 'lock' ? 'lock' : 'leader'} ls ${asShellWord(path)}`,
-        `zkd znode ls ${asShellWord(path)}`,
-      ],
+      suggestions: [cmd`zkd ${what === 'lock' ? 'lock' : 'leader'} ls ${path}`, cmd`zkd znode ls ${path}`],
     },
   );
 }

@@ -2,6 +2,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { eachOf } from '../../runtime/async/work-pool.js';
 import { joinPath, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { readName } from './layouts.js';
 import type { ReadNode, Snapshot } from './snapshot.js';
 
@@ -35,7 +36,7 @@ async function readOwn(session: ZooKeeperSession, path: string): Promise<Snapsho
   if (node) return { path, ...node };
   throw new ZkdError('not-found', `There is no "${path}"`, {
     details: { reason: 'no-node', path },
-    suggestions: ['zkd lock ls', 'zkd leader ls'],
+    suggestions: [cmd`zkd lock ls`, cmd`zkd leader ls`],
   });
 }
 

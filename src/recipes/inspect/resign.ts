@@ -1,9 +1,9 @@
 /** Asks a lock holder to release the lock. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { within } from '../../runtime/async/within.js';
 import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import type { QueuedNode } from './contender.js';
 import { REVOKED } from './contender.js';
 
@@ -23,7 +23,7 @@ export async function askToResign(
   if (isGone) return;
   throw new ZkdError('timeout', `The leader was asked to resign, but still leads`, {
     details: { node },
-    suggestions: [`zkd leader inspect ${asShellWord(parentPath(node) ?? '/')}`],
+    suggestions: [cmd`zkd leader inspect ${parentPath(node) ?? '/'}`],
   });
 }
 

@@ -163,6 +163,13 @@ describe('leader resign', () => {
     expect((await world.run('leader:resign', [PATH], { env: { ZKD_WAIT: '20ms' } })).exitCode).toBe(7);
   });
 
+  it('only names the leader in a dry run', async () => {
+    const leading = await enqueue(first, PATH, 'latch-', DECLARED);
+    const { exitCode, document } = await world.json('leader:resign', [PATH], { env: { ZKD_DRY_RUN: 'true' } });
+    expect([exitCode, document]).toMatchObject([0, { resigned: { session: first.id }, dryRun: true }]);
+    expect(world.znodes.text(leading)).toBe(DECLARED);
+  });
+
   it('succeeds if the path disappears with its last candidate', async () => {
     const leading = await enqueue(first, PATH, 'latch-', DECLARED);
     world.znodes.onRequest = ({ method, path }) => {

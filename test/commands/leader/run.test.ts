@@ -13,6 +13,7 @@ import { signalsFromNow } from '../../support/signals.js';
 useFakeHostPorts();
 
 const PATH = '/leaders/cron';
+const ON_TARGET = '(on 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183)';
 const number = expect.any(Number) as number;
 const own = expect.stringMatching(/^\/leaders\/cron\/_c_[\da-f-]{36}-latch-\d{10}$/) as string;
 
@@ -49,7 +50,7 @@ describe('leader run', () => {
       `${say('leads')}; exit 5`,
     ]);
     expect({ exitCode, stdout }).toEqual({ exitCode: 5, stdout: '' });
-    expect(stderr).toBe(`Elected as leader of "${PATH}": starting "sh"
+    expect(stderr).toBe(`Elected as leader of "${PATH}": starting "sh" ${ON_TARGET}
 No longer the leader of "${PATH}": "sh" has ended with exit code 5
 Warning: "${say('lost')}; exit 4" has ended with exit code 4
 `);
@@ -195,7 +196,7 @@ describe('leader run --container', () => {
     const { exitCode, stderr } = await running;
     expect([exitCode, stderr]).toEqual([
       3,
-      `Elected as leader of "${PATH}": starting "cron"\nNo longer the leader of "${PATH}": "cron" has ended with exit code 3\n`,
+      `Elected as leader of "${PATH}": starting "cron" ${ON_TARGET}\nNo longer the leader of "${PATH}": "cron" has ended with exit code 3\n`,
     ]);
   });
 

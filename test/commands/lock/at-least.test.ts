@@ -107,6 +107,7 @@ describe('others see it', () => {
       broken: true,
       holders: [],
       minimumHold,
+      dryRun: false,
     });
     expect(await run('--', 'true')).toBe(0);
   });

@@ -237,9 +237,14 @@ describe('lock break', () => {
     const { exitCode, stdout, stderr } = await world.run('lock:break', [PATH]);
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: `next: zkd lock inspect ${PATH}\n` });
     expect(stdout.startsWith(`Released ${node}, held by ci pid 1, disconnected, expires within `)).toBe(true);
-    expect((await world.json('lock:break', [PATH])).document).toEqual({ path: PATH, broken: false, holders: [] });
+    expect((await world.json('lock:break', [PATH])).document).toEqual({
+      path: PATH,
+      broken: false,
+      holders: [],
+      dryRun: false,
+    });
     expect((await world.run('lock:break', [PATH])).stderr).toBe(
-      `Nobody holds "${PATH}"\nnext: zkd lock inspect ${PATH}\n`,
+      `Nobody holds "${PATH}" (on 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183)\nnext: zkd lock inspect ${PATH}\n`,
     );
   });
 
@@ -253,6 +258,15 @@ describe('lock break', () => {
     expect(stderr).toBe(
       'Warning: the old holder may still be alive, and continue to work as if it held the lock: a zkd that is cut off for up to its session timeout, other programs for any time\n',
     );
+  });
+
+  it('makes the same checks in a dry run, and removes nothing', async () => {
+    const node = await enqueue(holder, PATH);
+    expect((await world.run('lock:break', [PATH, '--dry-run'])).exitCode).toBe(12);
+    const { exitCode, stdout } = await world.run('lock:break', [PATH, '--force', '--dry-run']);
+    expect(exitCode).toBe(0);
+    expect(stdout).toContain(`Would release ${node}, held by worker-1`);
+    expect(world.znodes.tree.stat(node)).not.toBeNull();
   });
 
   it('does not take the force from a variable', async () => {

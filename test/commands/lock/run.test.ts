@@ -11,6 +11,7 @@ import { signalsFromNow } from '../../support/signals.js';
 useFakeHostPorts();
 
 const PATH = '/locks/job';
+const ON_TARGET = '(on 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183)';
 const OWN = (code: number): string => `zkd: exit code ${code} is zkd's own, not the command's\n`;
 const number = expect.any(Number) as number;
 const own = expect.stringMatching(/^\/locks\/job\/_c_[\da-f-]{36}-lock-\d{10}$/) as string;
@@ -158,7 +159,8 @@ describe('a lock that is held', () => {
     const { exitCode, stdout, stderr } = await run([flag, '--result', result, '--', 'false'], { env });
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
     const isWaitedFor = flag === '--wait=20ms' || ('ZKD_WAIT' in env && env.ZKD_WAIT === '20ms');
-    expect(stderr).toBe(`${isWaitedFor ? `Waiting for "${PATH}": held by "10.0.0.1", 1 ahead in the queue\n` : ''}\
+    const waiting = `Waiting for "${PATH}": held by "10.0.0.1", 1 ahead in the queue ${ON_TARGET}\n`;
+    expect(stderr).toBe(`${isWaitedFor ? waiting : ''}\
 Error: "${PATH}" is held by "10.0.0.1"${isWaitedFor ? ', and the time to wait is over' : ''}
 Try:   zkd lock inspect ${PATH}
 ${OWN(7)}`);

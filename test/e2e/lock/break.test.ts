@@ -69,7 +69,7 @@ describe('a holder whose container', () => {
     });
     expect(endOf(await waiter)).toMatchObject({ exitCode: 0, stdout: 'mine' });
     expect(Date.now() - killedAt).toBeLessThan(30_000);
-    expect(await succeed(['lock', 'break', path], only)).toEqual({ path, broken: false, holders: [] });
+    expect(await succeed(['lock', 'break', path], only)).toEqual({ path, broken: false, holders: [], dryRun: false });
   });
 });
 
