@@ -3,17 +3,23 @@
  */
 export type { AfterDelivery } from './delivery/after-delivery.js';
 export { changeKeys, type ChangeResult } from './store/change.js';
-export { deliverNow, type WantedDelivery } from './delivery/deliver-now.js';
-export type { DeliveryOutcome, DeliveryRules } from './delivery/deliver.js';
+export { planDelivery, type WantedDelivery } from './delivery/plan-delivery.js';
+export { deliver, previewDelivery, type DeliveryOutcome, type DeliveryRules } from './delivery/deliver.js';
 export { templateSource, type DeliverySource } from './delivery/delivery-source.js';
-export { forgetGone, forgetTargets, readDeliveryStatus, type TargetStatus } from './delivery/delivery-status.js';
+export {
+  findGoneTargets,
+  findNamedTargets,
+  forgetTargets,
+  readDeliveryStatus,
+  type TargetStatus,
+} from './delivery/delivery-status.js';
+export { failedRollbackOf, type FailedRollback } from './delivery/rollback.js';
 export { parseFilePath, parseTarget, type NamedTarget, type WantedTargets } from './delivery/delivery-targets.js';
 export {
   changesOf,
   compareWithFile,
   conditionsOf,
   isExtra,
-  plannedActions,
   prefixOf,
   type Comparison,
   type KeyDifference,
@@ -30,8 +36,9 @@ export { parseKey } from './store/keys.js';
 export type { ConfigurationFile } from './formats/configuration-file.js';
 export { parseFile } from './formats/parse-file.js';
 export { copyDelivered, moveDelivered } from './delivery/hand-over.js';
-export { isReloadDue, placeFile, type Placement } from './files/place-file.js';
+export { isReloadDue, placeFile, previewFile, type Placement } from './files/place-file.js';
 export type { ChangedKey, KeyChange } from './store/plan.js';
+export { previewKeys } from './store/preview.js';
 export { readConfiguration, type Configuration, type ConfigurationKey, type KeyRange } from './store/read.js';
 export { renderTemplate } from './templates/render-template.js';
 export { parseMaxUnavailable, type MaxUnavailable } from './delivery/rolling.js';

@@ -20,7 +20,9 @@ it('goes from container to container as they are well: without a shell, by their
   expect(await deliver({ after: { kind: 'restart' } }, ...to('/tmp/again.env'))).toEqual(both);
   // This file is what makes it unwell.
   expect(await deliver({ after: { kind: 'signal', signal: 'USR2' } }, ...to('/tmp/unwell'))).toEqual([
-    'failed: its health check fails; the new file stays, because there is no old one',
+    expect.stringMatching(
+      /^failed: its health check fails; the rollback failed: the new file could not be removed: .*; the backup stays in /,
+    ) as string,
     'waiting',
   ]);
   expect(await fileIn(at(names, 1), '/tmp/unwell')).toBeUndefined();

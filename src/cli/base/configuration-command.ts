@@ -8,8 +8,10 @@ import {
   findSecrets,
   parseFile,
   prefixOf,
+  previewKeys,
   readConfiguration,
   type ChangedKey,
+  type ChangeResult,
   type Comparison,
   type Configuration,
   type ConfigurationFile,
@@ -17,6 +19,7 @@ import {
   type KeyChange,
   type KeyDifference,
 } from '../../configuration/index.js';
+import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import { declareSelf } from '../../sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -27,8 +30,16 @@ import { SessionCommand } from './session-command.js';
 /** The JSON document with the outcome for each key. */
 export interface ChangeDocument {
   readonly changed: readonly ChangedKey[];
-  /** The revision of the configuration that contains the changes. */
+  /** The revision of the configuration that contains the changes; in a dry run, the current one. */
   readonly version: number;
+  readonly dryRun: boolean;
+}
+
+interface KeysPlan extends Pick<ChangePlan<ChangeDocument>, 'steps' | 'questions'> {
+  readonly root: string;
+  readonly changes: readonly KeyChange[];
+  /** Whether a flag other than `--yes` has answered the questions. */
+  readonly isConfirmed?: boolean;
 }
 
 interface ShownFlags {
@@ -50,15 +61,20 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     if (denied.length > 0) this.endWith('partial');
   }
 
-  /** Applies all changes or none. */
+  /** Shows, confirms and applies all changes or none. With `--dry-run` it returns what would change. */
   protected async change(
     session: ZooKeeperSession,
-    root: string,
-    changes: readonly KeyChange[],
+    { root, changes, steps = [], questions = [], isConfirmed = false }: KeysPlan,
   ): Promise<ChangeDocument> {
+    const options = { ...this.changeOptions, ...(isConfirmed && { yes: true }) };
+    const { dryRun, yes } = options;
     const by = declareSelf(this.context.env).toString();
-    const { changed, revision } = await changeKeys(session, { root, changes, by });
-    return { changed, version: revision };
+    const preview = (): Promise<ChangeResult> => previewKeys(session, { root, changes });
+    const apply = (): Promise<ChangeResult> => changeKeys(session, { root, changes, by });
+    // Do not ask for a change that will be rejected. Without a question, `changeKeys` validates it soon enough.
+    if (questions.length > 0 && !yes && !dryRun) await preview();
+    const { changed, revision } = await executeChange({ steps, questions, preview, apply }, options);
+    return { changed, version: revision, dryRun };
   }
 
   /** Reads the given file, or stdin for `-`. With `app` all its keys belong to this application. */
@@ -91,24 +107,21 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   }
 
   /**
-   * Shows the differences, one line per key. Secret values are shown only on request, and no values at all with
+   * Returns one line for each difference. Secret values are included only on request, and no values at all with
    * `isBrief`.
    */
-  protected async showDifferences(
+  protected async describeDifferences(
     session: ZooKeeperSession,
     differences: readonly KeyDifference[],
     { root, 'show-secrets': isShown, isBrief = false }: ShownFlags,
-  ): Promise<void> {
-    if (this.jsonEnabled()) return;
-    if (isBrief) {
-      this.print(differences.map((difference) => renderKey(difference, this.style.stdout)));
-      return;
-    }
+  ): Promise<string[]> {
+    if (this.jsonEnabled()) return [];
+    if (isBrief) return differences.map((difference) => renderKey(difference, this.style.stdout));
     const keys = differences.map(({ key }) => key);
     const known = new Map(differences.flatMap(({ key, before }) => (before ? [[key, before]] : [])));
     const secrets = isShown ? new Set() : await findSecrets(session, { root, keys, known });
-    this.print(
-      differences.map((difference) => renderDifference(difference, secrets.has(difference.key), this.style.stdout)),
+    return differences.map((difference) =>
+      renderDifference(difference, secrets.has(difference.key), this.style.stdout),
     );
   }
 }

@@ -1,5 +1,5 @@
 /** Formats configuration for people: keys, differences and changes. Secret values are not shown. */
-import type { ConfigurationKey, KeyDifference, KeyEvent } from '../../configuration/index.js';
+import type { ChangedKey, ConfigurationKey, KeyDifference, KeyEvent } from '../../configuration/index.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { isShowable } from './znode.js';
@@ -33,6 +33,12 @@ export function renderDifference(difference: KeyDifference, isSecret: boolean, s
   if (kind === 'changed') return `${name}  ${changeWords(before?.value ?? Buffer.alloc(0), after ?? Buffer.alloc(0))}`;
   return `${name}  ${style.faint(valueWords(kind === 'missing' ? after : (before?.value ?? null)))}`;
 }
+
+export const countKeys = (count: number): string => `${count} ${count === 1 ? 'key' : 'keys'}`;
+
+/** Formats what has happened to a key, or what would happen. */
+export const renderChangedKey = ({ key, action }: ChangedKey, isDryRun: boolean): string =>
+  `${key}: ${isDryRun ? 'would be ' : ''}${action}`;
 
 const MOST = 60;
 

@@ -1,5 +1,5 @@
 /** Formats configuration deliveries and delivered files for people. */
-import type { DeliveryOutcome, TargetStatus } from '../../configuration/index.js';
+import type { AfterDelivery, DeliveryOutcome, TargetStatus } from '../../configuration/index.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { formatAge } from './registration.js';
@@ -15,6 +15,26 @@ const WORDS: Readonly<Record<DeliveryOutcome['outcome'], string>> = {
 export function renderDelivery({ container, paths, outcome, error }: DeliveryOutcome, style: Style): string {
   const word = outcome === 'failed' ? style.bad(WORDS.failed) : WORDS[outcome];
   return `${style.strong(container)}: ${word} ${paths.join(', ')}${error ? `: ${error.message}` : ''}`;
+}
+
+/** Formats one line of a dry run, e.g. `web-1: would deliver /etc/app.conf and send HUP`. */
+export function renderPlannedDelivery(planned: DeliveryOutcome, after: AfterDelivery, style: Style): string {
+  if (planned.outcome !== 'delivered') return renderDelivery(planned, style);
+  return `${style.strong(planned.container)}: would deliver ${planned.paths.join(', ')}${describeNotification(after)}`;
+}
+
+/** Leaves out the text of a command, which may contain a secret. */
+function describeNotification(after: AfterDelivery): string {
+  switch (after.kind) {
+    case 'nothing':
+      return '';
+    case 'signal':
+      return ` and send ${after.signal}`;
+    case 'command':
+      return ' and run the command of --exec';
+    case 'restart':
+      return ' and restart the container';
+  }
 }
 
 function noteOf({ inStep, problem, applied }: TargetStatus, style: Style): string {

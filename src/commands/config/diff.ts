@@ -18,7 +18,7 @@ export default class ConfigDiff extends ConfigurationCommand<DiffResult> {
     'refused',
   ];
   static override summary = 'Compare a file with the keys in ZooKeeper.';
-  static override description = `Prints a line for each difference: + for a key that "config apply" would add, ~ for a key with another value, and - for a key that is not in the file and that --prune would remove. Only the applications that the file names are compared. The exit code is 0 if there is no difference, and 10 if there is one.
+  static override description = `Prints a line for each difference: + for a key that "config apply" would add, ~ for a key with another value, and - for a key that is not in the file and that --prune would remove. Only the applications that the file names are compared. Ephemeral znodes and their parents are ignored unless they are in the file. The exit code is 0 if there is no difference, and 10 if there is one.
 A key is secret if it is below a znode that not everybody may read. Secret values are compared, but shown only with --show-secrets. The exit code is 9 if something cannot be read.`;
   static override examples = [
     { description: 'Show what "apply" would change', command: '<%= config.bin %> config diff config.yaml' },
@@ -44,7 +44,7 @@ A key is secret if it is below a znode that not everybody may read. Secret value
       const comparison = await this.compare(session, flags.root, file);
       this.tellDenied(comparison.denied);
       const differences = comparison.differences.filter((each) => !flags['ignore-extra'] || !isExtra(each));
-      await this.showDifferences(session, differences, flags);
+      this.print(await this.describeDifferences(session, differences, flags));
       if (differences.length > 0 && differences.every(isExtra))
         this.talk('Only keys that are not in the file differ; --ignore-extra ignores such keys');
       return differences;

@@ -17,9 +17,9 @@ import {
 import { refuseOnWindows } from '../../cli/native-windows.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { describeForeign } from '../../runtime/process/foreign-processes.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The document of `--result`. */
 interface ExecResult extends ChildResult {
@@ -99,7 +99,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     const [file, ...rest] = this.childArgv;
     if (file === undefined) {
       throw new ZkdError('usage', 'No command given: put it after "--"', {
-        suggestions: [`zkd config exec ${asShellWord(prefix)} -- COMMAND`],
+        suggestions: [cmd`zkd config exec ${prefix} -- COMMAND`],
       });
     }
     await this.report.open(flags.result);

@@ -4,6 +4,7 @@ import { prefixArgument } from '../../cli/flags/keys.js';
 import { outputFlag } from '../../cli/flags/output.js';
 import { keyList } from '../../cli/render/configuration.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly keys: readonly { readonly key: string; readonly version: number; readonly dataLength: number }[];
@@ -30,7 +31,7 @@ export default class ConfigLs extends ConfigurationCommand<LsResult> {
     await this.printList(rows, result, keyList, flags.output);
     this.ifEmpty(rows, {
       why: 'No key was found. They may be below another prefix or --root',
-      next: 'zkd config set APP/KEY VALUE',
+      next: cmd`zkd config set APP/KEY VALUE`,
     });
     return result;
   }

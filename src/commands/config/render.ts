@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { outFileFlags, placementOf } from '../../cli/flags/out-file.js';
 import { registryFlag } from '../../cli/flags/registry.js';
 import { settleFlag } from '../../cli/flags/settle.js';
@@ -12,9 +12,11 @@ import {
   followSources,
   isReloadDue,
   placeFile,
+  previewFile,
   readSources,
   renderTemplate,
   TEMPLATE_FILE,
+  type Placement,
   type Sources,
 } from '../../configuration/index.js';
 import { refuseOnWindows, warnIfUnprotected } from '../../cli/native-windows.js';
@@ -24,16 +26,17 @@ import { asUtf8 } from '../../runtime/text/decode-text.js';
 
 interface Rendered extends Partial<DataDocument> {
   readonly out: string | null;
-  /** Whether the file's content has changed; null without `--out`. */
+  /** Whether the file has changed, or would change in a dry run; null without `--out`. */
   readonly changed: boolean | null;
   /** Revision of the configuration that the file was rendered from. */
   readonly revision: number;
+  readonly dryRun: boolean;
 }
 
 type Write = (sources: Sources) => Promise<Rendered>;
 
 /** These flags would have no effect without --out, so they are refused. */
-const OF_A_FILE = ['mode', 'owner', 'check', 'exec', 'signal', 'pid-file'];
+const OF_A_FILE = ['mode', 'owner', 'check', 'exec', 'signal', 'pid-file', 'dry-run'];
 
 export default class ConfigRender extends SessionCommand<Rendered> {
   static override exits: readonly ExitCodeName[] = [
@@ -47,7 +50,8 @@ export default class ConfigRender extends SessionCommand<Rendered> {
   static override summary = 'Create a file from a template, keys and registered services.';
   static override description = `Templates use Handlebars, without escaping: {{get "shop/db.url"}}, {{#each (ls "shop")}}, {{#each (services "web")}}, {{env "HOME"}}. docs/configuration.md describes all functions. Something that is missing or cannot be read is an error, unless the template gives default= or min=0. Values are written byte for byte.
 Without --out the result goes to stdout. With --out the file is replaced in one step, and only if it differs. It keeps its permissions and owner unless you give others; only its owner can read a new file. If the template or --check fails, the old file stays (exit code 12 for --check). After a new file, zkd runs --exec or sends --signal; if that fails, the exit code is 9, and the next run tries it again.
-With --watch the command continues until Ctrl-C (exit code 130), also after a lost connection, and prints a line for each new file. If the first file fails, the command ends. Later errors are reported, and the old file stays.`;
+With --watch the command continues until Ctrl-C (exit code 130), also after a lost connection, and prints a line for each new file. If the first file fails, the command ends. Later errors are reported, and the old file stays.
+With --dry-run zkd reports once whether it would write the file. It does not print the content, and runs neither --check nor --exec nor --signal.`;
   static override examples = [
     { description: 'Show the result', command: '<%= config.bin %> config render shop.hbs' },
     {
@@ -69,6 +73,7 @@ With --watch the command continues until Ctrl-C (exit code 130), also after a lo
     ...settleFlag,
     ...configurationRootFlag,
     ...registryFlag,
+    ...dryRunFlag,
     ...idleYesFlag,
   };
 
@@ -87,11 +92,12 @@ With --watch the command continues until Ctrl-C (exit code 130), also after a lo
     const write: Write = async (sources) => {
       const { revision } = sources.configuration;
       const content = await renderTemplate(template, sources, { signal, timeoutMs: flags.timeout });
-      if (placement) return { out: placement.path, changed: await placeFile(content, placement), revision };
+      const { isDryRun: dryRun } = this;
+      if (placement) return { out: placement.path, changed: await this.#place(content, placement), revision, dryRun };
       if (!this.jsonEnabled()) await this.writeFile(content);
-      return { out: null, changed: null, revision, ...dataDocument(content) };
+      return { out: null, changed: null, revision, dryRun, ...dataDocument(content) };
     };
-    if (!watch)
+    if (!watch || this.isDryRun)
       return this.#once(
         await this.inSession(flags, async (session) => write(await readSources(session, request, signal))),
       );
@@ -114,10 +120,21 @@ With --watch the command continues until Ctrl-C (exit code 130), also after a lo
     warnIfUnprotected(platform, out, (text) => this.caution(text));
   }
 
+  #place(content: Uint8Array, placement: Placement): Promise<boolean> {
+    const preview = async (): Promise<boolean> => {
+      const isChanged = await previewFile(content, placement);
+      if (isChanged && placement.check) this.print('Would check the new file with --check');
+      const needsReload = isChanged ? placement.reload !== undefined : await isReloadDue(placement);
+      if (needsReload) this.print('Would notify the program with --exec or --signal');
+      return isChanged;
+    };
+    return this.execute({ preview, apply: () => placeFile(content, placement) });
+  }
+
   #once(rendered: Rendered): Rendered {
-    const { out, changed } = rendered;
-    if (changed === true) this.print(`${out}: written`);
-    if (changed === false) this.talk(`${out}: nothing changed, nothing written`);
+    const { out, changed, dryRun } = rendered;
+    if (changed === true) this.summarize(`${out}: ${dryRun ? 'would be written' : 'written'}`);
+    if (changed === false) this.talk(this.withTarget(`${out}: nothing changed, nothing written`));
     return rendered;
   }
 
@@ -134,7 +151,7 @@ With --watch the command continues until Ctrl-C (exit code 130), also after a lo
           trouble = messageOf(error);
         });
         if (!rendered) continue;
-        if ((isFirst || trouble !== '' || rendered.changed === true) && !(await this.#tell(rendered))) break;
+        if ((isFirst || trouble !== '' || rendered.changed === true) && !(await this.#tell(rendered, isFirst))) break;
         [isFirst, trouble] = [false, ''];
       }
     });
@@ -142,8 +159,9 @@ With --watch the command continues until Ctrl-C (exit code 130), also after a lo
   }
 
   /** Returns false if the reader has gone. */
-  #tell(rendered: Rendered): Promise<boolean> {
+  #tell(rendered: Rendered, isFirst: boolean): Promise<boolean> {
     const document = { time: new Date().toISOString(), ...rendered };
-    return this.writePart(document, () => `${rendered.out}: ${rendered.changed === true ? 'written' : 'up to date'}`);
+    const line = `${rendered.out}: ${rendered.changed === true ? 'written' : 'up to date'}`;
+    return this.writePart(document, () => (isFirst ? this.withTarget(line) : line));
   }
 }

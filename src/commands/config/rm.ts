@@ -4,13 +4,19 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
 import { keyArgument } from '../../cli/flags/keys.js';
 import { versionFlag } from '../../cli/flags/znode.js';
-import { getKey, readConfiguration, type KeyChange } from '../../configuration/index.js';
+import { countKeys, renderChangedKey } from '../../cli/render/configuration.js';
+import { getKey, readConfiguration, type ConfigurationKey, type KeyChange } from '../../configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
-export default class ConfigRm extends ConfigurationCommand<ChangeDocument> {
+interface RmResult extends ChangeDocument {
+  /** How many of the keys are ephemeral znodes of live sessions. */
+  readonly ephemeral: number;
+}
+
+export default class ConfigRm extends ConfigurationCommand<RmResult> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'conflict',
@@ -21,7 +27,7 @@ export default class ConfigRm extends ConfigurationCommand<ChangeDocument> {
   ];
   static override changes = true;
   static override summary = 'Remove a key, or all keys below a prefix.';
-  static override description = `Removes one key. The exit code is 3 if there is no such key. With --recursive all keys below the prefix are removed at once, and the key with the name of the prefix, too. The command shows their number and asks first; --yes gives the answer in advance. If somebody changes one of the keys in the meantime, nothing is removed (exit code 4).`;
+  static override description = `Removes one key. The exit code is 3 if there is no such key. With --recursive all keys below the prefix are removed at once, and the key with the name of the prefix, too. The command shows their number, and how many are ephemeral znodes of live sessions, and asks first; --yes gives the answer in advance. If somebody changes one of the keys in the meantime, nothing is removed (exit code 4). Keys that are created in the meantime stay, and zkd warns of them.`;
   static override examples = [
     { description: 'Remove one key', command: '<%= config.bin %> config rm shop/db.url' },
     {
@@ -38,42 +44,55 @@ export default class ConfigRm extends ConfigurationCommand<ChangeDocument> {
     ...yesFlag,
   };
 
-  async run(): Promise<ChangeDocument> {
+  async run(): Promise<RmResult> {
     const { args, flags } = await this.parse(ConfigRm);
     const { root, version, recursive } = flags;
-    const yes = flags.yes || flags['dry-run'];
+    const { key } = args;
     if (recursive && version !== undefined)
       throw new ZkdError('usage', 'A version belongs to a single key: give --recursive or --version, not both');
-    if (!recursive) {
-      const { key } = args;
-      return this.inSession(flags, async (session, signal) => {
-        const found = await getKey(session, { root, key, signal });
-        return this.#remove(session, flags, [{ key, value: null, expected: version ?? found.version }]);
+    if (!recursive) return this.inSession(flags, (session) => this.#removeKey(session, root, key, version));
+    if (!flags.yes && !this.isDryRun && !this.terminal.interactive) {
+      throw new ZkdError('usage', `To remove all keys below "${key}" without a terminal, confirm it with --yes`, {
+        suggestions: [cmd`zkd config rm ${key} --recursive --yes`],
       });
     }
-    if (!yes && !this.terminal.interactive) {
-      throw new ZkdError('usage', `To remove all keys below "${args.key}" without a terminal, confirm it with --yes`, {
-        suggestions: [`zkd config rm ${asShellWord(args.key)} --recursive --yes`],
-      });
-    }
-    return this.inSession(flags, async (session) => {
-      const changes = await this.#below(session, root, args.key);
-      await this.consent(yes, `Remove ${changes.length} ${changes.length === 1 ? 'key' : 'keys'} below "${args.key}"?`);
-      return this.#remove(session, flags, changes);
+    return this.inSession(flags, (session) => this.#removeBelow(session, root, key));
+  }
+
+  async #removeKey(session: ZooKeeperSession, root: string, key: string, version?: number): Promise<RmResult> {
+    const found = await getKey(session, { root, key, signal: this.interruption() });
+    if (found.isEphemeral) this.caution(`"${key}" is an ephemeral znode of a live session`);
+    const changes = [{ ...removalOf(found), expected: version ?? found.version }];
+    const result = await this.change(session, { root, changes });
+    this.summarize(renderChangedKey({ key, action: 'deleted' }, result.dryRun));
+    return { ...result, ephemeral: found.isEphemeral ? 1 : 0 };
+  }
+
+  async #removeBelow(session: ZooKeeperSession, root: string, prefix: string): Promise<RmResult> {
+    const keys = await this.#below(session, root, prefix);
+    const ephemeral = keys.filter(({ isEphemeral }) => isEphemeral);
+    const counted = `${countKeys(keys.length)} below "${prefix}"`;
+    const subject = ephemeral.length === 0 ? counted : `${counted} (${ephemeral.length} ephemeral)`;
+    const result = await this.change(session, {
+      root,
+      changes: keys.map(removalOf),
+      steps: ephemeral.map(({ key }) => `${key} is an ephemeral znode of a live session`),
+      questions: [{ text: `Remove ${subject}?` }],
     });
+    this.print(result.changed.map((changed) => renderChangedKey(changed, result.dryRun)));
+    this.summarize(`${result.dryRun ? 'Would remove' : 'Removed'} ${subject}`);
+    if (!result.dryRun) await this.#reportNewKeys(session, root, prefix);
+    return { ...result, ephemeral: ephemeral.length };
   }
 
-  async #remove(
-    session: ZooKeeperSession,
-    { root, 'dry-run': isDryRun }: { readonly root: string; readonly 'dry-run': boolean },
-    changes: readonly KeyChange[],
-  ): Promise<ChangeDocument> {
-    const result = await (isDryRun ? foresee(session, root, changes) : this.change(session, root, changes));
-    for (const { key, action } of result.changed) this.print(`${key}: ${isDryRun ? 'would be ' : ''}${action}`);
-    return result;
+  async #reportNewKeys(session: ZooKeeperSession, root: string, prefix: string): Promise<void> {
+    const { keys } = await readConfiguration(session, { root, prefix, signal: this.interruption() });
+    if (keys.size === 0) return;
+    const [first] = keys.keys();
+    this.caution(`zkd did not remove ${countKeys(keys.size)} that appeared in the meantime, such as "${first}"`);
   }
 
-  async #below(session: ZooKeeperSession, root: string, prefix: string): Promise<KeyChange[]> {
+  async #below(session: ZooKeeperSession, root: string, prefix: string): Promise<ConfigurationKey[]> {
     const { keys, denied } = await this.read(session, { root, prefix });
     // Without permission to read the keys, it is unknown whether there are any.
     if (keys.size === 0 && denied.length > 0) {
@@ -82,19 +101,12 @@ export default class ConfigRm extends ConfigurationCommand<ChangeDocument> {
       });
     }
     if (keys.size === 0)
-      throw new ZkdError('not-found', `There is no key below "${prefix}"`, { suggestions: ['zkd config ls'] });
-    return Array.from(keys.values(), ({ key, version }) => ({ key, value: null, expected: version }));
+      throw new ZkdError('not-found', `There is no key below "${prefix}"`, { suggestions: [cmd`zkd config ls`] });
+    return [...keys.values()];
   }
 }
 
-async function foresee(
-  session: ZooKeeperSession,
-  root: string,
-  changes: readonly KeyChange[],
-): Promise<ChangeDocument> {
-  const [first] = changes;
-  const { keys, revision } = await readConfiguration(session, { root, prefix: first?.key });
-  if (first && keys.get(first.key)?.version !== first.expected)
-    throw new ZkdError('conflict', `Key "${first.key}" has another version`, { details: { reason: 'bad-version' } });
-  return { changed: changes.map(({ key }) => ({ key, action: 'deleted' })), version: revision };
+/** Returns the change that removes exactly the key that was read. */
+function removalOf({ key, version, identity }: ConfigurationKey): KeyChange {
+  return { key, value: null, expected: version, identity };
 }

@@ -1,13 +1,14 @@
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { keyArgument, valueArgument } from '../../cli/flags/keys.js';
 import { dataFlag, readData, versionFlag } from '../../cli/flags/znode.js';
 import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/configuration-command.js';
+import { renderChangedKey } from '../../cli/render/configuration.js';
 import { findSecrets } from '../../configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 export default class ConfigSet extends ConfigurationCommand<ChangeDocument> {
   static override exits: readonly ExitCodeName[] = ['conflict', 'zookeeper-unavailable', 'denied', 'refused'];
@@ -29,6 +30,7 @@ With --version nothing is written if somebody else has changed the key in the me
     ...dataFlag,
     trim: boolean({ summary: 'Remove the line break at the end of a value from stdin or a file.' }),
     ...versionFlag('the key'),
+    ...dryRunFlag,
     ...idleYesFlag,
   };
 
@@ -36,13 +38,14 @@ With --version nothing is written if somebody else has changed the key in the me
     const { args, flags } = await this.parse(ConfigSet);
     const { key, value: typed } = args;
     const { root, version } = flags;
+    const kept = keptFlags(flags);
     const given = await readData(
       { data: typed, file: flags.file, isFileTyped: this.isTyped('file', 'f') },
       this.context.stdin,
     );
     if (given === undefined) {
       throw new ZkdError('usage', 'No value given: give VALUE, - for stdin, or --file', {
-        suggestions: [`zkd config set ${asShellWord(key)} VALUE`, `zkd config set ${asShellWord(key)} --file FILE`],
+        suggestions: [cmd`zkd config set ${key} VALUE ${kept}`, cmd`zkd config set ${key} --file FILE ${kept}`],
       });
     }
     const isRead = typed === undefined || typed === '-';
@@ -51,11 +54,10 @@ With --version nothing is written if somebody else has changed the key in the me
     if (isRead && !flags.trim && isLine(given)) this.talk('The value ends with a line break; --trim removes it');
     return this.inSession(flags, async (session) => {
       if (typed !== undefined && typed !== '-' && (await findSecrets(session, { root, keys: [key] })).size > 0)
-        throw exposed(key);
-      const result = await this.change(session, root, [
-        { key, value, ...(version !== undefined && { expected: version }) },
-      ]);
-      this.print(`${key}: ${result.changed[0]?.action ?? 'already has this value'}`);
+        throw exposed(key, kept);
+      const result = await this.change(session, { root, changes: [{ key, value, expected: version }] });
+      const [changed] = result.changed;
+      this.summarize(changed ? renderChangedKey(changed, result.dryRun) : `${key}: already has this value`);
       return result;
     });
   }
@@ -69,10 +71,22 @@ const withoutLineBreak = (value: Buffer): Buffer => {
 /** Whether this is one line of text with its end. Longer texts are files, which are meant to have it. */
 const isLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(10) === value.length - 1;
 
-function exposed(key: string): ZkdError {
+/** Returns the flags that a suggestion has to repeat, so that the command keeps its meaning. */
+function keptFlags(flags: { version?: number | undefined; trim: boolean; 'dry-run': boolean }): string[] {
+  return [
+    ...(flags.version === undefined ? [] : ['--version', String(flags.version)]),
+    ...(flags.trim ? ['--trim'] : []),
+    ...(flags['dry-run'] ? ['--dry-run'] : []),
+  ];
+}
+
+function exposed(key: string, kept: readonly string[]): ZkdError {
   const why = 'other users can read the arguments of a command, and your shell may store them: choose a new value';
   return new ZkdError('refused', `"${key}" is secret, but its value was given as an argument; ${why}`, {
-    suggestions: [`zkd config set ${asShellWord(key)} - <FILE`, `zkd config set ${asShellWord(key)} --file FILE`],
+    suggestions: [
+      advice`${cmd`zkd config set ${key} - ${kept}`} <FILE`,
+      cmd`zkd config set ${key} --file FILE ${kept}`,
+    ],
     details: { key, flag: '--file' },
   });
 }

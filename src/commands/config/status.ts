@@ -1,14 +1,24 @@
 import { boolean } from '@oclif/core/flags';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { targetFlag } from '../../cli/flags/delivery.js';
 import { outputFlag } from '../../cli/flags/output.js';
 import { repeated } from '../../cli/flags/repeated.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
-import { forgetGone, forgetTargets, readDeliveryStatus, type TargetStatus } from '../../configuration/index.js';
+import {
+  findGoneTargets,
+  findNamedTargets,
+  forgetTargets,
+  readDeliveryStatus,
+  type TargetStatus,
+} from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface StatusResult {
   readonly targets: readonly TargetStatus[];
+  /** The files, as `container:path`, that --prune and --forget have forgotten, or would forget in a dry run. */
+  readonly forgotten: readonly string[];
+  readonly dryRun: boolean;
 }
 
 export default class ConfigStatus extends RegistryCommand<StatusResult> {
@@ -22,7 +32,8 @@ export default class ConfigStatus extends RegistryCommand<StatusResult> {
   static override changes = ['prune', 'forget'];
   static override summary = 'Show whether containers have their current configuration.';
   static override description = `Lists all files that "zkd config sync" delivers to containers, from any machine. For each file it shows the version that the container should have, according to the current keys and services, and the version it got last. Files with the same content have the same version. For containers on this engine, zkd also checks that the file still exists unchanged and that the container was not replaced. The exit code is 10 unless all containers have their current configuration. A file for a service is due in all instances that live now.
-Files with secret keys are shown only to those who have the credentials that were used for the delivery. The exit code is 9 if some files are not shown.`;
+Files with secret keys are shown only to those who have the credentials that were used for the delivery. The exit code is 9 if some files are not shown.
+With --dry-run, --prune and --forget remove no record, and the list is shown as it would be afterwards.`;
   static override examples = [
     { description: 'Show all files', command: '<%= config.bin %> config status' },
     {
@@ -42,31 +53,37 @@ Files with secret keys are shown only to those who have the credentials that wer
       summary: 'First forget this file; it stays in the container. Can be repeated.',
     }),
     ...outputFlag,
+    ...dryRunFlag,
     ...idleYesFlag,
   };
 
   async run(): Promise<StatusResult> {
     const { flags } = await this.parse(ConfigStatus);
-    const { targets, denied, newer } = await this.inSession(flags, async (session, signal) => {
+    const { targets, denied, newer, forgotten } = await this.inSession(flags, async (session, signal) => {
       const view = await this.engineView(flags);
       const named = repeated(flags.forget);
-      const forgotten = named.length > 0 ? await forgetTargets(session, named, view) : [];
-      if (flags.prune && view) forgotten.push(...(await forgetGone(session, view)));
-      if (forgotten.length > 0) this.talk(`Forgotten: ${forgotten.join(', ')}`);
-      return readDeliveryStatus(session, view && { engine: await this.engine(flags), view }, signal);
+      const planned = named.length > 0 ? await findNamedTargets(session, named, view) : [];
+      if (flags.prune && view) planned.push(...(await findGoneTargets(session, view)));
+      await this.execute({ preview: () => undefined, apply: () => forgetTargets(session, planned) });
+      const names = [...new Set(planned.map(({ name }) => name))];
+      const verb = this.isDryRun ? 'Would forget' : 'Forgotten';
+      if (names.length > 0) this.talk(this.withTarget(`${verb}: ${names.join(', ')}`));
+      const asked = view && { engine: await this.engine(flags), view };
+      const status = await readDeliveryStatus(session, asked, signal, this.isDryRun ? planned : []);
+      return { ...status, forgotten: names };
     });
     for (const target of denied) this.caution(`no permission to read the record of "${target}": it is not shown`);
     for (const why of newer) this.caution(why);
     if (denied.length + newer.length > 0) this.endWith('partial');
     if (targets.some(({ inStep }) => !inStep)) this.endWith('negative');
-    const result = { targets };
+    const result = { targets, forgotten, dryRun: this.isDryRun };
     if (this.jsonEnabled()) return result;
     const { targetList } = await import('../../cli/render/delivery.js');
     const style = this.style.stdout;
     await this.printList(targets, result, targetList(style, new Date()), flags.output);
     this.ifEmpty(targets, {
       why: 'No delivery into a container is recorded',
-      next: 'zkd config sync app --target CONTAINER:/etc/app.env',
+      next: cmd`zkd config sync app --target CONTAINER:/etc/app.env`,
     });
     return result;
   }

@@ -1,38 +1,47 @@
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { deliveryFlags, deliveryRulesOf, wantedTargetsOf } from '../../cli/flags/delivery.js';
 import { prefixArgument } from '../../cli/flags/keys.js';
 import { registryFlag } from '../../cli/flags/registry.js';
 import { settleFlag } from '../../cli/flags/settle.js';
 import { readInput } from '../../cli/flags/znode.js';
-import { renderDelivery } from '../../cli/render/delivery.js';
+import { renderDelivery, renderPlannedDelivery } from '../../cli/render/delivery.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import {
-  deliverNow,
+  deliver,
+  failedRollbackOf,
+  planDelivery,
+  previewDelivery,
   reconcileDeliveries,
   TEMPLATE_FILE,
   templateSource,
   type DeliveryOutcome,
   type DeliverySource,
+  type FailedRollback,
   type WantedDelivery,
 } from '../../configuration/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { declareSelf, readDeclaration } from '../../sessions/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface SyncDocument {
   readonly container: string;
   readonly paths: readonly string[];
   readonly outcome: DeliveryOutcome['outcome'];
   readonly error: string | null;
+  /** Present if the container could not be returned to its old file. */
+  readonly failedRollback?: FailedRollback;
 }
 
 interface SyncResult {
   /** Version of the delivered configuration, as `config status` shows it. */
   readonly version: string;
+  /** In a dry run, the outcomes are the expected ones. */
   readonly containers: readonly SyncDocument[];
+  readonly dryRun: boolean;
 }
 
 export default class ConfigSync extends SessionCommand<SyncResult> {
@@ -49,7 +58,8 @@ export default class ConfigSync extends SessionCommand<SyncResult> {
   static override summary = 'Deliver configuration files to running containers.';
   static override description = `Creates a file from the keys below PREFIX, or from a template, and copies it into each container. Then zkd sends a signal to the program, runs a command in the container, or restarts it. It updates one container after the other, or --max-unavailable at a time. Each container has to be healthy again before the next one is updated; without a health check it has to keep running. If a container fails, zkd restores its old file, stops, and reports which containers are done (exit code 9). You can repeat the command: containers that are up to date are left alone.
 zkd records each delivery in ZooKeeper, for "zkd config status". Templates cannot use environment variables here, because they differ between machines.
-With --watch the command continues until Ctrl-C (exit code 130), and prints a line for each container. Changes that follow each other quickly are delivered together. New and replaced containers get the file, too.`;
+With --watch the command continues until Ctrl-C (exit code 130), and prints a line for each container. Changes that follow each other quickly are delivered together. New and replaced containers get the file, too.
+With --dry-run zkd reports once which containers would get the file. It does not print the content.`;
   static override examples = [
     {
       description: 'Deliver keys as a file of variables, and restart the container',
@@ -72,10 +82,12 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
     ...settleFlag,
     ...configurationRootFlag,
     ...registryFlag,
+    ...dryRunFlag,
     ...idleYesFlag,
   };
 
   #delivering: Promise<unknown> | undefined;
+  #hasNamedTarget = false;
 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(ConfigSync);
@@ -85,7 +97,7 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
     const roots = { root: flags.root, registry: flags.registry };
     const request: WantedDelivery = { ...deliveryRulesOf(flags), wanted, source, roots, by };
     const engine = await this.engine(flags);
-    if (flags.watch) {
+    if (flags.watch && !this.isDryRun) {
       this.isStream = true;
       await this.stream((signal) =>
         reconcileDeliveries(
@@ -102,20 +114,31 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
           },
         ),
       );
-      return { version: '', containers: [] };
+      return { version: '', containers: [], dryRun: false };
     }
-    const { version, outcomes } = await this.inSession(flags, (session, signal) => {
-      const delivering = deliverNow(session, engine, request, {
+    const { version, outcomes } = await this.inSession(flags, async (session, signal) => {
+      const plan = await planDelivery(session, engine, request, {
         signal,
+        allowsMissing: flags.watch,
         onContainer: (outcome) => this.#show(outcome),
         onMissing: (why) => this.caution(messageOf(why)),
       });
-      this.#delivering = delivering;
-      return delivering;
+      const apply = (): Promise<DeliveryOutcome[]> => {
+        signal.throwIfAborted();
+        const delivering = deliver(session, engine, plan);
+        this.#delivering = delivering;
+        return delivering;
+      };
+      const preview = (): Promise<DeliveryOutcome[]> => previewDelivery(session, engine, plan);
+      return { version: plan.content.version, outcomes: await this.execute({ preview, apply }) };
     });
-    if (outcomes.some(({ outcome }) => outcome === 'failed')) throw stopped(version, outcomes);
-    this.next('zkd config status');
-    return { version, containers: outcomes.map(documentOf) };
+    const { isDryRun: dryRun } = this;
+    if (outcomes.some(({ outcome }) => outcome === 'failed')) throw stopped(version, outcomes, dryRun);
+    if (dryRun) this.print(outcomes.map((outcome) => renderPlannedDelivery(outcome, request.after, this.style.stdout)));
+    const count = outcomes.filter(({ outcome }) => outcome === 'delivered').length;
+    this.summarize(`${dryRun ? 'Would update' : 'Updated'} ${count} of ${outcomes.length} containers`);
+    if (!dryRun) this.next(cmd`zkd config status`);
+    return { version, containers: outcomes.map(documentOf), dryRun };
   }
 
   async #source(
@@ -139,7 +162,10 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
   #tell(outcome: DeliveryOutcome): Promise<boolean> {
     if (outcome.caution !== null) this.caution(`${outcome.container}: ${outcome.caution}`);
     const document = { time: new Date().toISOString(), ...documentOf(outcome) };
-    return this.writePart(document, () => renderDelivery(outcome, this.style.stdout));
+    const delivery = renderDelivery(outcome, this.style.stdout);
+    const line = this.#hasNamedTarget ? delivery : this.withTarget(delivery);
+    this.#hasNamedTarget = true;
+    return this.writePart(document, () => line);
   }
 
   /**
@@ -154,19 +180,19 @@ With --watch the command continues until Ctrl-C (exit code 130), and prints a li
 
 type Format = Extract<DeliverySource, { kind: 'keys' }>['format'] | undefined;
 
-const documentOf = ({ container, paths, outcome, error }: DeliveryOutcome): SyncDocument => ({
-  container,
-  paths,
-  outcome,
-  error: error?.message ?? null,
-});
+function documentOf({ container, paths, outcome, error }: DeliveryOutcome): SyncDocument {
+  const failedRollback = failedRollbackOf(error);
+  return { container, paths, outcome, error: error?.message ?? null, ...(failedRollback && { failedRollback }) };
+}
 
-function stopped(version: string, outcomes: readonly DeliveryOutcome[]): ZkdError {
+function stopped(version: string, outcomes: readonly DeliveryOutcome[], isDryRun: boolean): ZkdError {
   const done = outcomes.filter(({ outcome }) => outcome === 'delivered' || outcome === 'unchanged').length;
   const failed = outcomes.filter(({ outcome }) => outcome === 'failed');
   const why = failed.map(({ container, error }) => `${container}: ${error?.message ?? ''}`).join('\n  ');
+  const details = { version, containers: outcomes.map(documentOf) };
+  if (isDryRun) return new ZkdError('partial', `The delivery would fail\n  ${why}`, { details });
   return new ZkdError('partial', `Stopped: ${done} of ${outcomes.length} containers have the new file\n  ${why}`, {
-    details: { version, containers: outcomes.map(documentOf) },
+    details,
     suggestions: ['Run the same command again: it continues from there'],
   });
 }

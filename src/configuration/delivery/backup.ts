@@ -31,16 +31,30 @@ interface Kept extends Pick<FoundFile, 'unproven'> {
   readonly version?: number;
 }
 
-const siblingOf = (path: string): string => posix.join(posix.dirname(path), `.${posix.basename(path)}.zkd-before`);
+/** Returns the path of a file's backup. */
+export const backupPathOf = (path: string): string =>
+  posix.join(posix.dirname(path), `.${posix.basename(path)}.zkd-before`);
+
+export const isSameFile = (one: ContainerFile | undefined, other: ContainerFile | undefined): boolean =>
+  one !== undefined &&
+  other !== undefined &&
+  one.content.equals(other.content) &&
+  one.mode === other.mode &&
+  one.uid === other.uid &&
+  one.gid === other.gid;
 
 /** Rejects with `refused` if a newer zkd wrote the backup, because then it is not known which file to restore. */
 export async function findWithBackup(engine: Engine, containerId: string, path: string): Promise<FoundFile> {
-  const [now, beside] = await Promise.all([path, siblingOf(path)].map((each) => engine.readEntry(containerId, each)));
+  const [now, beside] = await Promise.all(
+    [path, backupPathOf(path)].map((each) => engine.readEntry(containerId, each)),
+  );
   const kept = beside && parseKept(beside);
-  // Somebody else has replaced the file since the backup.
-  if (!kept || (now && !kept.unproven.includes(versionOf(now.content))))
-    return { path, now, backup: now, unproven: [] };
+  if (!kept) return { path, now, backup: now, unproven: [] };
   const before = kept.file ? { ...kept.file, path, content: Buffer.from(kept.file.content, 'base64') } : undefined;
+  // After an incomplete rollback the old file may be back, while the program still uses the new one.
+  const isKnown = !now || kept.unproven.includes(versionOf(now.content)) || isSameFile(now, before);
+  // Somebody else has replaced the file since the backup.
+  if (!isKnown) return { path, now, backup: now, unproven: [] };
   return { path, now, backup: before, unproven: kept.unproven, kept };
 }
 
@@ -48,12 +62,12 @@ export async function findWithBackup(engine: Engine, containerId: string, path: 
 export function backupFile({ path, backup: before, unproven, kept: last }: FoundFile, version: string): FileEntry {
   const file = before ? { ...before, content: before.content.toString('base64') } : null;
   const kept: Kept = { ...last, version: VERSION, unproven: [...unproven, version], file };
-  return { path: siblingOf(path), content: JSON.stringify(kept), mode: 0o600, uid: 0, gid: 0 };
+  return { path: backupPathOf(path), content: JSON.stringify(kept), mode: 0o600, uid: 0, gid: 0 };
 }
 
 /** Removes the backups after a completed delivery. In a container without `rm`, empty files remain. */
 export async function removeBackups(engine: Engine, containerId: string, paths: readonly string[]): Promise<void> {
-  const kept = paths.map(siblingOf);
+  const kept = paths.map(backupPathOf);
   if (await removeInside(engine, containerId, kept)) return;
   await engine.writeFiles(
     containerId,

@@ -10,7 +10,7 @@ import { markOf } from './after-delivery.js';
 import type { Content, SourceRoots, DeliverySource } from './delivery-source.js';
 import { readRecord, recordPath, writeRecord, type TargetRecord } from './delivery-records.js';
 import type { Target } from './delivery-targets.js';
-import { deliverInto, type ContainerDelivery } from './into-container.js';
+import { deliverInto, isDelivered, type ContainerDelivery } from './into-container.js';
 import { mostOf, nextTargets, type MaxUnavailable, type RolloutTarget } from './rolling.js';
 
 /** Delivery settings that do not depend on the content. */
@@ -53,6 +53,8 @@ interface Rollout extends RolloutTarget {
   progress: RolloutTarget['progress'];
   readonly container: string;
   readonly records: readonly TargetRecord[];
+  /** The records that differ from the stored ones. */
+  readonly unsaved: readonly TargetRecord[];
   readonly isAside: boolean;
   outcome: DeliveryOutcome;
 }
@@ -67,8 +69,11 @@ export async function deliver(
   engine: Engine,
   request: DeliveryRequest,
 ): Promise<DeliveryOutcome[]> {
-  const { targets, maxUnavailable, signal, onContainer } = request;
-  const rollouts = await Promise.all(groupsOf(targets).map((group) => prepare(session, request, group)));
+  const { maxUnavailable, signal, onContainer } = request;
+  const rollouts = await readRollouts(session, request);
+  // The targets are recorded before the delivery, so that everybody can see what is wanted.
+  const unsaved = rollouts.flatMap((rollout) => rollout.unsaved);
+  await Promise.all(unsaved.map((record) => writeRecord(session, record, { isNew: true })));
   const inTurn = rollouts.filter(({ isAside }) => !isAside);
   const most = mostOf(maxUnavailable, inTurn.length);
   const hasDeparted = ({ records, outcome }: Rollout): boolean =>
@@ -94,6 +99,24 @@ export async function deliver(
   return rollouts.filter((rollout) => !hasDeparted(rollout)).map(({ outcome }) => outcome);
 }
 
+/** Returns the outcomes that {@link deliver} would have if no container failed. Changes nothing. */
+export async function previewDelivery(
+  session: ZooKeeperSession,
+  engine: Engine,
+  request: DeliveryRequest,
+): Promise<DeliveryOutcome[]> {
+  const preview = async (rollout: Rollout): Promise<DeliveryOutcome> => {
+    try {
+      const isCurrent = await isDelivered(engine, deliveryOf(request, rollout));
+      return { ...rollout.outcome, outcome: isCurrent ? 'unchanged' : 'delivered' };
+    } catch (error) {
+      return { ...rollout.outcome, outcome: 'failed', error: asZkdError(error) };
+    }
+  };
+  const rollouts = await readRollouts(session, request);
+  return Promise.all(rollouts.map(preview));
+}
+
 const isInstance = (records: readonly TargetRecord[]): boolean => records.some(({ service }) => service !== null);
 
 /** Groups the targets by container: several files of one container are a single delivery. */
@@ -107,19 +130,22 @@ function groupsOf(targets: readonly Target[]): (readonly [Target, ...Target[]])[
   return [...groups.values()];
 }
 
-/** Records the targets before the delivery, so that everybody can see what is wanted. */
-async function prepare(
+const readRollouts = (session: ZooKeeperSession, request: DeliveryRequest): Promise<Rollout[]> =>
+  Promise.all(groupsOf(request.targets).map((group) => readRollout(session, request, group)));
+
+async function readRollout(
   session: ZooKeeperSession,
   { engine, roots, source, isSecret }: DeliveryRequest,
   group: readonly [Target, ...Target[]],
 ): Promise<Rollout> {
   const [{ container, isHealthy, isAside = false }] = group;
+  const unsaved: TargetRecord[] = [];
   const records = await Promise.all(
     group.map(async ({ path, service }) => {
       const wanted = { engine, container, path, service, isSecret, ...roots, source };
       const known = await readRecord(session, recordPath(wanted));
       const record: TargetRecord = { ...known, ...wanted, applied: known?.applied ?? null };
-      if (JSON.stringify(record) !== JSON.stringify(known)) await writeRecord(session, record, { isNew: true });
+      if (JSON.stringify(record) !== JSON.stringify(known)) unsaved.push(record);
       return record;
     }),
   );
@@ -129,8 +155,35 @@ async function prepare(
     isHealthy,
     isAside,
     records,
+    unsaved,
     progress: 'waiting',
     outcome: { container, paths, outcome: 'waiting', error: null, caution: null },
+  };
+}
+
+/** Whether the records say that the container with this id has this version. */
+const isRecorded = (records: readonly TargetRecord[], containerId: string, version: string): boolean =>
+  records.every(({ applied }) => applied?.containerId === containerId && applied.version === version);
+
+function deliveryOf(request: DeliveryRequest, { container, records, outcome, isAside }: Rollout): ContainerDelivery {
+  const { content, taken, owner, after, timeoutMs, isSecret, signal } = request;
+  const told = markOf(after);
+  // A container whose program was notified in another way, or not at all, must be notified again.
+  const isNotified = told === null || records.every(({ applied }) => applied?.told === told);
+  const hasTaken = (containerId: string): boolean =>
+    taken?.get(containerId) === content.version || (isRecorded(records, containerId, content.version) && isNotified);
+  return {
+    container,
+    paths: outcome.paths,
+    content: content.bytes,
+    owner,
+    after,
+    timeoutMs,
+    mayDepart: isInstance(records),
+    isAside,
+    isSecret,
+    hasTaken,
+    signal,
   };
 }
 
@@ -138,26 +191,15 @@ async function deliverToContainer(
   session: ZooKeeperSession,
   engine: Engine,
   request: DeliveryRequest,
-  { container, records, outcome, isAside }: Rollout,
+  rollout: Rollout,
 ): Promise<DeliveryOutcome> {
-  const { content, isSecret, by, taken = new Map<string, string>(), ...rules } = request;
-  const isNoted = (containerId: string): boolean =>
-    records.every(({ applied }) => applied?.containerId === containerId && applied.version === content.version);
-  const told = markOf(request.after);
-  // A container whose program was notified in another way, or not at all, must be notified again.
-  const isNotified = told === null || records.every(({ applied }) => applied?.told === told);
-  const hasTaken = (containerId: string): boolean =>
-    taken.get(containerId) === content.version || (isNoted(containerId) && isNotified);
+  const { content, after, by, taken } = request;
+  const { records, outcome } = rollout;
   try {
-    const delivery = { ...rules, container, paths: outcome.paths, content: content.bytes, isSecret, hasTaken };
-    const {
-      containerId,
-      isChanged,
-      caution = null,
-    } = await deliverInto(engine, { ...delivery, isAside, mayDepart: isInstance(records) });
-    taken.set(containerId, content.version);
-    if (isNoted(containerId) && !isChanged) return { ...outcome, outcome: 'unchanged' };
-    const applied = { version: content.version, at: new Date().toISOString(), containerId, told, by };
+    const { containerId, isChanged, caution = null } = await deliverInto(engine, deliveryOf(request, rollout));
+    taken?.set(containerId, content.version);
+    if (isRecorded(records, containerId, content.version) && !isChanged) return { ...outcome, outcome: 'unchanged' };
+    const applied = { version: content.version, at: new Date().toISOString(), containerId, told: markOf(after), by };
     await Promise.all(records.map((record) => writeRecord(session, { ...record, applied }, { isNew: false })));
     return { ...outcome, outcome: 'delivered', caution };
   } catch (error) {

@@ -21,6 +21,7 @@ import {
 import type { NamedTarget } from './delivery-targets.js';
 import { findWithBackup } from './backup.js';
 import { readSources } from '../templates/sources.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { compareWithLiving } from './living-instances.js';
 
 export interface TargetStatus {
@@ -59,13 +60,24 @@ export interface AskedEngine {
 
 const nameOf = ({ container, path }: NamedTarget): string => `${container}:${path}`;
 
-/** Reads the status of all targets. Also checks the files themselves on the given engine. */
+/** A target, and the records that forgetting it removes. */
+export interface RecordedTarget {
+  /** `container:path` */
+  readonly name: string;
+  readonly paths: readonly string[];
+}
+
+/**
+ * Reads the status of all targets, as it is without the records of `forgotten`. Also checks the files themselves on the
+ * given engine.
+ */
 export async function readDeliveryStatus(
   session: ZooKeeperSession,
   asked: AskedEngine | undefined,
   signal?: AbortSignal,
+  forgotten: readonly RecordedTarget[] = [],
 ): Promise<DeliveryStatus> {
-  const { records: stored, names, ...unread } = await readRecords(session);
+  const { records: stored, names, ...unread } = await readRecords(session, forgotten);
   const { departed, lacking } = await compareWithLiving(session, stored, asked?.view);
   const isUnread = (record: TargetRecord): boolean =>
     names.has(nameOf(record)) && stored.every((one) => nameOf(one) !== nameOf(record));
@@ -85,19 +97,18 @@ export async function readDeliveryStatus(
 }
 
 /**
- * Forgets the named targets, whether or not their containers exist; returns them as `container:path`. If the given
- * engine has such a target, only that one is forgotten, otherwise those of all engines. Rejects with `not-found`, and
- * forgets nothing, if one of the targets does not exist.
+ * Finds the records of the named targets, whether or not their containers exist. If the given engine has such a target,
+ * returns only that one, otherwise those of all engines. Rejects with `not-found` if one of the targets does not exist.
  */
-export async function forgetTargets(
+export async function findNamedTargets(
   session: ZooKeeperSession,
   targets: readonly NamedTarget[],
   view: EngineView | undefined,
-): Promise<string[]> {
+): Promise<RecordedTarget[]> {
   const { records } = await readRecords(session);
   const { departed, lacking } = await compareWithLiving(session, records, view);
   const known = await listRecordNodes(session);
-  const found = targets.map(({ container, path }) => {
+  return targets.map(({ container, path }) => {
     const name = `${container}:${path}`;
     const paths = known.filter((node) => targetName(node) === name).map((node) => joinPath(TARGETS, node));
     // Records of departed instances are not shown, but would keep the file due.
@@ -106,26 +117,31 @@ export async function forgetTargets(
     if (paths.length === 0 && service === undefined)
       throw new ZkdError('not-found', `There is no target "${name}"`, {
         details: { container, path },
-        suggestions: ['zkd config status'],
+        suggestions: [cmd`zkd config status`],
       });
     const own = view && recordPath({ engine: view.engine, container, path });
     return { name, paths: [...hidden, ...(own !== undefined && paths.includes(own) ? [own] : paths)] };
   });
-  await Promise.all(found.flatMap(({ paths }) => paths).map((path) => forgetRecord(session, path)));
-  return found.map(({ name }) => name);
 }
 
-/** Forgets the targets whose containers no longer exist on the engine; returns them as `container:path`. */
-export async function forgetGone(session: ZooKeeperSession, view: EngineView): Promise<string[]> {
+/** Finds the targets whose containers no longer exist on the engine. */
+export async function findGoneTargets(session: ZooKeeperSession, view: EngineView): Promise<RecordedTarget[]> {
   const { records } = await readRecords(session);
   const gone = records.filter(
     ({ engine, container }) => engine.id === view.engine.id && !view.containers.some(({ name }) => name === container),
   );
-  await Promise.all(gone.map((record) => forgetRecord(session, recordPath(record))));
-  return gone.map(nameOf);
+  return gone.map((record) => ({ name: nameOf(record), paths: [recordPath(record)] }));
 }
 
-async function readRecords(session: ZooKeeperSession): Promise<
+/** Removes the records of these targets. Their files stay. */
+export async function forgetTargets(session: ZooKeeperSession, targets: readonly RecordedTarget[]): Promise<void> {
+  await Promise.all(targets.flatMap(({ paths }) => paths).map((path) => forgetRecord(session, path)));
+}
+
+async function readRecords(
+  session: ZooKeeperSession,
+  forgotten: readonly RecordedTarget[] = [],
+): Promise<
   Pick<DeliveryStatus, 'denied' | 'newer'> & {
     readonly records: readonly TargetRecord[];
     readonly names: ReadonlySet<string>;
@@ -144,7 +160,9 @@ async function readRecords(session: ZooKeeperSession): Promise<
     }
   };
   // Sorted by node name: by container, then by path.
-  const nodes = await listRecordNodes(session);
+  const listed = await listRecordNodes(session);
+  const skipped = new Set(forgotten.flatMap(({ paths }) => paths));
+  const nodes = listed.filter((node) => !skipped.has(joinPath(TARGETS, node)));
   const records = await Promise.all(nodes.map(read));
   return {
     records: records.filter((record) => record !== undefined),

@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import type { ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { EngineView, Registration } from '../../registry/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export type WantedTargets = { readonly kind: 'named'; readonly targets: readonly NamedTarget[] } | ServiceTargets;
 
@@ -78,14 +79,14 @@ export function findNamed(wanted: readonly NamedTarget[], { containers }: Engine
 const notThere = (container: string): ZkdError =>
   new ZkdError('not-found', `There is no container "${container}"`, {
     details: { container },
-    suggestions: ['docker ps'],
+    suggestions: [cmd`docker ps`],
   });
 
 const notRunning = (container: string, state: string): ZkdError =>
   new ZkdError('conflict', `Container "${container}" does not run: its state is "${state}"`, {
     details: { container, state },
     // The engine refuses to start a paused container.
-    suggestions: [`docker ${state === 'paused' ? 'unpause' : 'start'} ${container}`],
+    suggestions: [cmd`docker ${state === 'paused' ? 'unpause' : 'start'} ${container}`],
   });
 
 /**
@@ -121,7 +122,7 @@ export function findInstances(
 const notRegistered = (service: string): ZkdError =>
   new ZkdError('not-found', `Service "${service}" has no registered instances`, {
     details: { service },
-    suggestions: ['zkd containers ls'],
+    suggestions: [cmd`zkd containers ls`],
   });
 
 const elsewhere = (service: string, id: string): ZkdError =>

@@ -11,7 +11,8 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import { act, type AfterDelivery } from './after-delivery.js';
 import { awaitHealthy, awaitHealthyOrStopped } from './await-healthy.js';
 import { versionOf } from './delivery-source.js';
-import { removeBackups, findWithBackup, backupFile, removeInside, type ContainerFile } from './backup.js';
+import { backupFile, findWithBackup, isSameFile, removeBackups, type ContainerFile, type FoundFile } from './backup.js';
+import { rollBack, undoFailedWrite, type Replaced } from './rollback.js';
 
 export interface ContainerDelivery {
   /** The container's name, which its replacement has, too. */
@@ -89,21 +90,48 @@ async function isRemoved(engine: Engine, containerId: string): Promise<boolean> 
   return (await retryUntil(look, { timeoutMs: REMOVAL_SHOWS_MS, intervalMs: LOOK_EVERY_MS })) ?? false;
 }
 
+/** Whether a delivery would leave the container as it is. Changes nothing. */
+export async function isDelivered(engine: Engine, delivery: ContainerDelivery): Promise<boolean> {
+  const container = await engine.findContainer(delivery.container);
+  if (!container) return false;
+  return (await compareFiles(engine, container, delivery)).isDone;
+}
+
+interface FileComparison {
+  /** The existing files, in the order of the paths. */
+  readonly found: readonly FoundFile[];
+  readonly wanted: readonly ContainerFile[];
+  readonly areThere: boolean;
+  /** Whether an earlier delivery or its rollback was not completed. */
+  readonly isUnfinished: boolean;
+  /** Whether the container has the files, and its program was notified. */
+  readonly isDone: boolean;
+}
+
+async function compareFiles(
+  engine: Engine,
+  container: ContainerDetails,
+  { paths, content, owner, hasTaken }: ContainerDelivery,
+): Promise<FileComparison> {
+  const found = await Promise.all(paths.map((path) => findWithBackup(engine, container.id, path)));
+  const wanted = found.map(({ path, backup }) => entryOf(path, content, { ...ownerIn(container), ...backup }, owner));
+  const areThere = found.every(({ now }, index) => isSameFile(now, wanted[index]));
+  const isUnfinished = found.some(({ unproven }) => unproven.length > 0);
+  return { found, wanted, areThere, isUnfinished, isDone: areThere && !isUnfinished && hasTaken(container.id) };
+}
+
 async function deliverTo(
   engine: Engine,
   container: ContainerDetails,
   delivery: ContainerDelivery,
 ): Promise<ContainerOutcome> {
-  const { paths, content, owner, after, timeoutMs, isSecret, hasTaken, signal } = delivery;
+  const { paths, content, after, timeoutMs, isSecret, signal } = delivery;
   const { id: containerId } = container;
-  const found = await Promise.all(paths.map((path) => findWithBackup(engine, containerId, path)));
-  const old = found.map(({ backup: before }) => before);
-  const wanted = paths.map((path, index) => entryOf(path, content, { ...ownerIn(container), ...old[index] }, owner));
-  const areThere = found.every(({ now }, index) => isEqual(now, wanted[index]));
-  const isUnfinished = found.some(({ unproven }) => unproven.length > 0);
-  if (areThere && !isUnfinished && hasTaken(containerId)) return { containerId, isChanged: false, caution: undefined };
-  const kept = areThere || after.kind === 'nothing' ? [] : found.map((file) => backupFile(file, versionOf(content)));
-  if (!areThere) await write(engine, containerId, { files: wanted, kept, old });
+  const { found, wanted, areThere, isUnfinished, isDone } = await compareFiles(engine, container, delivery);
+  if (isDone) return { containerId, isChanged: false, caution: undefined };
+  const replaced: Replaced = { containerId, found, version: versionOf(content) };
+  const kept = areThere || after.kind === 'nothing' ? [] : found.map((file) => backupFile(file, replaced.version));
+  if (!areThere) await write(engine, [...kept, ...wanted], replaced);
   // A restart counts as a notification even if the container does not start again.
   let isNotified = after.kind === 'restart';
   let caution: string | undefined;
@@ -119,11 +147,10 @@ async function deliverTo(
   } catch (error) {
     // After an abort, a failure with another cause is still rolled back.
     if ((signal.aborted && error === signal.reason) || isGone(error) || hasReason(error, 'unreachable')) throw error;
-    const hadThem = old.every((entry, index) => isEqual(entry, wanted[index]));
-    const became = hadThem
-      ? 'it already had this file'
-      : await rollBack(engine, container, { paths, old, notified: isNotified ? after : undefined });
-    throw new ZkdError('failure', `${messageOf(error)}; ${became}`, { cause: error });
+    const hadThem = found.every(({ backup }, index) => isSameFile(backup, wanted[index]));
+    if (hadThem) throw new ZkdError('failure', `${messageOf(error)}; it already had this file`, { cause: error });
+    const { summary, details } = await rollBack(engine, replaced, isNotified ? after : undefined);
+    throw new ZkdError('failure', `${messageOf(error)}; ${summary}`, { cause: error, details });
   }
   if (isUnfinished || kept.length > 0) await removeBackups(engine, containerId, paths);
   return { containerId, isChanged: true, caution };
@@ -139,38 +166,18 @@ function ownerIn({ user }: ContainerDetails): Ownership {
   return { mode: 0o644, uid: Number(uid), gid: Number(gid) };
 }
 
-const isEqual = (one: ContainerFile | undefined, other: ContainerFile | undefined): boolean =>
-  one !== undefined &&
-  other !== undefined &&
-  one.content.equals(other.content) &&
-  one.mode === other.mode &&
-  one.uid === other.uid &&
-  one.gid === other.gid;
-
-interface Writing {
-  readonly files: readonly FileEntry[];
-  /** Backups of the old files; written first. */
-  readonly kept: readonly FileEntry[];
-  readonly old: readonly (FileEntry | undefined)[];
-}
-
-async function write(engine: Engine, containerId: string, { files, kept, old }: Writing): Promise<void> {
+/** Writes the files in their order, so backups must come first. */
+async function write(engine: Engine, files: readonly FileEntry[], replaced: Replaced): Promise<void> {
   try {
-    await engine.writeFiles(containerId, [...kept, ...files]);
+    await engine.writeFiles(replaced.containerId, files);
   } catch (error) {
     if (isGone(error) || hasReason(error, 'unreachable')) throw error;
-    // The engine removes the old file before it writes the new one, for which there may be no space.
-    const before = old.filter((entry) => entry !== undefined);
-    if (before.length > 0) await engine.writeFiles(containerId, before).catch(() => undefined);
-    if (kept.length > 0)
-      await removeBackups(
-        engine,
-        containerId,
-        files.map(({ path }) => path),
-      ).catch(() => undefined);
     const words = messageOf(error);
-    const [, why] = WRITE_FAILURES.find(([text]) => text.test(words)) ?? [undefined, words];
-    throw new ZkdError('failure', why, { cause: error });
+    const why = WRITE_FAILURES.find(([text]) => text.test(words))?.[1] ?? words;
+    // The engine removes the old file before it writes the new one, for which there may be no space.
+    const problem = await undoFailedWrite(engine, replaced);
+    if (!problem) throw new ZkdError('failure', why, { cause: error });
+    throw new ZkdError('failure', `${why}; ${problem.summary}`, { cause: error, details: problem.details });
   }
 }
 
@@ -181,43 +188,3 @@ const WRITE_FAILURES: readonly (readonly [RegExp, string])[] = [
   [/cannot overwrite directory/i, 'there is a folder of that name'],
   [/could not find the file|no such file/i, 'the folder of the file does not exist'],
 ];
-
-interface Delivered {
-  readonly paths: readonly string[];
-  /** The previous files, in the order of the paths. */
-  readonly old: readonly (FileEntry | undefined)[];
-  /** How the program was notified of the new files; undefined if it was not. */
-  readonly notified: AfterDelivery | undefined;
-}
-
-/** Restores the old files and returns a description of the result. */
-async function rollBack(
-  engine: Engine,
-  container: ContainerDetails,
-  { paths, old, notified }: Delivered,
-): Promise<string> {
-  const files = old.filter((entry) => entry !== undefined);
-  const added = paths.filter((_, index) => old[index] === undefined);
-  try {
-    if (files.length > 0) await engine.writeFiles(container.id, files);
-  } catch (error) {
-    return `the old file could not be restored: ${messageOf(error)}`;
-  }
-  const areGone = added.length === 0 || (await removeInside(engine, container.id, added));
-  if (notified) await notifyAgain(engine, container.id, notified).catch(() => undefined);
-  await removeBackups(engine, container.id, paths).catch(() => undefined);
-  if (files.length > 0) return 'the old file is restored';
-  return areGone ? 'the new file is removed' : 'the new file stays, because there is no old one';
-}
-
-/**
- * Does nothing for a container that is being restarted by its policy, because its program reads the file when it
- * starts.
- */
-async function notifyAgain(engine: Engine, containerId: string, after: AfterDelivery): Promise<void> {
-  const now = await engine.findContainer(containerId);
-  if (now?.state === 'exited') await engine.startContainer(containerId);
-  else if (now?.state === 'running') await act(engine, now, after, { timeoutMs: AGAIN_MS, isSecret: true });
-}
-
-const AGAIN_MS = 10_000;

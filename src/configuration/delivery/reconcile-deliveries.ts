@@ -19,7 +19,7 @@ import {
 import { outlast } from '../../runtime/async/outlast.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { deliver, type DeliveryOutcome } from './deliver.js';
-import type { WantedDelivery } from './deliver-now.js';
+import type { WantedDelivery } from './plan-delivery.js';
 import { makeContent, sourcesFor, type Content } from './delivery-source.js';
 import { findInstances, findNamed, type FoundTargets, type Target } from './delivery-targets.js';
 import { hasSecrets } from '../store/secrets.js';

@@ -1,6 +1,6 @@
 /** Replaces a file atomically, and runs the reload hook afterwards. */
 import { randomBytes } from 'node:crypto';
-import { access, readFile, realpath, rm, stat, writeFile, type FileHandle } from 'node:fs/promises';
+import { access, constants, readFile, realpath, rm, stat, writeFile, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import { replaceFile, type Replacement } from '../../runtime/replace-file.js';
@@ -58,6 +58,15 @@ export async function placeFile(
     await rm(due, { force: true });
   }
   return isNew;
+}
+
+/** Returns what {@link placeFile} would return, without writing or running anything. Rejects if it could not write. */
+export async function previewFile(content: Uint8Array, { path, mode, owner }: Placement): Promise<boolean> {
+  const target = await realpath(path).catch(() => path);
+  const before = await lookAt(target);
+  if (before && isAsWanted(before, { content, mode, owner })) return false;
+  await attempt(target, () => access(dirname(target), constants.W_OK));
+  return true;
 }
 
 /** Whether the last reload hook was not completed. */

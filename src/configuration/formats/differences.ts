@@ -1,10 +1,11 @@
 /** Compares a configuration file with ZooKeeper, and determines the changes that apply the file. Pure. */
 import { ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { NO_SPACE, wrongFile } from '../../runtime/text/yaml-problems.js';
+import { parentPath } from '../../zookeeper/index.js';
 import { isBelow, keyOfPath } from '../store/keys.js';
-import type { ChangedKey, KeyChange } from '../store/plan.js';
+import type { KeyChange } from '../store/plan.js';
 import type { Configuration, ConfigurationKey } from '../store/read.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { appOf, type ConfigurationFile, type FileValue } from './configuration-file.js';
 import { mayBeMeant } from './missing-spaces.js';
 
@@ -25,6 +26,8 @@ export interface Comparison extends Pick<ConfigurationFile, 'doubts'> {
   readonly differences: readonly KeyDifference[];
   /** Keys that need no change. */
   readonly same: readonly ConfigurationKey[];
+  /** Ephemeral keys and their parents that are not in the file. Live sessions need them, so they are no differences. */
+  readonly ephemeral: readonly string[];
   /** Keys that have a value in the file but may not be read in ZooKeeper. */
   readonly unread: readonly string[];
   /** Unreadable nodes of the file's applications, which may contain more keys. */
@@ -55,6 +58,7 @@ export function compareWithFile(
   const differences: KeyDifference[] = [];
   const same: ConfigurationKey[] = [];
   const unread: string[] = [];
+  const ephemeral: string[] = [];
   const closed = denied
     .map((path) => ({ path, above: keyOfPath(root, path) ?? '' }))
     .filter(({ above }) => apps.has(appOf(above)));
@@ -66,17 +70,30 @@ export function compareWithFile(
       differences.push({ key, kind: 'missing', before, after, isBeyondList: false });
     else if (after !== null) unread.push(key);
   }
+  const inUse = ephemeralPaths(keys.values());
   for (const [key, before] of keys) {
-    if (!values.has(key) && apps.has(appOf(key)))
-      differences.push({ key, kind: 'extra', before, after: null, isBeyondList: isBeyondList(key) });
+    if (values.has(key) || !apps.has(appOf(key))) continue;
+    if (inUse.has(before.path)) ephemeral.push(key);
+    else differences.push({ key, kind: 'extra', before, after: null, isBeyondList: isBeyondList(key) });
   }
   return {
     differences: differences.sort((one, other) => (one.key < other.key ? -1 : 1)),
     same,
+    ephemeral,
     unread,
     doubts,
     denied: closed.map(({ path }) => path),
   };
+}
+
+/** Returns the paths of the ephemeral keys and of all their parents. */
+function ephemeralPaths(keys: Iterable<ConfigurationKey>): Set<string> {
+  const paths = new Set<string>();
+  for (const { path, isEphemeral } of keys) {
+    if (!isEphemeral) continue;
+    for (let above: string | null = path; above !== null; above = parentPath(above)) paths.add(above);
+  }
+  return paths;
 }
 
 /**
@@ -101,7 +118,7 @@ export function changesOf(
       'usage',
       `The file marks these keys as !secret, but ZooKeeper has no value for them: ${unknown.join(', ')}`,
       {
-        suggestions: unknown.slice(0, 3).map((key) => `zkd config set ${asShellWord(key)} --file FILE`),
+        suggestions: unknown.slice(0, 3).map((key) => cmd`zkd config set ${key} --file FILE`),
         details: { keys: unknown },
       },
     );
@@ -112,7 +129,12 @@ export function changesOf(
     return lost ? [`line ${doubt.line}: ${NO_SPACE}; as it is, "${lost.key}" would be removed`] : [];
   });
   if (problems.length > 0) throw wrongFile('The file', problems);
-  return applied.map(({ key, before, after }) => ({ key, value: after, expected: before?.version ?? null }));
+  return applied.map(({ key, before, after }) => ({
+    key,
+    value: after,
+    expected: before?.version ?? null,
+    identity: before?.identity,
+  }));
 }
 
 /**
@@ -120,15 +142,7 @@ export function changesOf(
  * versions that were read.
  */
 export const conditionsOf = ({ same }: Comparison): KeyChange[] =>
-  same.map(({ key, value, version }) => ({ key, value, expected: version }));
+  same.map(({ key, value, version, identity }) => ({ key, value, expected: version, identity }));
 
 /** Whether only ZooKeeper has the key, and applying the file deletes it only with `--prune`. */
 export const isExtra = ({ kind, isBeyondList }: KeyDifference): boolean => kind === 'extra' && !isBeyondList;
-
-/** The action that each change results in. */
-export function plannedActions(changes: readonly KeyChange[]): ChangedKey[] {
-  return changes.map(({ key, value, expected }) => ({
-    key,
-    action: value === null ? 'deleted' : expected === null ? 'created' : 'changed',
-  }));
-}

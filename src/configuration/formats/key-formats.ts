@@ -3,6 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { bytesOf, isPlainText, textOf } from './bytes-as-text.js';
 import { isBelow, partsOf } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { variablesOf } from './variables.js';
 import { formatYaml } from './format-yaml.js';
 
@@ -28,7 +29,7 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
   if (keys.size === 0)
     throw new ZkdError('not-found', `There are no keys below "${prefix}"`, {
       details: { prefix },
-      suggestions: ['zkd config ls'],
+      suggestions: [cmd`zkd config ls`],
     });
   if (format === 'dotenv') {
     const variables = variablesOf({ ...configuration, keys }, { prefix, upcase: true });

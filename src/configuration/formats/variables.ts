@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 import { partsOf } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 /** Values as bytes, by variable name. */
 export type Variables = ReadonlyMap<string, Buffer>;
@@ -32,7 +33,7 @@ export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }:
   if (keys.size === 0) {
     throw new ZkdError('not-found', `There are no keys below "${prefix}"`, {
       details: { prefix },
-      suggestions: ['zkd config ls'],
+      suggestions: [cmd`zkd config ls`],
     });
   }
   const variables = new Map<string, Buffer>();
@@ -56,7 +57,7 @@ export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }:
   if (size > LARGEST_TOGETHER) {
     throw new ZkdError('usage', `The keys below "${prefix}" are too large for the environment of one command`, {
       details: { prefix, keys: keys.size },
-      suggestions: ['zkd config render, which writes them into a file'],
+      suggestions: [advice`${cmd`zkd config render TEMPLATE`} writes them into a file`],
     });
   }
   return variables;
@@ -82,7 +83,7 @@ function checkValue(key: string, name: string, value: Buffer): void {
   if (why === undefined) return;
   throw new ZkdError('usage', `The value of "${key}" cannot be a variable: ${why}`, {
     details: { key, variable: name, dataLength: value.length },
-    suggestions: ['zkd config render, which writes any value into a file'],
+    suggestions: [advice`${cmd`zkd config render TEMPLATE`} writes any value into a file`],
   });
 }
 

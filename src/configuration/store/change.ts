@@ -5,15 +5,16 @@
  */
 import { randomBytes } from 'node:crypto';
 import { mayBeDone, ZkdError } from '../../errors.js';
-import { LARGEST_TRANSACTION, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
+import type { TransactionStep, ZooKeeperSession } from '../../zookeeper/index.js';
 import { alwaysLost, backOff, commit, isOvertaken, MOST_ATTEMPTS, MOST_LOSSES } from './commit.js';
 import { decideStaged } from './decide.js';
 import type { ChangedKey, KeyChange } from './plan.js';
-import { ensureNode, preparePlan } from './prepare.js';
+import { ensureNode, needsRoot } from './prepare.js';
 import { sweepStaged } from './staged.js';
 import { readState, ROOTS } from './state.js';
 import { awaitWritten, applyStaged } from './apply-staged.js';
-import { countFitting, findRoom, tooLarge, withChecks } from './transaction-size.js';
+import { withChecks } from './transaction-size.js';
+import { checkSizes, validatePlan } from './validate.js';
 
 export interface ChangeRequest {
   readonly root: string;
@@ -29,9 +30,6 @@ export interface ChangeResult {
   /** Revision of the configuration after the change. */
   readonly revision: number;
 }
-
-/** Space in a transaction for everything except a value. */
-const VALUE_MARGIN = 1124;
 
 /**
  * Applies all the changes or none, as seen by readers that use `readConfiguration`. First finishes a change that a
@@ -68,16 +66,17 @@ async function tryToChange(
     await awaitWritten(session, root, state);
     return undefined;
   }
+  const validated = await validatePlan(session, root, changes);
   // Failures to remove what other processes left behind are ignored.
-  const [prepared] = await Promise.all([
-    preparePlan(session, root, changes),
-    sweepStaged(session).catch(() => undefined),
-  ]);
+  await sweepStaged(session).catch(() => undefined);
+  const { prepared, room, isStaged } = validated;
+  if (needsRoot(prepared)) {
+    await ensureNode(session, root);
+    return undefined;
+  }
   const { changed, steps, checks } = prepared.plan;
   if (changed.length === 0) return { changed, revision: state.revision };
   if (state.version === null) await ensureNode(session, ROOTS);
-  const room = await findRoom(session, steps);
-  const isStaged = countFitting(steps, session.chroot, room) < steps.length;
   const change = { id: randomBytes(6).toString('hex'), keys: changed.map(({ key }) => key), by, isStaged };
   const keys = changes.map(({ key }) => key);
   const committing = isStaged
@@ -112,13 +111,5 @@ async function finish(
         suggestions: ['Run the same command again: it writes the rest', ...error.suggestions],
       },
     );
-  }
-}
-
-async function checkSizes(session: ZooKeeperSession, changes: readonly KeyChange[]): Promise<void> {
-  for (const { key, value } of changes) {
-    const size = (value?.length ?? 0) + VALUE_MARGIN;
-    if (size <= LARGEST_TRANSACTION || (await session.takes(size))) continue;
-    throw tooLarge(`The value of "${key}" is too large for the servers: it has ${value?.length} bytes`, { key });
   }
 }

@@ -7,6 +7,7 @@ import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import type { Reason } from '../../reasons.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { OPEN_ACL, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import {
   formatState,
   keysChangedBetween,
@@ -103,7 +104,7 @@ export const alwaysLost = (root: string, cause: unknown): ZkdError =>
   new ZkdError('zookeeper-unavailable', `Cannot change "${root}": the connection is lost at each attempt`, {
     cause,
     details: { reason: 'connection-lost', path: root },
-    suggestions: ['zkd cluster logs'],
+    suggestions: [cmd`zkd cluster logs`],
   });
 
 function unknownOutcome(root: string, cause: unknown): ZkdError {

@@ -26,9 +26,10 @@ export interface Decision extends Omit<Commit, 'steps'> {
 }
 
 /**
- * Stages and decides a change, and returns its revision. If it rejects, it does so like `commit`. Also rejects with
- * `denied` if a node may not be written, because a decided change must always be possible to write. A key that a client
- * other than zkd creates at the moment of the decision goes unnoticed and is overwritten.
+ * Stages and decides a change that has passed {@link checkFits}, and returns its revision. If it rejects, it does so
+ * like `commit`. Also rejects with `denied` if a node may not be written, because a decided change must always be
+ * possible to write. A key that a client other than zkd creates at the moment of the decision goes unnoticed and is
+ * overwritten.
  */
 export async function decideStaged(
   session: ZooKeeperSession,
@@ -37,7 +38,6 @@ export async function decideStaged(
   const { root, change } = decision;
   const { steps, checks } = prepared.plan;
   const changer = joinPath(CHANGERS, change.id);
-  await checkFits(session, steps, { kind: 'check', path: statePath(root) });
   const parts = await partsOf(session, { root, changes, prepared, room });
   for (const path of [STAGED, CHANGERS]) await ensureNode(session, path);
   await session.create(changer, new Uint8Array(), { mode: 'ephemeral' });
@@ -99,11 +99,12 @@ async function partsOf(
  * Rejects a change that could not be written after the decision. Each step must fit into a transaction, and for the
  * rehearsal all steps without their data must fit into one.
  */
-async function checkFits(
+export async function checkFits(
   session: ZooKeeperSession,
+  root: string,
   steps: readonly TransactionStep[],
-  condition: TransactionStep,
 ): Promise<void> {
+  const condition: TransactionStep = { kind: 'check', path: statePath(root) };
   const sizeOf = (some: readonly TransactionStep[]): number =>
     transactionSize([condition, ...some], session.chroot ?? '');
   const largest = steps.reduce((one, other) => (stepSize(other) > stepSize(one) ? other : one));

@@ -1,7 +1,7 @@
 /** Reads a single key. */
 import { ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { partsOf } from './keys.js';
 import { readConfiguration, type ConfigurationKey } from './read.js';
 
@@ -20,7 +20,7 @@ export async function getKey(
     });
   }
   throw new ZkdError('not-found', `There is no key "${key}"`, {
-    suggestions: [`zkd config ls ${asShellWord(partsOf(key)[0] ?? '')}`],
+    suggestions: [cmd`zkd config ls ${partsOf(key)[0] ?? ''}`],
     details: { reason: 'no-key', key },
   });
 }

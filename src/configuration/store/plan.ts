@@ -10,6 +10,8 @@ export interface KeyChange {
   readonly value: Uint8Array | null;
   /** The version that the key must have; null if the key must not exist; undefined for any state. */
   readonly expected?: number | null | undefined;
+  /** The identity that the key must have; see {@link KeyTree.identify}. */
+  readonly identity?: string | undefined;
 }
 
 export interface ChangedKey {
@@ -86,7 +88,7 @@ class Planning {
   add(change: KeyChange): void {
     const { key, value } = change;
     const now = this.#tree.find(key);
-    checkExpected(change, now);
+    checkExpected(change, now && { version: now.stat.version, identity: this.#tree.identify(key) });
     if (value === null) this.#delete(key, now);
     else if (!now || Buffer.compare(now.data, value) !== 0) this.#write(key, value, now);
     else if (change.expected !== undefined)
@@ -169,13 +171,23 @@ class Planning {
 
 const depthOf = ({ path }: TreeNode): number => path.split('/').length;
 
-function checkExpected({ key, expected }: KeyChange, now: TreeNode | undefined): void {
-  if (expected === undefined || expected === (now?.stat.version ?? null)) return;
-  const found = now ? `it has version ${now.stat.version}` : 'it is not there';
-  const wanted = expected === null ? 'none was expected' : `version ${expected} was expected`;
-  throw new ZkdError('conflict', `Somebody else has changed the key "${key}": ${found}, ${wanted}`, {
-    details: { reason: 'bad-version', key, expected, version: now?.stat.version ?? null },
-  });
+/** Throws `conflict` if the key is not in the state that the change expects. */
+export function checkExpected(
+  { key, expected, identity }: KeyChange,
+  now: { readonly version: number; readonly identity?: string } | undefined,
+): void {
+  if (expected === undefined) return;
+  const version = now?.version ?? null;
+  const conflict = (why: string): ZkdError =>
+    new ZkdError('conflict', `Somebody else has changed the key "${key}": ${why}`, {
+      details: { reason: 'bad-version', key, expected, version },
+    });
+  if (expected !== version) {
+    const found = now ? `it has version ${version}` : 'it is not there';
+    const wanted = expected === null ? 'none was expected' : `version ${expected} was expected`;
+    throw conflict(`${found}, ${wanted}`);
+  }
+  if (identity !== undefined && identity !== now?.identity) throw conflict('it was created again');
 }
 
 function emptyFolder(key: string): ZkdError {

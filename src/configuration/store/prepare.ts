@@ -1,6 +1,6 @@
 /** Reads what a plan needs: the nodes of the keys to change, and the ACLs of their folders. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { isWholeAcl, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isWholeAcl, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { makeNode } from '../../znodes/index.js';
 import { backOff, MOST_ATTEMPTS, overtaken } from './commit.js';
 import { foldersInvolved, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
@@ -11,8 +11,24 @@ export interface PreparedPlan {
   readonly tree: KeyTree;
 }
 
-/** Reads the nodes and plans the change. Creates a missing root if there is something to write. */
+/** Plans the change like {@link readPlan}, and creates a missing root if there is something to write. */
 export async function preparePlan(
+  session: ZooKeeperSession,
+  root: string,
+  changes: readonly KeyChange[],
+  optionsFor?: (tree: KeyTree) => PlanOptions,
+): Promise<PreparedPlan> {
+  const prepared = await readPlan(session, root, changes, optionsFor);
+  if (!needsRoot(prepared)) return prepared;
+  await ensureNode(session, root);
+  return preparePlan(session, root, changes, optionsFor);
+}
+
+/** Whether the plan writes below a missing root. Such a plan is valid, but its steps cannot be applied. */
+export const needsRoot = ({ tree, plan }: PreparedPlan): boolean => !tree.isThere && plan.steps.length > 0;
+
+/** Reads the nodes and plans the change. Writes nothing. */
+export async function readPlan(
   session: ZooKeeperSession,
   root: string,
   changes: readonly KeyChange[],
@@ -20,10 +36,7 @@ export async function preparePlan(
 ): Promise<PreparedPlan> {
   for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt += 1) {
     const tree = await readConcerned(session, root, changes);
-    if (!tree.isThere && changes.some(({ value }) => value !== null)) {
-      await ensureNode(session, root);
-      continue;
-    }
+    if (!tree.isThere) return { tree, plan: planChange(tree, changes, new Map([[root, OPEN_ACL]]), optionsFor(tree)) };
     const acls = await readAcls(session, foldersInvolved(tree, changes)).catch(unlessGone);
     // If a folder has disappeared meanwhile, the loop starts again.
     if (acls) return { tree, plan: planChange(tree, changes, acls, optionsFor(tree)) };

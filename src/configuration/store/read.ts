@@ -13,6 +13,10 @@ export interface ConfigurationKey {
   readonly version: number;
   /** ISO 8601, UTC. */
   readonly mtime: string;
+  /** See {@link KeyTree.identify}. Absent while the value is only staged. */
+  readonly identity?: string;
+  /** Whether the key is an ephemeral znode, such as that of a lock holder. */
+  readonly isEphemeral?: boolean;
 }
 
 export interface Configuration {
@@ -114,7 +118,15 @@ export class ConfigurationReader {
 function configurationOf({ state, tree, staged }: Seen, prefix: string | undefined): Configuration {
   const keys = new Map<string, ConfigurationKey>();
   for (const [key, { path, data, stat }] of tree.keys()) {
-    keys.set(key, { key, path, value: data, version: stat.version, mtime: stat.mtime });
+    keys.set(key, {
+      key,
+      path,
+      value: data,
+      version: stat.version,
+      mtime: stat.mtime,
+      identity: tree.identify(key),
+      isEphemeral: tree.isEphemeral(key),
+    });
   }
   for (const change of staged) {
     const { key, value } = change;

@@ -5,9 +5,9 @@
  * that may still decide it. The format version in the state also covers the staged values of its root.
  */
 import { hasReason, ZkdError } from '../../errors.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { newerFormat, storedFields } from '../../runtime/stored-format.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 const PLACE = '/zkd/config';
 export const ROOTS = joinPath(PLACE, 'roots');
@@ -80,7 +80,7 @@ export function parseState(path: string, data: Uint8Array): RootState {
   throw new ZkdError('failure', `Znode "${path}" has data that zkd did not write`, {
     details: { path },
     // Does not suggest deleting the node, because it may refer to a change that is decided but not written yet.
-    suggestions: [`zkd znode get ${asShellWord(path)}`],
+    suggestions: [cmd`zkd znode get ${path}`],
   });
 }
 

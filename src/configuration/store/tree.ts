@@ -49,6 +49,19 @@ export class KeyTree {
     return this.called(key).find(isValue);
   }
 
+  /** Returns a text that changes when a node of this key is created or deleted. A version starts again at 0 then. */
+  identify(key: string): string {
+    return this.called(key)
+      .filter(isValue)
+      .map(({ stat }) => stat.czxid)
+      .join();
+  }
+
+  /** Whether a node of this key belongs to a live session. */
+  isEphemeral(key: string): boolean {
+    return this.called(key).some(({ stat }) => stat.ephemeralOwner !== null);
+  }
+
   /** Yields every key, in any order. */
   *keys(): Iterable<readonly [key: string, node: TreeNode]> {
     for (const [key, nodes] of this.#nodes) {

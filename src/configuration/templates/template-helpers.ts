@@ -1,10 +1,10 @@
 /** The helpers for templates. Missing data is an error, unless the template provides a default. */
 import { ZkdError } from '../../errors.js';
 import { servicePath } from '../../registry/index.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { bytesOf, isPlainText, textOf } from '../formats/bytes-as-text.js';
 import { isBelow, keyOfPath, parseKey, partsOf } from '../store/keys.js';
 import type { ConfigurationKey } from '../store/read.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Sources } from './template-data.js';
 import { fields, isObject, type Call, type Helper } from './template-engine.js';
 
@@ -21,8 +21,7 @@ export function helpersOf(sources: Sources): Readonly<Record<string, Helper>> {
         if (found) return textOf(found.value);
         refuseDenied(sources, key);
         return (
-          defaultIn(named) ??
-          missing(`There is no key "${key}"`, { key }, `zkd config ls ${asShellWord(partsOf(key)[0] ?? '')}`)
+          defaultIn(named) ?? missing(`There is no key "${key}"`, { key }, cmd`zkd config ls ${partsOf(key)[0] ?? ''}`)
         );
       },
     },
@@ -93,7 +92,7 @@ function defaultIn(named: Call['named']): unknown {
   return named['default'];
 }
 
-function missing(message: string, details: Readonly<Record<string, unknown>>, suggestion?: string): never {
+function missing(message: string, details: Readonly<Record<string, unknown>>, suggestion?: Suggestion): never {
   throw new ZkdError('not-found', message, { details, suggestions: suggestion === undefined ? [] : [suggestion] });
 }
 

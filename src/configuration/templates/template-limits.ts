@@ -9,6 +9,7 @@ import { Script } from 'node:vm';
 import { Worker } from 'node:worker_threads';
 import { ZkdError } from '../../errors.js';
 import type { InputLimit } from '../../runtime/streams/read-at-most.js';
+import { Advice } from '../../runtime/text/suggestion.js';
 import { prepareTask, type ResultOf, type TemplateTask } from './template-task.js';
 
 export interface TemplateLimits {
@@ -69,8 +70,10 @@ async function performBeside(task: TemplateTask, { signal, timeoutMs = TIMEOUT_M
       TemplateAnswer,
     ];
     if ('result' in answer) return answer.result;
-    const { code, message, ...rest } = answer.failure;
-    throw new ZkdError(code, message, rest);
+    const { code, message, details, suggestions } = answer.failure;
+    // An object loses its class on the way between threads.
+    const restored = suggestions.map((one) => (typeof one === 'string' ? one : new Advice(one.parts)));
+    throw new ZkdError(code, message, { details, suggestions: restored });
   } catch (error) {
     signal?.throwIfAborted();
     const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY';

@@ -55,7 +55,7 @@ describe('config sync', () => {
     ]);
     expect({ stdout, exitCode }).toEqual({
       exitCode: 0,
-      stdout: `web-1: delivered ${PATH}\nweb-2: delivered ${PATH}\n`,
+      stdout: `web-1: delivered ${PATH}\nweb-2: delivered ${PATH}\nUpdated 2 of 2 containers (on ${CONNECT})\n`,
     });
     expect(sessionStates).toEqual(['closed']);
     expect(fileOf('web-2')).toBe('COLOR=blue\n');
@@ -77,6 +77,7 @@ describe('config sync', () => {
     expect((await syncJson(['app', '--target', `web-1:${PATH}`])).document).toEqual({
       version: targets[0]?.wanted,
       containers: [{ container: 'web-1', paths: [PATH], outcome: 'unchanged', error: null }],
+      dryRun: false,
     });
   });
 
@@ -239,7 +240,8 @@ describe('config sync --watch', () => {
       () => process.kill(process.pid, 'SIGINT'),
     );
     const { stdout, exitCode } = await sync(['app', '--target', `web-1:${PATH}`, '--watch', '--settle', '20ms'], steps);
-    expect({ stdout, exitCode }).toEqual({ exitCode: 130, stdout: `web-1: delivered ${PATH}\n`.repeat(3) });
+    const line = `web-1: delivered ${PATH}`;
+    expect({ stdout, exitCode }).toEqual({ exitCode: 130, stdout: `${line} (on ${CONNECT})\n${line}\n${line}\n` });
     expect(fileOf('web-1')).toBe('COLOR=white\n');
   });
 
@@ -447,5 +449,50 @@ describe('every example of these commands', () => {
       );
       expect(exitCode, `${text}\n${stderr}`).toBe(0);
     }
+  });
+});
+
+describe('a dry run', () => {
+  it('of config sync names the containers that need the file, and touches none', async () => {
+    const targets = ['app', '--target', `web-1:${PATH}`];
+    await sync(targets);
+    const before = world.znodes.tree.zxid;
+    const { exitCode, stdout } = await sync([...targets, '--target', `web-2:${PATH}`, '--watch', '--dry-run']);
+    expect(exitCode).toBe(0);
+    expect(stdout.split('\n')).toEqual([
+      `web-1: has it already ${PATH}`,
+      `web-2: would deliver ${PATH}`,
+      `Would update 1 of 2 containers (on ${CONNECT})`,
+      '',
+    ]);
+    const signalled = await sync([...targets, '--signal', 'HUP', '--dry-run']);
+    expect(signalled.stdout).toContain(`web-1: would deliver ${PATH} and send HUP\n`);
+    expect(world.engine.calls.map(({ method }) => method)).not.toContain('killContainer');
+    expect([fileOf('web-2'), world.znodes.tree.zxid]).toEqual([undefined, before]);
+    expect((await sync(['app', '--target', `none:${PATH}`, '--dry-run'])).exitCode).toBe(3);
+  });
+
+  it('of config status shows the status without the files that it would forget', async () => {
+    await sync(['app', '--service', 'web', '--path', '/kept']);
+    await sync(['app', '--target', `web-1:${PATH}`, '--target', `web-2:${PATH}`]);
+    await world.engine.removeContainer('web-2', { force: true });
+    const before = world.znodes.tree.zxid;
+    const argv = ['--prune', '--forget', `web-1:${PATH}`];
+    const { document } = await runJson('config:status', [...argv, '--dry-run'], worldOf(), env());
+    expect(document).toMatchObject({ dryRun: true, forgotten: [`web-1:${PATH}`, `web-2:${PATH}`, 'web-2:/kept'] });
+    expect(world.znodes.tree.zxid).toBe(before);
+    const real = await runJson('config:status', argv, worldOf(), env());
+    expect(real.document).toEqual({ ...document, dryRun: false });
+  });
+});
+
+describe('config sync --json', () => {
+  it('has a failed rollback in the details of its error', async () => {
+    world.engine.onExec = () => ({ exitCode: 1 });
+    const { exitCode, document } = await syncJson(['app', '--target', `web-1:${PATH}`, '--exec', 'reload']);
+    expect(exitCode).toBe(9);
+    expect(document['error']).toMatchObject({
+      details: { containers: [{ failedRollback: { backups: ['/.app.env.zkd-before'] } }] },
+    });
   });
 });

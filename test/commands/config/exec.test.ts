@@ -73,7 +73,7 @@ describe('config exec', () => {
     [
       'big',
       2,
-      'The value of "big/one" cannot be a variable: it has 1000000 bytes, and at most 131067 are possible\nTry:   zkd config render, which writes any value into a file',
+      'The value of "big/one" cannot be a variable: it has 1000000 bytes, and at most 131067 are possible\nTry:   zkd config render TEMPLATE writes any value into a file',
     ],
   ])('runs nothing below %s', async (prefix, code, message) => {
     put('big/one', 'x'.repeat(1_000_000));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
-import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 const ALICE = { env: { ZKD_AUTH: 'digest:alice:pass' } };
 const CLOSED = parseAcl(`digest:${digestId('alice:pass')}:cdrwa`);
@@ -138,7 +138,7 @@ describe('config apply', () => {
     ]);
     expect(await world.run('apply', ['-', '--yes'], { input })).toMatchObject({
       exitCode: 0,
-      stdout: 'Nothing to do\n',
+      stdout: `Nothing to do (on ${CONNECT})\n`,
     });
   });
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { digestId, parseAcl } from '../../../src/zookeeper/index.js';
-import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 const ALICE = { env: { ZKD_AUTH: 'digest:alice:pass' } };
 const CLOSED = parseAcl(`digest:${digestId('alice:pass')}:cdrwa`);
@@ -76,16 +76,17 @@ describe('config set', () => {
   it('makes and changes a key, and says which it was', async () => {
     expect(await world.run('set', ['shop/db.user', 'me'])).toMatchObject({
       exitCode: 0,
-      stdout: 'shop/db.user: created\n',
+      stdout: `shop/db.user: created (on ${CONNECT})\n`,
     });
     expect(textOf('/config/shop/db/user')).toBe('me');
     expect(await world.run('set', ['shop/color', 'green'])).toMatchObject({
       exitCode: 0,
-      stdout: 'shop/color: changed\n',
+      stdout: `shop/color: changed (on ${CONNECT})\n`,
     });
     expect((await world.json('set', ['shop/color', 'red'])).document).toEqual({
       changed: [{ key: 'shop/color', action: 'changed' }],
       version: expect.any(Number) as number,
+      dryRun: false,
     });
     expect((await world.json('set', ['shop/color', 'red'])).document).toMatchObject({ changed: [] });
   });
@@ -147,7 +148,11 @@ describe('config set', () => {
       ['shop/secret.deep.er', '--file', join(folder, 'secret')],
       ALICE,
     );
-    expect({ exitCode, stdout, stderr }).toEqual({ exitCode: 0, stdout: 'shop/secret.deep.er: created\n', stderr: '' });
+    expect({ exitCode, stdout, stderr }).toEqual({
+      exitCode: 0,
+      stdout: `shop/secret.deep.er: created (on ${CONNECT})\n`,
+      stderr: '',
+    });
     expect(await world.run('get', ['shop/secret.deep.er'])).toMatchObject({ exitCode: 11, stdout: '' });
     expect(await world.run('rm', ['shop/secret', '--recursive', '--yes'])).toMatchObject({ exitCode: 11, stdout: '' });
     expect(await world.run('get', ['shop/secret.deep.er'], ALICE)).toMatchObject({ exitCode: 0, stdout: 'new' });
@@ -176,7 +181,10 @@ describe('config ls', () => {
 
 describe('config rm', () => {
   it('removes one key, which has to be there', async () => {
-    expect(await world.run('rm', ['shop/color'])).toMatchObject({ exitCode: 0, stdout: 'shop/color: deleted\n' });
+    expect(await world.run('rm', ['shop/color'])).toMatchObject({
+      exitCode: 0,
+      stdout: `shop/color: deleted (on ${CONNECT})\n`,
+    });
     expect(await world.json('rm', ['shop/color'])).toMatchObject({ exitCode: 3 });
     expect(await world.json('rm', ['shop/db.url', '--version', '7'])).toMatchObject({ exitCode: 4 });
     expect(textOf('/config/shop/db/url')).toBe('jdbc:shop');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { signalsFromNow } from '../../support/signals.js';
-import { createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
+import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 let world: ZnodeWorld;
 let folder: string;
@@ -43,7 +43,7 @@ describe('config render', () => {
   });
 
   it('tells all of it with --json', async () => {
-    const nothing = { out: null, changed: null, revision: 0 };
+    const nothing = { out: null, changed: null, revision: 0, dryRun: false };
     expect((await world.json('render', [template])).document).toEqual({
       ...nothing,
       data: 'url=pg://db\n',
@@ -53,18 +53,23 @@ describe('config render', () => {
       out,
       changed: true,
       revision: 0,
+      dryRun: false,
     });
   });
 
   it('writes a file only where it differs', async () => {
     expect(await render('--out', out, '--mode', '0640')).toMatchObject({
       exitCode: 0,
-      stdout: `${out}: written\n`,
+      stdout: `${out}: written (on ${CONNECT})\n`,
       stderr: '',
     });
     expect([await text(), (await stat(out)).mode & 0o7777]).toEqual(['url=pg://db\n', 0o640]);
     const again = await render('--out', out);
-    expect(again).toMatchObject({ exitCode: 0, stdout: '', stderr: `${out}: nothing changed, nothing written\n` });
+    expect(again).toMatchObject({
+      exitCode: 0,
+      stdout: '',
+      stderr: `${out}: nothing changed, nothing written (on ${CONNECT})\n`,
+    });
   });
 
   it.each([
@@ -200,7 +205,8 @@ describe('config render --watch', () => {
         () => signal('SIGINT'),
       ],
     );
-    expect({ exitCode, stdout }).toEqual({ exitCode: 130, stdout: `${out}: written\n`.repeat(3) });
+    const line = `${out}: written`;
+    expect({ exitCode, stdout }).toEqual({ exitCode: 130, stdout: `${line} (on ${CONNECT})\n${line}\n${line}\n` });
     expect(stderr).toBe('Warning: Line 1 of the template: There is no key "app/db.url"\n');
     expect(await text()).toBe('url=three\n');
   });
@@ -245,7 +251,7 @@ describe('config render --watch', () => {
         () => signal('SIGINT'),
       ],
     );
-    expect(stdout).toBe(`${out}: written\n${out}: up to date\n`);
+    expect(stdout).toBe(`${out}: written (on ${CONNECT})\n${out}: up to date\n`);
     expect(stderr).toBe(`Warning: "${out}" is written, but the command after it ended with exit code 1\n`);
     expect([await readFile(log, 'utf8'), await files()]).toEqual(['\n'.repeat(3), ['app.conf', 'log']]);
   });
@@ -253,5 +259,29 @@ describe('config render --watch', () => {
   it('ends where the first one fails', async () => {
     await writeFile(template, '{{get "app/none"}}');
     expect(await watch([], [])).toMatchObject({ exitCode: 3, stdout: '' });
+  });
+});
+
+describe('config render --dry-run', () => {
+  it('makes one pass that writes no file, runs no command and prints no content', async () => {
+    const touch = `touch ${join(folder, 'ran')}`;
+    const { exitCode, stdout } = await render('--out', out, '--check', touch, '--exec', touch, '--watch', '--dry-run');
+    expect(exitCode).toBe(0);
+    expect(stdout).toContain(`${out}: would be written (on ${CONNECT})`);
+    expect(stdout).not.toContain('pg://db');
+    expect(await files()).toEqual([]);
+  });
+
+  it('reports a notification that is still due', async () => {
+    await render('--out', out, '--exec', 'false');
+    const { stdout, stderr } = await render('--out', out, '--exec', 'true', '--dry-run');
+    expect(stdout).toBe('Would notify the program with --exec or --signal\n');
+    expect(stderr).toContain('nothing changed');
+    expect(await files()).toContain('.app.conf.zkd-due');
+  });
+
+  it('rejects a missing folder, and requires --out', async () => {
+    expect((await render('--out', join(folder, 'missing', 'app.conf'), '--dry-run')).exitCode).toBe(2);
+    expect(await render('--dry-run')).toMatchObject({ exitCode: 2, stdout: '' });
   });
 });

@@ -2,8 +2,9 @@
 import { expect } from 'vitest';
 import {
   changeKeys,
-  deliverNow,
+  deliver as applyDelivery,
   parseTarget,
+  planDelivery,
   readDeliveryStatus,
   type TargetStatus,
   type WantedDelivery,
@@ -32,7 +33,7 @@ export function deliveriesOf(here: ReturnType<typeof useBalancedServices>) {
     wanted: Partial<WantedDelivery>,
     targets: readonly string[],
   ): Promise<string[]> => {
-    const { outcomes } = await deliverNow(
+    const plan = await planDelivery(
       session,
       here.ensembles.engine,
       {
@@ -46,8 +47,14 @@ export function deliveriesOf(here: ReturnType<typeof useBalancedServices>) {
         by: null,
         ...wanted,
       },
-      { signal: new AbortController().signal, onContainer: () => undefined, onMissing: () => undefined },
+      {
+        signal: new AbortController().signal,
+        onContainer: () => undefined,
+        onMissing: () => undefined,
+        allowsMissing: false,
+      },
     );
+    const outcomes = await applyDelivery(session, here.ensembles.engine, plan);
     return outcomes.map(({ outcome, error }) => (error ? `${outcome}: ${error.message}` : outcome));
   };
   const deliver = (wanted: Partial<WantedDelivery>, ...targets: string[]): Promise<string[]> =>

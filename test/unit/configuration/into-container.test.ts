@@ -239,3 +239,78 @@ describe('a file for a container', () => {
     expect(there()?.content?.toString()).toBe('old');
   });
 });
+
+describe('a rollback that fails', () => {
+  const BACKUP = '/etc/.app.conf.zkd-before';
+  const after = { kind: 'command', line: 'reload' } as const;
+  const content = (): string | undefined => there()?.content?.toString();
+  beforeEach(() => engine.writeFiles('app', [{ ...file, content: 'old' }]));
+
+  /** Returns an engine whose disk fills up during the first write. `left` is what remains of the file. */
+  function withFullDisk(left: string | undefined): Engine {
+    const { files } = engine.container('app');
+    const writeFiles: Engine['writeFiles'] = async (id, entries) => {
+      const backups = entries.filter(({ path }) => path === BACKUP);
+      await engine.writeFiles(id, backups);
+      if (backups.length === entries.length) return;
+      files.delete(PATH);
+      if (left !== undefined) await engine.writeFiles(id, [{ ...file, content: left }]);
+      throw new ZkdError('failure', 'no space left on device');
+    };
+    const others = interceptEngine(engine, () => undefined);
+    return new Proxy(others, {
+      get: (target, name) => (name === 'writeFiles' ? writeFiles : Reflect.get(target, name)),
+    });
+  }
+
+  it.each([
+    ['no file', undefined, after],
+    ['a part of the file', 'ne', after],
+    ['no file in a delivery without notification', undefined, { kind: 'nothing' } as const],
+  ])('keeps a backup for the next delivery if a full disk leaves %s', async (_, left, notification) => {
+    const failure = await failureOf(deliver({ after: notification }, withFullDisk(left)));
+    const error = 'the old file could not be restored: no space left on device';
+    expect(failure.message).toBe(
+      `no space left on device; the rollback failed: ${error}; the backup stays in "${BACKUP}"`,
+    );
+    expect(failure.details).toEqual({ failedRollback: { error, backups: [BACKUP] } });
+
+    engine.onExec = (_container, { command }) => ({ exitCode: command[0] === 'rm' ? 0 : 1 });
+    expect((await failureOf(deliver({ after }))).message).toContain('the old file is restored');
+    expect([content(), there(BACKUP)]).toEqual(['old', undefined]);
+  });
+
+  it('is reported if the program cannot be notified again, and the next delivery notifies it', async () => {
+    engine.onExec = async () => {
+      if (content() === 'old') return { exitCode: 1 };
+      engine.container('app').restarts += 1;
+      return {};
+    };
+    const failure = await failureOf(deliver({ after }));
+    expect(failure.message).toContain('the rollback failed: the program could not be notified again: "reload" ended');
+    expect(failure.details).toMatchObject({ failedRollback: { backups: [BACKUP] } });
+    expect(content()).toBe('old');
+
+    engine.onExec = undefined;
+    const rerun = await deliver({ after, content: Buffer.from('old'), hasTaken: () => true });
+    expect(rerun.isChanged).toBe(true);
+    expect(commands()).toHaveLength(3);
+    expect(there(BACKUP)).toBeUndefined();
+  });
+
+  it('is reported if a new file cannot be removed, although another one is restored', async () => {
+    engine.onExec = () => ({ exitCode: 1 });
+    const failure = await failureOf(deliver({ after, paths: [PATH, '/etc/other'] }));
+    expect(failure.message).toContain('the rollback failed: the new file could not be removed');
+    expect(failure.details).toMatchObject({ failedRollback: { backups: [BACKUP, '/etc/.other.zkd-before'] } });
+    expect(content()).toBe('old');
+  });
+
+  it('is not reported if the failed write has left the old file intact', async () => {
+    const readOnly = interceptEngine(engine, ({ method }) => {
+      if (method === 'writeFiles') throw new ZkdError('failure', 'read-only file system');
+    });
+    const failure = await failureOf(deliver({ after }, readOnly));
+    expect(failure.message).toBe('the file system is read-only there: mount a writable volume');
+  });
+});

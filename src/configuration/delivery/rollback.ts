@@ -1,0 +1,160 @@
+/**
+ * Restores a container's files after a failed delivery. A rollback that fails is reported and keeps the backups, from
+ * which the next delivery continues.
+ */
+import type { Engine } from '../../engine/index.js';
+import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { storedFields } from '../../runtime/stored-format.js';
+import { act, type AfterDelivery } from './after-delivery.js';
+import {
+  backupFile,
+  backupPathOf,
+  findWithBackup,
+  isSameFile,
+  removeBackups,
+  removeInside,
+  type FoundFile,
+} from './backup.js';
+import { versionOf } from './delivery-source.js';
+
+export interface Replaced {
+  readonly containerId: string;
+  /** The files as they were before the delivery. */
+  readonly found: readonly FoundFile[];
+  /** The version of the new content. */
+  readonly version: string;
+}
+
+export interface FailedRollback {
+  readonly error: string;
+  /** The paths of the backups that remain in the container. */
+  readonly backups: readonly string[];
+}
+
+/** What a rollback adds to the error of the delivery. */
+export interface RollbackReport {
+  readonly summary: string;
+  readonly details: { readonly failedRollback?: FailedRollback };
+}
+
+const NOTIFY_TIMEOUT_MS = 10_000;
+
+export const failedRollbackOf = (error: ZkdError | null): FailedRollback | undefined =>
+  error?.details['failedRollback'] as FailedRollback | undefined;
+
+/** Restores the old files. `notified`: how the program was notified of the new ones, which is then repeated. */
+export async function rollBack(
+  engine: Engine,
+  replaced: Replaced,
+  notified: AfterDelivery | undefined,
+): Promise<RollbackReport> {
+  const { containerId, found } = replaced;
+  const restoreError = await restoreOldFiles(engine, replaced);
+  if (restoreError !== undefined) return reportFailure(engine, replaced, restoreError);
+  const removeError = await removeNewFiles(engine, replaced);
+  const notifyError = notified && (await notifyAgain(engine, containerId, notified));
+  const errors = [removeError, notifyError].filter((error) => error !== undefined);
+  if (errors.length > 0) return reportFailure(engine, replaced, errors.join(', and '));
+  const summary = found.some(({ backup }) => backup) ? 'the old file is restored' : 'the new file is removed';
+  const cleanupError = await discardBackups(engine, replaced);
+  return { summary: cleanupError === undefined ? summary : `${summary}, but ${cleanupError}`, details: {} };
+}
+
+/** Restores the old files after the new ones could not be written. Returns undefined if nothing went wrong. */
+export async function undoFailedWrite(engine: Engine, replaced: Replaced): Promise<RollbackReport | undefined> {
+  const error = (await restoreOldFiles(engine, replaced)) ?? (await removeNewFiles(engine, replaced));
+  if (error !== undefined) return reportFailure(engine, replaced, error);
+  // The program may still use the file of an earlier, unfinished delivery. Only the backup records that.
+  if (replaced.found.some(({ unproven }) => unproven.length > 0)) return undefined;
+  const cleanupError = await discardBackups(engine, replaced);
+  return cleanupError === undefined ? undefined : { summary: cleanupError, details: {} };
+}
+
+/** Runs a step, and returns a description of its failure. */
+async function errorOf(problem: string, step: () => Promise<void>): Promise<string | undefined> {
+  try {
+    await step();
+    return undefined;
+  } catch (error) {
+    return `${problem}: ${messageOf(error)}`;
+  }
+}
+
+/** Skips intact files, because a write to a read-only file system fails without any damage. */
+function restoreOldFiles(engine: Engine, { containerId, found }: Replaced): Promise<string | undefined> {
+  return errorOf('the old file could not be restored', async () => {
+    for (const { path, backup } of found) {
+      if (!backup || isSameFile(await engine.readEntry(containerId, path), backup)) continue;
+      await engine.writeFiles(containerId, [backup]);
+    }
+  });
+}
+
+/** Removes the files that had no predecessor. */
+function removeNewFiles(engine: Engine, { containerId, found }: Replaced): Promise<string | undefined> {
+  return errorOf('the new file could not be removed', async () => {
+    const added = found.filter(({ backup }) => !backup).map(({ path }) => path);
+    const written = await findExisting(engine, containerId, added);
+    if (written.length === 0 || (await removeInside(engine, containerId, written))) return;
+    throw new ZkdError('failure', '"rm" did not succeed in the container');
+  });
+}
+
+function notifyAgain(engine: Engine, containerId: string, after: AfterDelivery): Promise<string | undefined> {
+  // A container that its policy is restarting needs nothing, because its program reads the file when it starts.
+  const notify = async (): Promise<void> => {
+    const container = await engine.findContainer(containerId);
+    if (!container || container.state === 'restarting') return;
+    if (container.state === 'exited') await engine.startContainer(containerId);
+    else await act(engine, container, after, { timeoutMs: NOTIFY_TIMEOUT_MS, isSecret: true });
+  };
+  return errorOf('the program could not be notified again', async () => {
+    try {
+      await notify();
+    } catch (error) {
+      // The new file may have ended the program just now.
+      if (!hasReason(error, 'not-running')) throw error;
+      await notify();
+    }
+  });
+}
+
+function discardBackups(engine: Engine, { containerId, found }: Replaced): Promise<string | undefined> {
+  return errorOf('the backup could not be removed', async () => {
+    for (const { path } of found)
+      if (await engine.readEntry(containerId, backupPathOf(path))) await removeBackups(engine, containerId, [path]);
+  });
+}
+
+async function findExisting(engine: Engine, containerId: string, paths: readonly string[]): Promise<string[]> {
+  const entries = await Promise.all(paths.map((path) => engine.readEntry(containerId, path)));
+  return paths.filter((_, index) => entries[index] !== undefined);
+}
+
+async function reportFailure(engine: Engine, replaced: Replaced, error: string): Promise<RollbackReport> {
+  const backups: string[] = [];
+  const notes = [`the rollback failed: ${error}`];
+  for (const file of replaced.found) {
+    const backup = backupPathOf(file.path);
+    const problem = await errorOf(`the backup "${backup}" is not confirmed`, () => keepBackup(engine, replaced, file));
+    if (problem === undefined) backups.push(backup);
+    notes.push(problem ?? `the backup stays in "${backup}"`);
+  }
+  return { summary: notes.join('; '), details: { failedRollback: { error, backups } } };
+}
+
+/** Makes sure that the file has a backup, and that the next delivery uses it. */
+async function keepBackup(engine: Engine, { containerId, version }: Replaced, file: FoundFile): Promise<void> {
+  const { path, now, unproven } = await findWithBackup(engine, containerId, file.path);
+  if (unproven.length > 0) return;
+  const saved = await engine.readEntry(containerId, backupPathOf(path));
+  if (!saved || storedFields(saved.content) === undefined) {
+    // A delivery that notifies no program starts without a backup.
+    await engine.writeFiles(containerId, [backupFile(file, now ? versionOf(now.content) : version)]);
+    return;
+  }
+  // The next delivery would take a partly written file for somebody's edit, and ignore the backup. The backup is not
+  // rewritten, because that could lose it on a full disk.
+  if (await removeInside(engine, containerId, [path])) return;
+  throw new ZkdError('failure', `"${path}" is incomplete, and has to be removed before the next delivery`);
+}

@@ -1,0 +1,36 @@
+/** Predicts the result of a change without writing anything. */
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import type { ChangeRequest, ChangeResult } from './change.js';
+import { checkExpected, type ChangedKey, type KeyChange } from './plan.js';
+import { readConcerned } from './prepare.js';
+import { readConfiguration, type ConfigurationKey } from './read.js';
+import { readState } from './state.js';
+import { checkSizes, validatePlan } from './validate.js';
+
+/**
+ * Returns the keys that `changeKeys` would change, and the current revision. Rejects like `changeKeys`, except for a
+ * missing permission to write, which the servers report only for a write.
+ */
+export async function previewKeys(
+  session: ZooKeeperSession,
+  { root, changes }: Omit<ChangeRequest, 'by'>,
+): Promise<ChangeResult> {
+  await checkSizes(session, changes);
+  const state = await readState(session, root);
+  if (state.pending === null) {
+    const { prepared } = await validatePlan(session, root, changes);
+    return { changed: prepared.plan.changed, revision: state.revision };
+  }
+  // The znodes are behind an unfinished change, which a real run would write first. So compare with what readers see.
+  await readConcerned(session, root, changes);
+  const { keys, revision } = await readConfiguration(session, { root });
+  return { changed: changes.flatMap((change) => predictChange(change, keys.get(change.key))), revision };
+}
+
+function predictChange(change: KeyChange, now: ConfigurationKey | undefined): ChangedKey[] {
+  const { key, value } = change;
+  checkExpected(change, now);
+  if (value === null) return now ? [{ key, action: 'deleted' }] : [];
+  if (!now) return [{ key, action: 'created' }];
+  return now.value.equals(value) ? [] : [{ key, action: 'changed' }];
+}
