@@ -5,7 +5,6 @@
 import { existsSync } from 'node:fs';
 import type { Engine, ImageSummary } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { IMAGE_VERSION_LABEL } from '../model/names.js';
