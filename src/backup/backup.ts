@@ -16,6 +16,7 @@ import { ContainerShell } from './sources/container-shell.js';
 import { watchedSource } from './sources/data-source.js';
 import { factsOf, withOldestLogs } from './sources/open-data.js';
 import { memberSource } from './sources/shell-place.js';
+import { advice, cmd } from '../runtime/text/suggestion.js';
 
 export interface BackupContext {
   readonly engine: Engine;
@@ -100,10 +101,12 @@ async function copyMember(
     }
     checkReach(copy, member);
     observer.end(copying, 'done');
-    for (const { key, value, why } of missingSettings(copy, settings))
+    for (const { key, value, why } of missingSettings(copy, settings)) {
+      const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
       observer.caution(
-        `the logs have ${why}, with which a member may not start again: zkd cluster up ${name} --set ${key}=${value}`,
+        advice`the logs have ${why}, with which a member may not start again: ${fix}`,
       );
+    }
     const loaded = await checkServer?.load(copy.zxid, observer);
     if (loaded?.doubt) throw unloadable(loaded.doubt);
     const content = formatManifest({

@@ -11,7 +11,6 @@ import {
 } from '../cluster/index.js';
 import { ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
-import { asShellWord } from '../runtime/text/encode-text.js';
 import { epochOf } from '../zookeeper/index.js';
 import { folderArchive } from './archive.js';
 import { type BackupContext } from './backup.js';
@@ -22,7 +21,6 @@ import { planRestore, refuseOlder, type RestorePlan } from './plan-restore.js';
 import type { RestoreRequest, RestoreResult } from './restore-request.js';
 import { savePresent } from './save-present.js';
 import type { DataSource } from './sources/data-source.js';
-import { placeFlag } from './sources/find-data.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
 
 /**
@@ -52,7 +50,7 @@ export const restore = (request: RestoreRequest, context: BackupContext): Promis
     const target = await findRestoreTarget(engine, name);
     const id = idOf(file?.backup ?? from, request.before);
     const earlier = target.earlier?.backup === id ? target.earlier : undefined;
-    if (target.exists && !request.replace && !earlier?.isFilled) throw existsAlready(name, request);
+    if (target.exists && !request.replace && !earlier?.isFilled) throw existsAlready(name);
     const named = { ...request, name, ...(earlier && asBegun(earlier, isOwnData(from, name))) };
     const opened = file ?? (await openData(named.from, FOLDERS, reading));
     const plan = await planRestore(named, opened, target, reading);
@@ -167,16 +165,9 @@ async function write(
 
 const epochsSince = (time: string): number => Math.max(Math.floor((Date.now() - Date.parse(time)) / EPOCH_MS), 0);
 
-function existsAlready(name: string, { from, before }: RestoreRequest): ZkdError {
-  const origin =
-    'file' in from
-      ? [asShellWord(from.file)]
-      : 'places' in from
-        ? from.places.map(placeFlag)
-        : [`--from-cluster ${from.cluster}`];
-  const command = ['zkd cluster restore', ...origin, ...(before ? [`--before ${formatPoint(before)}`] : [])].join(' ');
+function existsAlready(name: string): ZkdError {
   return new ZkdError('conflict', `Ensemble "${name}" exists already`, {
-    suggestions: [`${command} ${name}-restored`, `${command} ${name} --replace`],
+    suggestions: [`To create a second ensemble, pass another NAME, such as ${name}-restored`, '--replace'],
     details: { cluster: name },
   });
 }

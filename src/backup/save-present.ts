@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { messageOf, ZkdError } from '../errors.js';
 import { backupName, writeBackupFile } from './backup-file.js';
 import { backUp, type BackupContext, type BackupRequest } from './backup.js';
+import { cmd } from '../runtime/text/suggestion.js';
 
 interface SaveOptions extends Pick<BackupRequest, 'since'> {
   readonly folder: string;
@@ -39,7 +40,7 @@ export async function savePresent(
     throw new ZkdError('refused', message, {
       cause: error,
       suggestions: [
-        ...(hasNoQuorum ? [`zkd cluster up ${name}`] : []),
+        ...(hasNoQuorum ? [cmd`zkd cluster up ${name}`] : []),
         ...(isUnwritable ? ['Change to a folder with more space, and run the same command there'] : []),
         'The same command with --accept-data-loss',
       ],

@@ -12,6 +12,7 @@ import type { DataPlace, ReadContext } from './data-source.js';
 import { shellPlace } from './shell-place.js';
 import { LIFETIME_MS, temporaryImage, temporaryLabels } from './temporary-containers.js';
 import { TemporaryPlace } from './temporary-place.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export interface SourceContext extends ReadContext {
   /** Not called for files of this machine. */
@@ -29,7 +30,7 @@ export async function volumePlace(volume: string, root: string, context: SourceC
   const { signal, later, reader } = context;
   const engine = await context.openEngine();
   if (!(await engine.listVolumes({ names: [volume] })).some(({ name }) => name === volume))
-    throw new ZkdError('not-found', `Volume "${volume}" does not exist`, { suggestions: ['docker volume ls'] });
+    throw new ZkdError('not-found', `Volume "${volume}" does not exist`, { suggestions: [cmd`docker volume ls`] });
   const container = await engine.createContainer({
     name: `${readerPrefix(reader?.name)}${randomBytes(4).toString('hex')}`,
     image: await temporaryImage(engine, reader ?? { image: undefined, pull: 'missing' }, context),
@@ -54,7 +55,7 @@ export async function containerPlace(name: string, root: string, context: Source
   const engine = await context.openEngine();
   const container = await engine.findContainer(name);
   if (!container)
-    throw new ZkdError('not-found', `There is no container "${name}"`, { suggestions: ['docker ps --all'] });
+    throw new ZkdError('not-found', `There is no container "${name}"`, { suggestions: [cmd`docker ps --all`] });
   const place = await TemporaryPlace.open(later);
   const step = `search container "${name}" for data`;
   observer.start(step);

@@ -21,7 +21,7 @@ interface OpenPlace extends NamedPlace {
   readonly nameOf: (path: string) => string;
 }
 
-export const placeFlag = ({ kind, name }: NamedPlace): string => `--from-${kind} ${asShellWord(name)}`;
+const placeFlag = ({ kind, name }: NamedPlace): string => `--from-${kind} ${asShellWord(name)}`;
 const inWords = ({ kind, name }: NamedPlace): string => `${kind === 'dir' ? 'folder' : kind} "${name}"`;
 const WHAT = { data: 'snapshot', datalog: 'transaction log' } as const;
 

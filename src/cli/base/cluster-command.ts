@@ -8,6 +8,7 @@ import { clusterFlag } from '../flags/cluster.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
 import { refuseOnWindows } from '../native-windows.js';
 import { askChoice } from '../terminal/prompt.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 interface Named {
   readonly args: { readonly name?: string | undefined };
@@ -55,8 +56,8 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     const member = await findMemberByContainer(await this.engine(flags), name);
     if (!member) return;
     const fact = `"${name}" is the container of member ${member.id} of ensemble "${member.cluster}"`;
-    const [command] = this.onTarget([`zkd cluster up ${member.cluster}`]);
-    this.caution(`${fact}, but here it names a separate ensemble. For the member's ensemble, run: ${command}`);
+    const command = cmd`zkd cluster up ${member.cluster}`;
+    this.caution(advice`${fact}, but here it names a separate ensemble. For the member's ensemble, run: ${command}`);
   }
 
   /** The command after `--`. A zkd that it runs uses the same engine as this one. */

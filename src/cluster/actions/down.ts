@@ -21,6 +21,7 @@ import { keepRecord } from '../apply/save-record.js';
 import { endContainer } from '../apply/stop-container.js';
 import { viewAfterElection } from '../observe/await-election.js';
 import { PROBE_TIMEOUT_MS } from '../observe/view.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export interface MemberAction {
   readonly id: number;
@@ -143,7 +144,7 @@ function withOrphans(chosen: readonly ObservedMember[], { orphans }: ObservedEns
  * Exit 12 for running members. The message says that the quorum would be lost, if so, or else that they are running.
  */
 async function whyNot(
-  { name, members: ids }: RemoveRequest,
+  { name, members: ids, volumes }: RemoveRequest,
   running: readonly ObservedMember[],
   observed: ObservedEnsemble,
   { engine, ask, observer, signal }: RemoveContext,
@@ -158,13 +159,14 @@ async function whyNot(
     const loss = findQuorumLoss({ name, members, away: ids, command: 'rm' });
     if (loss) return loss;
   }
-  const flags = [...new Set(ids)].map((id) => ` --member ${id}`).join('');
+  const flags = [...new Set(ids)].flatMap((id) => ['--member', id]);
+  const forced = volumes ? ['--volumes', '--force'] : ['--force'];
   const isOne = running.length === 1;
   return new ZkdError(
     'refused',
     `Member${isOne ? '' : 's'} ${running.map(({ id }) => id).join(', ')} of ensemble "${name}" still run${isOne ? 's' : ''}`,
     {
-      suggestions: [`zkd cluster stop ${name}${flags}`, `zkd cluster rm ${name}${flags} --force`],
+      suggestions: [cmd`zkd cluster stop ${name} ${flags}`, cmd`zkd cluster rm ${name} ${flags} ${forced}`],
       details: { running: running.map(({ id }) => id), override: '--force' },
     },
   );
@@ -272,7 +274,7 @@ function finish({ observed, members, volumes, networks, startedAt }: Outcome): R
     'partial',
     `Not everything of ensemble "${observed.name}" could be removed: ${failures.join('; ')}`,
     {
-      suggestions: [`zkd cluster ps ${observed.name}`, `zkd cluster down ${observed.name}`],
+      suggestions: [cmd`zkd cluster ps ${observed.name}`, 'Run the same command again'],
       details: { ...result, failures },
     },
   );

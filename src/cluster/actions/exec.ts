@@ -8,6 +8,7 @@ import { checkMembers, runningMember } from '../observe/find-member.js';
 import { readRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { membersOf, PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The member in which a command is to run. */
 export interface ExecTarget {
@@ -38,7 +39,7 @@ function onlyMember(observed: ObservedEnsemble): number {
   const [first, ...others] = membersOf(observed);
   if (first && others.length === 0) return first.id;
   throw new ZkdError('usage', 'No member is given: choose one with --member ID', {
-    suggestions: [`zkd cluster ps ${name}`],
+    suggestions: [cmd`zkd cluster ps ${name}`],
   });
 }
 
@@ -53,7 +54,7 @@ export async function servingTarget(engine: Engine, name: string, ask: ServerPro
   const serving = members.find(({ health }) => health.status?.mode);
   if (serving?.observed) return target(engine, observed, serving.observed);
   throw new ZkdError('zookeeper-unavailable', `No member of ensemble "${name}" serves clients`, {
-    suggestions: [`zkd cluster status ${name}`, `zkd cluster shell ${name} --member ID`],
+    suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster shell ${name} --member ID`],
     details: { cluster: name },
   });
 }

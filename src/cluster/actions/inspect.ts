@@ -7,6 +7,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { outdatedMembers } from '../plan/change.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 export interface ClusterSettings {
   readonly name: string;
@@ -19,7 +20,7 @@ export interface Inspection {
   readonly document: ClusterSettings;
   /** The settings as YAML. Applying them to the same ensemble changes nothing. */
   readonly file: string;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Suggestion[];
 }
 
 /** Reads the stored settings, so it works while the ensemble is down. Rejects with `not-found` if there are none. */
@@ -40,10 +41,10 @@ export async function inspectEnsemble(engine: Engine, name: string): Promise<Ins
 
 const PLAIN_CLIENTS = 'the ensemble still accepts plain clients; to keep that, use this file with --allow-plain';
 
-function unfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): string[] {
+function unfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): Suggestion[] {
   const { joining, leaving } = membershipOf(record);
   const outdated = outdatedMembers(record, wantedMembers(record), observed).map(({ member }) => member);
   const ids = [...outdated, ...joining, ...leaving].map(({ id }) => id);
   if (ids.length === 0) return [];
-  return [`a change of ${nameMembers(ids)} is not finished; "zkd cluster up ${record.cluster}" finishes it`];
+  return [advice`a change of ${nameMembers(ids)} is not finished. To finish it: ${cmd`zkd cluster up ${record.cluster}`}`];
 }

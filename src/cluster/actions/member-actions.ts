@@ -5,6 +5,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { MemberAction } from './down.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The context of commands that act on members. */
 export interface ActionContext {
@@ -81,12 +82,11 @@ function notAll(result: ActionResult, errors: readonly unknown[], action: TaskOp
     errors.map((error): ExitCodeName => (error instanceof ZkdError ? error.code : 'failure')),
   );
   const isOfOneKind = !result.changed && others.length === 0;
-  const command = action === 'started' ? 'start' : 'stop';
   return new ZkdError(
     isOfOneKind && code ? code : 'partial',
     `Not all members of ensemble "${result.cluster}" could be ${action}: ${failures.join('; ')}`,
     {
-      suggestions: [`zkd cluster ps ${result.cluster}`, `zkd cluster ${command} ${result.cluster}`],
+      suggestions: [cmd`zkd cluster ps ${result.cluster}`, 'Run the same command again'],
       details: { ...result, failures },
     },
   );

@@ -21,6 +21,7 @@ import { saveRecord } from '../apply/save-record.js';
 import { endContainer } from '../apply/stop-container.js';
 import { mostRecent, readSurvivor, type Survivor } from './survivors.js';
 import { AS_STORED, bringUp, type UpResult } from './up.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export interface RescueRequest {
   readonly name: string;
@@ -156,20 +157,20 @@ function quorumCanReturn(name: string, voters: readonly WantedMember[], lost: re
   return new ZkdError(
     'refused',
     `Ensemble "${name}" needs no rescue: ${alive} of ${voters.length} voting members have their data, which is enough for a quorum`,
-    { suggestions: [`zkd cluster up ${name}`, `zkd cluster status ${name}`], details: { cluster: name, lost } },
+    { suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster status ${name}`], details: { cluster: name, lost } },
   );
 }
 
 const nothingLeft = (name: string): ZkdError =>
   new ZkdError('refused', `No voting member of ensemble "${name}" has data: there is nothing to rescue`, {
-    suggestions: ['Restore the data volumes, or start without data:', `zkd cluster up ${name} --accept-data-loss`],
+    suggestions: ['Restore the data volumes, or start without data:', cmd`zkd cluster up ${name} --accept-data-loss`],
     details: { cluster: name, override: '--accept-data-loss' },
   });
 
 function noneStarts(name: string, alive: readonly WantedMember[]): ZkdError {
   const ids = alive.map(({ id }) => id);
   return new ZkdError('timeout', `No server of ensemble "${name}" tells how recent its data is: ${nameMembers(ids)}`, {
-    suggestions: [`zkd cluster logs ${name}`, `zkd cluster status ${name}`],
+    suggestions: [cmd`zkd cluster logs ${name}`, cmd`zkd cluster status ${name}`],
     details: { cluster: name, members: ids },
   });
 }

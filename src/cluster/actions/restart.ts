@@ -20,6 +20,7 @@ import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, refuseBlind } from '../observe/view.js';
 import { readClusterHealth } from '../plan/cluster-health.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export interface RestartRequest {
   readonly name: string;
@@ -69,7 +70,8 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],
   );
-  const ways = [`zkd cluster restart ${name}`];
+  const flags = [...members.flatMap((id) => ['--member', id]), ...(force ? ['--force'] : [])];
+  const ways = [cmd`zkd cluster restart ${name} ${flags}`];
   const rollingSteps = rollingStepsOf({ name, timeoutMs, verb: 'restarted', order, ways, isForced: force }, context);
   await applyPlan({ engine, plan, observed, observer, signal, rollingSteps });
   await awaitStarted({ name, members, timeoutMs }, observed, context);

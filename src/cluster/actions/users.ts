@@ -6,7 +6,6 @@ import { resolve } from 'node:path';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { compareText } from '../../runtime/text/compare-text.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { UserCertificate } from '../model/security.js';
 import { readEnvironment } from '../observe/environment.js';
 import { demandKeys } from '../observe/keys.js';
@@ -15,6 +14,7 @@ import { findOtherUsers } from '../observe/security.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
 import { AS_STORED, bringUp, type UpResult } from './up.js';
 import { UserFolder } from './user-folder.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export type User = Omit<UserCertificate, 'issuer'>;
 
@@ -49,7 +49,7 @@ async function observeSecure(engine: Engine, name: string) {
   const { security } = observed.record;
   if (security) return { observed, security };
   throw new ZkdError('refused', `Ensemble "${name}" is not secure, so it has no users`, {
-    suggestions: [`zkd cluster up ${name} --secure`],
+    suggestions: [cmd`zkd cluster up ${name} --secure`],
     details: { cluster: name },
   });
 }
@@ -138,12 +138,12 @@ async function change({ cluster, timeoutMs }: UserRequest, context: UpContext, u
 
 const noSuchUser = (cluster: string, user: string): ZkdError =>
   new ZkdError('not-found', `Ensemble "${cluster}" has no user "${user}"`, {
-    suggestions: [`zkd cluster user ls --cluster ${cluster}`],
+    suggestions: [cmd`zkd cluster user ls --cluster ${cluster}`],
     details: { cluster, user },
   });
 
-const existsAlready = ({ cluster, out }: AddRequest, user: string): ZkdError =>
+const existsAlready = ({ cluster, names, out }: AddRequest, user: string): ZkdError =>
   new ZkdError('conflict', `User "${user}" exists, and its key is not in "${out}": zkd keeps no copy`, {
-    suggestions: [`zkd cluster user add ${user} --renew --out ${asShellWord(out)} --cluster ${cluster}`],
+    suggestions: [names.length === 1 ? '--renew' : `Leave out "${user}", or add that user separately with --renew`],
     details: { cluster, user },
   });

@@ -13,6 +13,7 @@ import type { ActionContext } from './member-actions.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { notReady } from '../apply/up-failure.js';
 import { membersOf } from '../observe/view.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 export const WAIT_STATES = ['ready', 'stopped', 'gone'] as const;
 export type WaitState = (typeof WAIT_STATES)[number];
@@ -77,10 +78,10 @@ async function awaitReadiness(
 }
 
 /** Suggests the command that starts stopped or missing members, if there are any. */
-function remedyFor(observed: ObservedEnsemble): string[] {
+function remedyFor(observed: ObservedEnsemble): Suggestion[] {
   const states = membersOf(observed).map(({ id }) => observed.members.get(id)?.container.state);
-  if (states.some((state) => state === undefined || state === 'created')) return [`zkd cluster up ${observed.name}`];
-  return states.some((state) => state === 'exited' || state === 'paused') ? [`zkd cluster start ${observed.name}`] : [];
+  if (states.some((state) => state === undefined || state === 'created')) return [cmd`zkd cluster up ${observed.name}`];
+  return states.some((state) => state === 'exited' || state === 'paused') ? [cmd`zkd cluster start ${observed.name}`] : [];
 }
 
 /**
@@ -108,7 +109,7 @@ async function awaitEnd(
     'timeout',
     [`Ensemble "${name}" is not ${wanted} within ${formatDurationMs(timeoutMs)}`, ...words].join('\n'),
     {
-      suggestions: [wanted === 'stopped' ? `zkd cluster stop ${name}` : `zkd cluster down ${name} --volumes`],
+      suggestions: [wanted === 'stopped' ? cmd`zkd cluster stop ${name}` : cmd`zkd cluster down ${name} --volumes`],
       details: { cluster: name, for: wanted, causes },
     },
   );
@@ -149,7 +150,7 @@ export async function waitForServers(
       'timeout',
       [`${cluster} is not ready within ${formatDurationMs(timeoutMs)}`, ...lines()].join('\n  '),
       {
-        suggestions: ['zkd doctor'],
+        suggestions: [cmd`zkd doctor`],
         details: { cluster, causes },
       },
     );

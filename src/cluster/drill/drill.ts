@@ -16,6 +16,7 @@ import type { UpContext } from '../plan/up-request.js';
 import { runScenario, type Ground } from './run-scenario.js';
 import { notRun, type Scenario, type ScenarioResult } from './scenarios.js';
 import { Writers } from './writers.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 interface DrillRequest extends Pick<Ground, 'timeoutMs' | 'maxOutageMs' | 'tested'> {
   readonly name: string;
@@ -137,7 +138,7 @@ async function claim(engine: Engine, name: string): Promise<void> {
     if ((await readOwner()) === JSON.stringify(self)) return;
   }
   throw new ZkdError('conflict', `Another drill of ensemble "${name}" may be running`, {
-    suggestions: [`If it has ended: docker volume rm ${volume}`],
+    suggestions: [advice`If it has ended: ${cmd`docker volume rm ${volume}`}`],
     details: { cluster: name, reason: 'claimed' },
   });
 }

@@ -6,6 +6,7 @@ import { cutLabels, nameCut, type Cut } from '../model/fault.js';
 import { cutName } from '../model/names.js';
 import type { LocalEnsemble } from '../observe/faults.js';
 import type { ObservedMember } from '../observe/observe.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** Members that have a network. */
 export const livingMembers = ({ members }: LocalEnsemble): ObservedMember[] =>
@@ -25,7 +26,7 @@ export async function demandPerl(engine: Engine, observed: LocalEnsemble): Promi
 
 export const cutInForce = ({ name }: LocalEnsemble, cut: Cut): ZkdError =>
   new ZkdError('refused', `Ensemble "${name}" has the ${nameCut(cut)} until ${cut.until}: end that first`, {
-    suggestions: [`zkd cluster heal ${name}`],
+    suggestions: [cmd`zkd cluster heal ${name}`],
     details: { cluster: name },
   });
 

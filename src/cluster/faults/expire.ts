@@ -10,6 +10,7 @@ import { addressesOf, cutInForce, cutMembers, demandPerl, livingMembers, timeIn 
 import { askMembers, readClients, type Client } from './clients.js';
 import type { FaultResult } from './hit-members.js';
 import { chooseTargets, type FaultContext } from './targets.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface ExpireRequest {
   readonly name: string;
@@ -70,7 +71,7 @@ async function chooseClients(
     ? `no session from an address of container "${name}". Clients of published ports share one address, and expire together without --container`
     : 'no session that could expire';
   throw new ZkdError('not-found', `The members of ensemble "${observed.name}" list ${why}`, {
-    suggestions: [`zkd session ls --cluster ${observed.name}`],
+    suggestions: [cmd`zkd session ls --cluster ${observed.name}`],
     details: { cluster: observed.name, reason: 'no-session' },
   });
 }

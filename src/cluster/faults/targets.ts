@@ -10,6 +10,7 @@ import { hasRoundTrip, isVoter } from '../observe/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, refuseBlind } from '../observe/view.js';
 import { readClients } from './clients.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export interface FaultContext extends ActionContext {
   /** Sessions of a drill's writers. They are not what is being tested. */
@@ -53,6 +54,6 @@ export async function chooseTargets(
 
 const lacks = ({ name }: ObservedEnsemble, role: string): ZkdError =>
   new ZkdError('conflict', `Ensemble "${name}" has no ${role} that is in sync`, {
-    suggestions: [`zkd cluster status ${name}`, `zkd cluster heal ${name}`],
+    suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster heal ${name}`],
     details: { cluster: name },
   });

@@ -17,6 +17,7 @@ import { warnIfUnprotected } from '../../cli/native-windows.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface BackupResult {
   /** Null if the backup went to stdout. */
@@ -128,7 +129,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     const facts = `${formatSize(sizeBytes)}, ${content}, last change ${lastChangeAt ?? 'unknown'} (${zxid}), ${formatDurationMs(tookMs)}`;
     if (file === null) return this.talk(`Backup of ${backup.cluster}: ${facts}`);
     this.print([`${file}: ${facts}`, ...removed.map((old) => `removed ${old}`)]);
-    this.next('zkd cluster backup inspect', file);
+    this.next(cmd`zkd cluster backup inspect ${file}`);
   }
 }
 

@@ -6,6 +6,7 @@ import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterDown extends ClusterCommand<RemovalResult> {
   static override exits: readonly ExitCodeName[] = ['partial', 'refused'];
@@ -42,11 +43,11 @@ If other containers use the network, nothing is removed (exit 12); --force disco
       this.talk(
         `Nothing to do: ensemble "${name}" ${isKept ? 'is already down, and its data volumes are kept' : 'does not exist'}`,
       );
-    else if (isKept) this.next(`zkd cluster up ${name}`);
+    else if (isKept) this.next(cmd`zkd cluster up ${name}`);
     const member = result.changed || isKept ? undefined : await findMemberByContainer(engine, name);
     if (member) {
       this.talk(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
-      this.next(`zkd cluster stop ${member.cluster} --member ${member.id}`);
+      this.next(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);
     }
     this.print(result.changed ? `${name}: down` : '');
     return result;

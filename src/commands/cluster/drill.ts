@@ -11,6 +11,7 @@ import { renderDrill, renderJunit } from '../../cli/render/drill.js';
 import { chooseScenarios, drill, type DrillResult } from '../../cluster/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterDrill extends ClusterCommand<DrillResult> {
   static override takesChild = true;
@@ -77,7 +78,7 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
       this.printReport(renderDrill(result, this.layout));
       await report?.writeFile(renderJunit(result));
       if (!result.passed) this.endWith('negative');
-      this.next(`zkd cluster trace ${name}`);
+      this.next(cmd`zkd cluster trace ${name}`);
       return result;
     } finally {
       await report?.close();

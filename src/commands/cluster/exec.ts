@@ -5,6 +5,7 @@ import { memberFlag } from '../../cli/flags/member.js';
 import { execTarget } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterExec extends ExecCommand {
   static override takesChild = true;
@@ -48,10 +49,10 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the process
     const { flags } = parsed;
     await this.report.open(flags.result);
     const command = this.childArgv;
-    const named = parsed.args.name === undefined ? '' : ` ${parsed.args.name}`;
+    const named = parsed.args.name === undefined ? [] : [parsed.args.name];
     if (command.length === 0) {
       throw new ZkdError('usage', 'No command is given: put it after "--"', {
-        suggestions: [`zkd cluster exec${named} --member 1 -- ls /data`],
+        suggestions: [cmd`zkd cluster exec ${named} --member 1 -- ls /data`],
       });
     }
     const name = await this.clusterName(parsed);

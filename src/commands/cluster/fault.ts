@@ -15,6 +15,7 @@ import {
 } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 const FOR_MS = 300_000;
 
@@ -76,7 +77,7 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
       ? hitMembers({ name, ...request }, context)
       : expireSessions({ name, container }, context));
     this.print(renderFault(result));
-    if (kind) this.next(`zkd cluster heal ${name}`);
+    if (kind) this.next(cmd`zkd cluster heal ${name}`);
     return result;
   }
 }

@@ -17,6 +17,7 @@ import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { parseMoment, parseWholeNumber } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The command streams its result, so `run()` returns nothing to print. */
 type Streamed = Record<string, never>;
@@ -90,7 +91,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     });
     for (const { file, error } of result.missing) this.caution(`${file} is missing: ${error}`);
     this.print(`${request.name}: ${result.files.length} files in ${result.dir}`);
-    this.next('cat', `${request.directory}/export.json`);
+    this.next(cmd`cat ${request.directory}/export.json`);
     return result;
   }
 

@@ -4,6 +4,7 @@ import { outputFlag } from '../../cli/flags/output.js';
 import { clusterList } from '../../cli/render/cluster.js';
 import { listClusters, type ClusterSummary } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly clusters: readonly ClusterSummary[];
@@ -28,7 +29,7 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
     await this.printList(clusters, { clusters }, clusterList(this.style.stdout), flags.output);
     this.ifEmpty(clusters, {
       why: 'This engine has no ensemble of zkd. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"',
-      next: 'zkd cluster up',
+      next: cmd`zkd cluster up`,
     });
     return { clusters };
   }

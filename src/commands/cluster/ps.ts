@@ -4,6 +4,7 @@ import { outputFlag } from '../../cli/flags/output.js';
 import { memberList } from '../../cli/render/cluster.js';
 import { listMembers, type Member } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 interface PsResult {
   readonly members: readonly Member[];
@@ -31,7 +32,7 @@ export default class ClusterPs extends ClusterCommand<PsResult> {
     await this.printList(members, { members }, memberList(this.style.stdout, members), parsed.flags.output);
     this.ifEmpty(members, {
       why: `Ensemble "${name}" has no containers; its data volumes are kept`,
-      next: `zkd cluster up ${name}`,
+      next: cmd`zkd cluster up ${name}`,
     });
     return { members };
   }

@@ -6,6 +6,7 @@ import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRescue } from '../../cli/render/cluster.js';
 import { rescue, type RescueResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterRescue extends ClusterCommand<RescueResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
@@ -31,7 +32,7 @@ Refused while a quorum can still return (exit 12): then "cluster up" repairs the
     const { yes, timeout, 'dry-run': dryRun } = parsed.flags;
     const result = await rescue({ name, timeoutMs: timeout, yes, dryRun }, await this.acting(parsed.flags));
     this.printReport(renderRescue(name, result, this.layout));
-    this.next(dryRun ? `zkd cluster rescue ${name}` : `zkd cluster status ${name}`);
+    this.next(dryRun ? cmd`zkd cluster rescue ${name}` : cmd`zkd cluster status ${name}`);
     return result;
   }
 }

@@ -10,6 +10,7 @@ import { renderActions } from '../../cli/render/actions.js';
 import { renderOutages } from '../../cli/render/cluster.js';
 import { restartMembers, type RestartResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterRestart extends ClusterCommand<RestartResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
@@ -42,7 +43,7 @@ If members chosen with --member are needed for a healthy quorum, the command ref
       { engine, ask, observer, signal },
     );
     this.print([renderActions(result, 'restart', this.style.stdout), ...renderOutages(result.outages)]);
-    this.next(`zkd cluster status ${name}`);
+    this.next(cmd`zkd cluster status ${name}`);
     return result;
   }
 }

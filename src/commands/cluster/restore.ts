@@ -12,6 +12,7 @@ import { renderUp } from '../../cli/render/cluster.js';
 import { saidName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The variables of these two were released for `up` only. */
 const settingsOfRestore = settingFlags('swarm', 'spread');
@@ -115,7 +116,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
       throw new ZkdError('usage', 'Give either a FILE, or flags that say where the data is');
     if (from) return { from, argument: file };
     if (file !== undefined) return { from: { file }, argument: name };
-    throw new ZkdError('usage', 'No backup is named', { suggestions: ['zkd cluster restore FILE'] });
+    throw new ZkdError('usage', 'No backup is named', { suggestions: [cmd`zkd cluster restore FILE`] });
   }
 
   #show({ cluster, changed, outages, backup, saved, plan }: RestoreResult): void {
@@ -127,6 +128,6 @@ If the command was killed, run it again: it finishes the work. Until then, the e
       data,
       ...(saved === null ? [] : [`the data before: ${saved}`]),
     ]);
-    this.next('zkd cluster status', cluster.name);
+    this.next(cmd`zkd cluster status ${cluster.name}`);
   }
 }

@@ -7,6 +7,7 @@ import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { startMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterStart extends ClusterCommand<ActionResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
@@ -37,7 +38,7 @@ Safe to repeat. For containers that are gone or were never started, use "cluster
       { engine, ask, observer, signal },
     );
     this.print(renderActions(result, 'start', this.style.stdout));
-    this.next(`zkd cluster status ${name}`);
+    this.next(cmd`zkd cluster status ${name}`);
     return result;
   }
 }

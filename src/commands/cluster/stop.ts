@@ -8,6 +8,7 @@ import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { stopMembers, type ActionResult } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterStop extends ClusterCommand<ActionResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'partial', 'refused'];
@@ -40,7 +41,7 @@ Safe to repeat: if the members are already stopped, the command succeeds.`;
     const ask = this.context.askServer;
     const result = await stopMembers({ name, members: repeated(member), force }, { engine, ask, observer, signal });
     this.print(renderActions(result, 'stop', this.style.stdout));
-    if (result.changed) this.next(`zkd cluster start ${name}`);
+    if (result.changed) this.next(cmd`zkd cluster start ${name}`);
     return result;
   }
 }

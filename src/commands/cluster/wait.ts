@@ -8,6 +8,7 @@ import { WAIT_STATES, waitFor, waitForServers, type WaitResult } from '../../clu
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterWait extends ClusterCommand<WaitResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'timeout', 'refused'];
@@ -55,7 +56,7 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
         })
       : await waitFor({ name: await this.clusterName(parsed), for: state, timeoutMs }, await this.acting(parsed.flags));
     this.print(`${this.style.stdout.strong(result.cluster)}: ${state} after ${formatDurationMs(result.tookMs)}`);
-    if (state === 'ready') this.next('zkd cluster status', ...(servers ? [] : [result.cluster]));
+    if (state === 'ready') this.next(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
     return result;
   }
 }

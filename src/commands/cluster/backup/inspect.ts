@@ -3,6 +3,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { readBackup, type BackupManifest } from '../../../backup/index.js';
 import { ZkdCommand } from '../../../cli/base/base-command.js';
 import { renderBackup } from '../../../cli/render/backup.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 
 interface Inspected {
   readonly file: string;
@@ -23,7 +24,7 @@ export default class ClusterBackupInspect extends ZkdCommand<Inspected> {
     const { args } = await this.parse(ClusterBackupInspect);
     const backup = await readBackup(args.file);
     this.printReport(renderBackup(backup));
-    this.next('zkd cluster restore', args.file);
+    this.next(cmd`zkd cluster restore ${args.file}`);
     return { file: args.file, sizeBytes: (await stat(args.file)).size, backup };
   }
 }

@@ -8,6 +8,7 @@ import { addUsers, parseUserName, type AddedUser, type UserChange } from '../../
 import { warnIfUnprotected } from '../../../cli/native-windows.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { parseLifetimeMs } from '../../../runtime/text/quantities.js';
+import { advice, cmd } from '../../../runtime/text/suggestion.js';
 
 export default class UserAdd extends ClusterCommand<UserChange<AddedUser>> {
   static override exits: readonly ExitCodeName[] = [
@@ -57,9 +58,10 @@ The members restart one by one, and stopped ones are started. Sessions live on. 
     this.print(
       result.users.map(({ name, folder, expiresAt }) => `${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`),
     );
-    if (renew)
-      for (const name of names)
-        this.next(`when all its clients have the new files: zkd cluster user rm ${name} --old --cluster ${cluster}`);
+    for (const name of renew ? names : []) {
+      const removal = cmd`zkd cluster user rm ${name} --old --cluster ${cluster}`;
+      this.next(advice`when all its clients have the new files: ${removal}`);
+    }
     return result;
   }
 }

@@ -3,6 +3,7 @@ import { outputFlag } from '../../../cli/flags/output.js';
 import { userList } from '../../../cli/render/cluster.js';
 import { listUsers, type User } from '../../../cluster/index.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
 
 interface LsResult {
   readonly users: readonly User[];
@@ -26,7 +27,7 @@ export default class UserLs extends ClusterCommand<LsResult> {
     await this.printList(users, { users }, userList(this.style.stdout), flags.output);
     this.ifEmpty(users, {
       why: `Ensemble "${cluster}" has no users; zkd itself needs none`,
-      next: `zkd cluster user add NAME --out DIR --cluster ${cluster}`,
+      next: cmd`zkd cluster user add NAME --out DIR --cluster ${cluster}`,
     });
     return { users };
   }
