@@ -1,10 +1,12 @@
-/** Writes backups to files, and removes old ones. */
+/** Writes backups to files, and finds old ones. */
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { readdir, realpath, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { messageOf, ZkdError } from '../errors.js';
 import { isFolderError, replaceFile } from '../runtime/replace-file.js';
 import type { Bytes } from '../runtime/streams/tar.js';
+import { checkWritable } from '../runtime/check-writable.js';
 
 const ENDING = '.tar.gz';
 /** An unfinished file that has not changed for this time belongs to a process that has ended. */
@@ -43,16 +45,24 @@ async function removeUnfinished(file: string): Promise<void> {
 }
 
 /**
- * Removes all but the newest backups of an ensemble from a folder, and returns their names. `newest` is the one that
- * was just made. Names with a later time come from a wrong clock: their backups are older.
+ * Returns the names of all but the newest backups of an ensemble in a folder. `newest` is the one that is about to be
+ * made. Names with a later time come from a wrong clock: their backups are older.
  */
-export async function removeOldest(folder: string, cluster: string, keep: number, newest: string): Promise<string[]> {
+export async function findOldest(folder: string, cluster: string, keep: number, newest: string): Promise<string[]> {
   const isOwn = (name: string): boolean =>
     name.startsWith(`${cluster}-`) && /^\d{8}T\d{6}Z\.tar\.gz$/.test(name.slice(cluster.length + 1));
-  const names = (await readdir(folder)).filter(isOwn).sort().reverse();
-  const oldest = [...names.filter((name) => name <= newest), ...names.filter((name) => name > newest)].slice(keep);
-  for (const name of oldest) await rm(join(folder, name), { force: true });
-  return oldest;
+  const names = (existsSync(folder) ? await readdir(folder) : []).filter(isOwn).sort().reverse();
+  return [newest, ...names.filter((name) => name < newest), ...names.filter((name) => name > newest)].slice(keep);
+}
+
+/** Rejects like {@link writeBackupFile} if the file cannot be written, but writes nothing. */
+export async function checkBackupFile(file: string): Promise<void> {
+  const found = await stat(file).catch(() => undefined);
+  if (found?.isDirectory()) throw unwritable(file, { code: 'EISDIR' });
+  const isDevice = found?.isFile() === false;
+  if (isDevice) return;
+  const target = await realpath(file).catch(() => file);
+  await checkWritable(dirname(target)).catch((error: unknown) => Promise.reject(unwritable(file, error)));
 }
 
 const unwritable = (file: string, error: unknown): ZkdError =>

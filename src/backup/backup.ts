@@ -34,6 +34,8 @@ export interface BackupRequest {
   readonly isRepeatable?: boolean;
   /** Also take the older snapshots and logs back to this zxid. */
   readonly since?: bigint | undefined;
+  /** The members that can be copied, if the caller has found them already. */
+  readonly members?: readonly [BackupMember, ...BackupMember[]];
 }
 
 /** Takes the backup while it is made. If it rejects, or the bytes end with an error, the backup has failed. */
@@ -49,7 +51,7 @@ export async function backUp(
   context: BackupContext,
 ): Promise<BackupManifest> {
   const createdAt = new Date().toISOString();
-  const members = await findBackupMembers(context.engine, request.name, context);
+  const members = request.members ?? (await findBackupMembers(context.engine, request.name, context));
   const [first, ...others] =
     request.since === undefined
       ? members
@@ -68,6 +70,20 @@ export async function backUp(
       member = next;
     }
   }
+}
+
+/** Returns what is known about a backup of this member before any file is copied. */
+export function previewManifest(member: BackupMember): BackupManifest {
+  const content = formatManifest({
+    createdAt: new Date().toISOString(),
+    ...factsOf(member),
+    zxid: formatHex(member.zxid),
+    lastChangeAt: null,
+    znodes: null,
+    digest: null,
+    files: [],
+  });
+  return parseManifest(content, member.record.cluster);
 }
 
 /** Errors of the writer name their file. */
@@ -103,9 +119,7 @@ async function copyMember(
     observer.end(copying, 'done');
     for (const { key, value, why } of missingSettings(copy, settings)) {
       const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
-      observer.caution(
-        advice`the logs have ${why}, with which a member may not start again: ${fix}`,
-      );
+      observer.caution(advice`the logs have ${why}, with which a member may not start again: ${fix}`);
     }
     const loaded = await checkServer?.load(copy.zxid, observer);
     if (loaded?.doubt) throw unloadable(loaded.doubt);

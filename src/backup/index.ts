@@ -1,6 +1,6 @@
 /** Reads ZooKeeper's files: backups, restores and history. Commands import only from here. */
-export { backUp, type BackupContext, type BackupWriter } from './backup.js';
-export { backupName, removeOldest, writeBackupFile } from './backup-file.js';
+export { backUp, previewManifest, type BackupContext, type BackupRequest, type BackupWriter } from './backup.js';
+export { backupName, checkBackupFile, findOldest, writeBackupFile } from './backup-file.js';
 export type { BackupManifest } from './formats/manifest.js';
 export { History, type HistoryEntry } from './history.js';
 export { restore } from './restore.js';

@@ -5,15 +5,17 @@ import {
   DEFAULT_IMAGE,
   DEFAULT_SETTINGS,
   imageVersion,
+  planRestoredMembers,
   SETTING_KEYS,
   SETTINGS,
   withGiven,
   type GivenSettings,
+  type MembersPlan,
   type RestoreTarget,
   type Settings,
 } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
-import { ZkdError } from '../errors.js';
+import { hasReason, ZkdError } from '../errors.js';
 import type { StepObserver } from '../runtime/step-observer.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, tapped } from './archive.js';
@@ -36,7 +38,30 @@ export interface RestorePlan {
   readonly backup: BackupManifest;
   readonly state: LoadedState;
   readonly given: GivenSettings;
+  readonly members: MembersPlan;
 }
+
+/** Returns the request for the `up` that creates the members. Questions are asked before it. */
+export const upRequest = (
+  { name, pull, wait, timeoutMs, keepOnFailure }: RestoreRequest & { readonly name: string },
+  { backup, given }: { readonly backup: EnsembleFacts; readonly given: GivenSettings },
+) => ({
+  name,
+  pull,
+  wait,
+  timeoutMs,
+  keepOnFailure,
+  given,
+  yes: true,
+  // Clients of the ensemble look for it where it was.
+  usualPort: name === backup.cluster ? backup.firstPort : undefined,
+});
+
+/** Whether an image is missing only because a dry run pulls nothing. */
+export const isPullSkipped = (
+  error: unknown,
+  { dryRun, pull }: Pick<RestoreRequest, 'dryRun' | 'pull'>,
+): error is ZkdError => dryRun && pull !== 'never' && hasReason(error, 'image-unavailable');
 
 export async function planRestore(
   request: RestoreRequest & { readonly name: string },
@@ -53,6 +78,8 @@ export async function planRestore(
     context.observer.caution('without logs, changes since the snapshot was begun are missing, or only partly there');
   const settings = withGiven(target.settings ?? DEFAULT_SETTINGS, chosen);
   const given = withNeeded(chosen, state, { settings, typed: request.settings({}) }, context.observer);
+  const up = upRequest(request, { backup: ensemble, given });
+  const members = await planRestoredMembers(up, context);
   const { data, files } = backup ? { data: state.source, files: backup.files } : await keep(state.source, context);
   const isAsBackedUp = backup !== undefined && !before && BigInt(backup.zxid) === state.zxid;
   const described: BackupManifest = isAsBackedUp
@@ -70,7 +97,7 @@ export async function planRestore(
   // The members of a new ensemble are as good a test of a backup, and a failure costs nothing there.
   const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || !target.exists);
   const loaded = isTrusted ? {} : await tryInServer(data, { ...request, image, settings }, context);
-  return { data, backup: { ...described, ...loaded }, state, given };
+  return { data, backup: { ...described, ...loaded }, state, given, members };
 }
 
 /** Adds the settings that the data needs. Throws `refused` if the user has given other values. */
@@ -118,7 +145,7 @@ async function keep(
   return { data: sourceOf({ data: { place, path: 'data' }, datalog: { place, path: 'datalog' } }), files };
 }
 
-interface Trial extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss'> {
+interface Trial extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss' | 'dryRun'> {
   readonly name: string;
   readonly image: string | undefined;
   readonly settings: Settings;
@@ -128,9 +155,16 @@ async function tryInServer(
   data: DataSource,
   trial: Trial,
   context: BackupContext,
-): Promise<Pick<BackupManifest, 'znodes' | 'digest'>> {
+): Promise<Partial<Pick<BackupManifest, 'znodes' | 'digest'>>> {
   const { engine, observer, signal } = context;
-  const image = await temporaryImage(engine, trial, context);
+  const pull = trial.dryRun ? 'never' : trial.pull;
+  const image = await temporaryImage(engine, { ...trial, pull }, context).catch((error: unknown) => {
+    if (!isPullSkipped(error, trial)) throw error;
+  });
+  if (image === undefined) {
+    observer.caution('the data is not loaded in a temporary server, because a dry run does not pull the image');
+    return {};
+  }
   const server = await CheckServer.create(engine, { cluster: trial.name, image, settings: trial.settings, signal });
   try {
     const copy = new DataCopy(data);

@@ -5,9 +5,11 @@ import {
   bringUp,
   DEFAULT_CLUSTER,
   findRestoreTarget,
+  prepareRestoreTarget,
   restoreEnsemble,
   type RestoreMark,
   type RestoreTarget,
+  type UpContext,
 } from '../cluster/index.js';
 import { ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
@@ -17,11 +19,14 @@ import { type BackupContext } from './backup.js';
 import { FOLDERS, zxidIn } from './formats/data-files.js';
 import { restoreLog } from './formats/restore-log.js';
 import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
-import { planRestore, refuseOlder, type RestorePlan } from './plan-restore.js';
+import { isPullSkipped, planRestore, refuseOlder, upRequest, type RestorePlan } from './plan-restore.js';
 import type { RestoreRequest, RestoreResult } from './restore-request.js';
-import { savePresent } from './save-present.js';
+import { checkSavePresent, savePresent, type SaveOptions } from './save-present.js';
 import type { DataSource } from './sources/data-source.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
+import { executeChange, type ChangePlan } from '../runtime/change.js';
+import { cmd } from '../runtime/text/suggestion.js';
+import { warnOnce } from '../runtime/step-observer.js';
 
 /**
  * The epoch of restored data is so much higher than the last known one. Clients are refused by servers with an older
@@ -38,9 +43,12 @@ const EPOCH_MS = 5000;
  * Restores a backup. Rejects with `usage` if the backup is damaged, with `conflict` if the ensemble exists, and with
  * `refused` if data is missing, would be lost, or is too new. After a SIGKILL, the same call finishes the work.
  */
-export const restore = (request: RestoreRequest, context: BackupContext): Promise<RestoreResult> =>
+export const restore = (request: RestoreRequest, given: UpContext): Promise<RestoreResult> =>
   withCleanUp(async (later) => {
-    const { from, pull } = request;
+    // The members are planned twice: as a check, and when they are created.
+    const context = { ...given, observer: warnOnce(given.observer) };
+    const { from } = request;
+    const pull = request.dryRun ? 'never' : request.pull;
     const { engine } = context;
     const usual = request.name ?? ('cluster' in from ? from.cluster : DEFAULT_CLUSTER);
     const reader = { name: usual, pull, image: request.settings({}).image };
@@ -52,13 +60,35 @@ export const restore = (request: RestoreRequest, context: BackupContext): Promis
     const earlier = target.earlier?.backup === id ? target.earlier : undefined;
     if (target.exists && !request.replace && !earlier?.isFilled) throw existsAlready(name);
     const named = { ...request, name, ...(earlier && asBegun(earlier, isOwnData(from, name))) };
-    const opened = file ?? (await openData(named.from, FOLDERS, reading));
+    const opened = file ?? (await openData(named.from, FOLDERS, reading).catch((error) => rejectPull(error, request)));
     const plan = await planRestore(named, opened, target, reading);
-    if (request.dryRun) return describe(named, plan, target, context);
-    if (!earlier?.isFilled) return write(named, { ...plan, id, source: opened.source }, target, context);
-    const result = await bringUp({ ...AS_STORED, ...upRequest(named, plan), given: {} }, context);
-    return { ...result, backup: plan.backup, saved: earlier.saved ?? null };
+    const { dryRun, yes } = request;
+    const { backup } = plan;
+    if (earlier?.isFilled) {
+      const result = await bringUp({ ...AS_STORED, ...upRequest(named, plan), given: {}, dryRun }, context);
+      return { ...result, backup, saved: earlier.saved ?? null };
+    }
+    const steps = describe(named, plan, target);
+    const change: ChangePlan<RestoreResult> = {
+      questions: plan.members.questions,
+      async preview() {
+        if (target.exists) await checkSavePresent(name, saveOptions(named, target), context);
+        return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
+      },
+      apply: () => write(named, { ...plan, id, source: opened.source }, target, context),
+    };
+    return executeChange(change, { dryRun, yes, confirm: context.confirm });
   });
+
+/** Explains why a dry run has no image with which to read a volume. Throws other errors as they are. */
+function rejectPull(error: unknown, request: RestoreRequest): never {
+  if (!isPullSkipped(error, request)) throw error;
+  const image = String(error.details['image']);
+  throw new ZkdError(error.code, `Image "${image}" is needed to read the volume, and a dry run does not pull it`, {
+    suggestions: [cmd`docker pull ${image}`],
+    details: error.details,
+  });
+}
 
 type Named = RestoreRequest & { readonly name: string };
 
@@ -78,59 +108,38 @@ const asBegun = ({ before, saved }: RestoreMark, isOwn: boolean): Partial<Pick<R
   ...(isOwn && saved && { from: { file: saved } }),
 });
 
-const upRequest = ({ name, pull, wait, timeoutMs, keepOnFailure }: Named, { backup, given }: RestorePlan) => ({
-  name,
-  pull,
-  wait,
-  timeoutMs,
-  keepOnFailure,
-  given,
-  // Clients of the ensemble look for it where it was.
-  usualPort: name === backup.cluster ? backup.firstPort : undefined,
+const saveOptions = ({ folder, acceptDataLoss }: Named, { earlier }: RestoreTarget): SaveOptions => ({
+  folder,
+  acceptDataLoss,
+  isUnfinished: earlier !== undefined,
 });
 
-async function describe(
-  request: Named,
-  plan: RestorePlan,
-  { exists, earlier }: RestoreTarget,
-  context: BackupContext,
-): Promise<RestoreResult> {
-  const { name, folder } = request;
-  const up = earlier
-    ? undefined
-    : await bringUp({ ...AS_STORED, ...upRequest(request, plan), acceptDataLoss: true, dryRun: true }, context);
-  const lines = [
+function describe({ name, folder }: Named, plan: RestorePlan, { exists }: RestoreTarget): string[] {
+  return [
     ...(exists
       ? [`back up the present data of ensemble "${name}" into ${folder}`, 'stop all members, and remove their data']
       : []),
+    ...plan.members.lines,
     `give all members ${FOLDERS.flatMap((one) => [...plan.data.files[one].keys()]).join(', ')}`,
     `end the sessions of that time: ${plan.state.sessions.size}`,
-    ...(up?.plan ?? []),
   ];
-  return {
-    cluster: null,
-    changed: true,
-    dryRun: true,
-    plan: lines,
-    outages: [],
-    tookMs: up?.tookMs ?? 0,
-    backup: plan.backup,
-    saved: null,
-  };
 }
 
 async function write(
   request: Named,
   plan: RestorePlan & { readonly id: string; readonly source: DataSource },
-  { exists, earlier, kept }: RestoreTarget,
+  target: RestoreTarget,
   context: BackupContext,
 ): Promise<RestoreResult> {
-  const { name, folder, from } = request;
+  const { exists, earlier, kept } = target;
+  const { name, from } = request;
   const { engine, observer } = context;
   const { backup, data, state, id, source } = plan;
+  const up = upRequest(request, plan);
+  await refuseOlder(engine, await prepareRestoreTarget(up, target, context), backup);
   // This backup is all that a repeated command has of the ensemble's own files.
   const since = isOwnData(from, name) ? zxidIn([...data.files.data.keys()].join()) : undefined;
-  const saving = { folder, since, acceptDataLoss: request.acceptDataLoss, isUnfinished: earlier !== undefined };
+  const saving = { ...saveOptions(request, target), since };
   const present = exists ? await savePresent(name, saving, context) : null;
   const isSavedInUse = 'file' in from && from.file === earlier?.saved && earlier.backup === id;
   const saved = (isSavedInUse ? earlier.saved : present?.file) ?? earlier?.saved ?? null;
@@ -155,11 +164,7 @@ async function write(
     observer.end(step, 'done');
   };
   const before = request.before && formatPoint(request.before);
-  const result = await restoreEnsemble(
-    { ...upRequest(request, plan), yes: request.yes },
-    { backup: id, epoch, saved, kept, before, write: fill },
-    context,
-  );
+  const result = await restoreEnsemble(up, target, { backup: id, epoch, saved, kept, before, write: fill }, context);
   return { ...result, backup, saved };
 }
 

@@ -20,7 +20,14 @@ export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
 export { firstPort, nameMembers } from './model/members.js';
 export { DEFAULT_CLUSTER, parseContainerName, TEMPORARY_LABEL, type NamedMember } from './model/names.js';
-export { findRestoreTarget, restoreEnsemble, type RestoreTarget } from './actions/restore.js';
+export {
+  findRestoreTarget,
+  planRestoredMembers,
+  prepareRestoreTarget,
+  restoreEnsemble,
+  type MembersPlan,
+  type RestoreTarget,
+} from './actions/restore.js';
 export { rescue, type RescueResult } from './actions/rescue.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
 export { noSuchEnsemble } from './observe/observe.js';
@@ -64,7 +71,7 @@ export { heal, type HealResult } from './actions/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';
 export { hitMembers, type FaultResult } from './faults/hit-members.js';
 export { expireSessions } from './faults/expire.js';
-export { drill, type DrillResult } from './drill/drill.js';
+export { planDrill, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
 export { nameForRun, withEnsemble } from './drill/with-ensemble.js';
 export { traceEnsemble, traceFolder, type TraceEvent } from './logs/trace.js';

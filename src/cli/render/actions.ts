@@ -9,7 +9,8 @@ export function renderActions({ cluster, members }: ActionResult, verb: string, 
   return `${style.strong(cluster)}: ${acted[0] ? `${acted[0].action} ${what}` : `nothing to ${verb}`}`;
 }
 
-export const renderRemoval = ({ cluster, changed, members, volumes }: RemovalResult, isDryRun: boolean): string =>
-  changed
-    ? `${cluster}: ${isDryRun ? 'would remove' : 'removed'} ${[...members.map(({ container }) => container), ...volumes].join(', ')}`
-    : `${cluster}: nothing to remove`;
+export function renderRemoval({ cluster, changed, members, volumes, dryRun }: RemovalResult): string {
+  if (!changed) return `${cluster}: nothing to remove`;
+  const names = [...members.map(({ container }) => container), ...volumes];
+  return `${cluster}: ${dryRun ? 'would remove' : 'removed'} ${names.join(', ') || 'its network'}`;
+}

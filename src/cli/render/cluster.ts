@@ -114,6 +114,12 @@ export function renderUp(
   ];
 }
 
+function rescuePreview(from: number | null, survivors: RescueResult['survivors']): string {
+  if (survivors.length === 0) return 'would finish an interrupted change of its members';
+  if (from === null) return 'would start the members that have data, and continue with the most recent data';
+  return `would continue with the data of member ${from}`;
+}
+
 /** The members that have data, and how the ensemble continues. */
 export function renderRescue(
   name: string,
@@ -127,7 +133,9 @@ export function renderRescue(
     { title: 'WRITTEN', cell: ({ lastChangeAt }) => orDash(lastChangeAt) },
   ];
   const gone = lost.length === 0 ? [] : [`members without data: ${lost.join(', ')}`];
-  const ended = cluster ? renderUp({ cluster, changed: true, outages: [] }, style) : [style.strong(name)];
+  const ended = cluster
+    ? renderUp({ cluster, changed: true, outages: [] }, style)
+    : [`${style.strong(name)}: ${rescuePreview(from, survivors)}`];
   return [...ended, ...gone, ...(survivors.length > 0 ? renderTable(survivors, columns, layout) : [])];
 }
 

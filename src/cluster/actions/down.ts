@@ -15,6 +15,7 @@ import {
   foreignOnNetwork,
   NO_NETWORKS,
   removeNetworks,
+  type ForeignContainer,
   type NetworkOutcome,
 } from '../apply/remove-networks.js';
 import { keepRecord } from '../apply/save-record.js';
@@ -22,6 +23,9 @@ import { endContainer } from '../apply/stop-container.js';
 import { viewAfterElection } from '../observe/await-election.js';
 import { PROBE_TIMEOUT_MS } from '../observe/view.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
+import { activeCut } from '../observe/faults.js';
+import { nameCut } from '../model/fault.js';
 
 export interface MemberAction {
   readonly id: number;
@@ -38,6 +42,7 @@ export interface RemovalResult {
   readonly volumes: readonly string[];
   /** Names of the data volumes that were kept. */
   readonly kept: readonly string[];
+  readonly dryRun: boolean;
   readonly tookMs: number;
 }
 
@@ -45,6 +50,7 @@ export interface RemovalContext {
   readonly engine: Engine;
   readonly observer: StepObserver;
   readonly signal: AbortSignal;
+  readonly show?: ChangeOptions['show'];
 }
 
 export interface DownRequest {
@@ -75,7 +81,23 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
   if (conflicts.length > 0 && !request.force) throw await foreignOnNetwork(engine, request.name, conflicts);
   const all = [...observed.members.values(), ...observed.orphans];
   const withVolumes = request.volumes ? observed : leftoversOf(observed);
-  if (request.dryRun) return foresee(observed, all, chooseVolumes(withVolumes, undefined).wanted);
+  const plan: ChangePlan<RemovalResult> = {
+    steps: networkSteps(observed, observed.networks, conflicts),
+    preview: () => foresee(observed, all, chooseVolumes(withVolumes, undefined).wanted, observed.networks.length),
+    apply: async () => finish({ ...(await removeAll(request, observed, conflicts, context)), startedAt }),
+  };
+  return executeChange(plan, { dryRun: request.dryRun ?? false, yes: false, show: context.show });
+}
+
+async function removeAll(
+  request: DownRequest,
+  observed: ObservedEnsemble,
+  conflicts: readonly ForeignContainer[],
+  context: RemovalContext,
+): Promise<Omit<Outcome, 'startedAt'>> {
+  const { engine } = context;
+  const all = [...observed.members.values(), ...observed.orphans];
+  const withVolumes = request.volumes ? observed : leftoversOf(observed);
   if (!request.volumes) await keepRecord(engine, observed);
   await endCuts(engine, observed.cuts);
   const removal = removeMembers(all, observed.networks, context);
@@ -87,7 +109,21 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
   const failures = members.filter(({ error }) => error !== null);
   if (request.volumes) await removeCopies(engine, request.name);
   const volumes = failures.length > 0 ? NO_VOLUMES : await removeVolumes(withVolumes, undefined, engine);
-  return finish({ observed, members, volumes, networks, startedAt });
+  return { observed, members, volumes, networks };
+}
+
+/** Describes what a removal does besides removing containers and volumes, which its result lists. */
+function networkSteps(
+  observed: ObservedEnsemble,
+  networks: ObservedEnsemble['networks'],
+  conflicts: readonly ForeignContainer[],
+): string[] {
+  const cut = activeCut(observed);
+  return [
+    ...(cut ? [`end the ${nameCut(cut)}`] : []),
+    ...conflicts.map(({ name }) => `disconnect container ${name}`),
+    ...networks.map(({ name }) => `remove network ${name}`),
+  ];
 }
 
 /** Removes the containers of killed backups, which have the data, too. */
@@ -120,19 +156,25 @@ export async function removeContainers(request: RemoveRequest, context: RemoveCo
   const running = chosen.filter(({ container }) => isUp(container));
   if (running.length > 0 && !request.force) throw await whyNot(request, running, observed, context);
   const ids = request.members.length > 0 ? request.members : undefined;
-  if (request.dryRun) return foresee(observed, chosen, request.volumes ? chooseVolumes(observed, ids).wanted : []);
-  if (!request.volumes) await keepRecord(engine, observed);
-  await endCuts(engine, observed.cuts);
-  const members = await removeMembers(chosen, [], context).members;
-  const failed = members.some(({ error }) => error !== null);
-  const isWhole = chosen.length === observed.members.size + observed.orphans.length && !failed;
-  const conflicts = isWhole ? await foreignContainers(engine, observed) : [];
-  const isEmptied = isWhole && conflicts.length === 0;
-  const networks = isEmptied ? await removeNetworks(observed, [], context) : NO_NETWORKS;
-
-  if (request.volumes) await removeFilesContainer(engine, request.name);
-  const volumes = request.volumes && !failed ? await removeVolumes(observed, ids, engine) : NO_VOLUMES;
-  return finish({ observed, members, volumes, networks, startedAt });
+  const isAll = chosen.length === observed.members.size + observed.orphans.length;
+  const isNetworkUnused = isAll && (await foreignContainers(engine, observed)).length === 0;
+  const unused = isNetworkUnused ? observed.networks : [];
+  const apply = async (): Promise<RemovalResult> => {
+    if (!request.volumes) await keepRecord(engine, observed);
+    await endCuts(engine, observed.cuts);
+    const members = await removeMembers(chosen, [], context).members;
+    const failed = members.some(({ error }) => error !== null);
+    const networks = isNetworkUnused && !failed ? await removeNetworks(observed, [], context) : NO_NETWORKS;
+    if (request.volumes) await removeFilesContainer(engine, request.name);
+    const volumes = request.volumes && !failed ? await removeVolumes(observed, ids, engine) : NO_VOLUMES;
+    return finish({ observed, members, volumes, networks, startedAt });
+  };
+  const preview = (): RemovalResult =>
+    foresee(observed, chosen, request.volumes ? chooseVolumes(observed, ids).wanted : [], unused.length);
+  return executeChange(
+    { steps: networkSteps(observed, unused, []), preview, apply },
+    { dryRun: request.dryRun ?? false, yes: false, show: context.show },
+  );
 }
 
 /** Returns the chosen members' containers, including leftover ones from an interrupted replacement. */
@@ -246,14 +288,17 @@ const foresee = (
   observed: ObservedEnsemble,
   chosen: readonly ObservedMember[],
   removed: readonly string[],
-): RemovalResult =>
-  finish({
+  networks: number,
+): RemovalResult => ({
+  ...finish({
     observed,
     members: chosen.map(({ id, container }) => ({ id, container: container.name, action: 'removed', error: null })),
     volumes: { removed, failed: [] },
-    networks: NO_NETWORKS,
+    networks: { removed: networks, failed: [] },
     startedAt: performance.now(),
-  });
+  }),
+  dryRun: true,
+});
 
 function finish({ observed, members, volumes, networks, startedAt }: Outcome): RemovalResult {
   const result: RemovalResult = {
@@ -262,6 +307,7 @@ function finish({ observed, members, volumes, networks, startedAt }: Outcome): R
     members,
     volumes: volumes.removed,
     kept: [...observed.volumes.values()].map(({ name }) => name).filter((name) => !volumes.removed.includes(name)),
+    dryRun: false,
     tookMs: Math.round(performance.now() - startedAt),
   };
   const failures = [

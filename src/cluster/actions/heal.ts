@@ -7,7 +7,7 @@ import { activeCut, observeForFault } from '../observe/faults.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
 import type { ActionContext } from './member-actions.js';
-import { awaitStarted, startMembers } from './start.js';
+import { awaitStarted, checkStart, startMembers } from './start.js';
 
 interface HealRequest {
   readonly name: string;
@@ -29,6 +29,7 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
   const startedAt = performance.now();
   const { engine } = context;
   const observed = await observeForFault(engine, name);
+  await checkStart(observed, [], context);
   const cut = activeCut(observed);
   await endCuts(engine, observed.cuts);
   const started = await startMembers({ name, members: [], wait: false, timeoutMs }, context);

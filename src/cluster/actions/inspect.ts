@@ -46,5 +46,7 @@ function unfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): 
   const outdated = outdatedMembers(record, wantedMembers(record), observed).map(({ member }) => member);
   const ids = [...outdated, ...joining, ...leaving].map(({ id }) => id);
   if (ids.length === 0) return [];
-  return [advice`a change of ${nameMembers(ids)} is not finished. To finish it: ${cmd`zkd cluster up ${record.cluster}`}`];
+  return [
+    advice`a change of ${nameMembers(ids)} is not finished. To finish it: ${cmd`zkd cluster up ${record.cluster}`}`,
+  ];
 }

@@ -3,25 +3,24 @@
  * becomes the only one, and the ensemble grows again to its former size with new members.
  */
 import { ZkdError } from '../../errors.js';
-import { membershipOf, nameMembers, quorumOf, wantedMembers, type WantedMember } from '../model/members.js';
+import { nameMembers, wantedMembers, type WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { explainTrouble, lostVoters } from '../observe/examine.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
 import { placementOf } from '../placement/placement-of.js';
-import { aroundOne, demandHosts, shrinkWarnings } from '../placement/regroup.js';
-import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
+import { aroundOne, shrinkWarnings } from '../placement/regroup.js';
 import { planOperations } from '../plan/plan-operations.js';
 import type { UpContext } from '../plan/up-request.js';
 import { applyPlan } from '../apply/apply.js';
-import { agree } from './agree.js';
-import { lookWhenQuiet } from './await-quiet.js';
+import { membersQuestions } from './agree.js';
 import { saveRecord } from '../apply/save-record.js';
 import { endContainer } from '../apply/stop-container.js';
 import { mostRecent, readSurvivor, type Survivor } from './survivors.js';
 import { AS_STORED, bringUp, type UpResult } from './up.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { executeChange, type ChangePlan } from '../../runtime/change.js';
+import { describeLoss, isAsConfirmed, planRescue, type RescuePlan } from './plan-rescue.js';
+import { unfinishedError } from './unfinished.js';
 
 export interface RescueRequest {
   readonly name: string;
@@ -34,9 +33,12 @@ export interface RescueResult extends Pick<UpResult, 'cluster' | 'changed' | 'to
   /** Voting members whose data is gone, or cannot be loaded. */
   readonly lost: readonly number[];
   readonly survivors: readonly Survivor[];
-  /** The member whose data the ensemble continues with. */
+  /** The member whose data the ensemble continues with; null in a dry run if members have to be started first. */
   readonly from: number | null;
+  readonly dryRun: boolean;
 }
+
+type Outcome = Pick<RescueResult, 'cluster' | 'lost' | 'survivors' | 'from'>;
 
 /** How long a server may need to load its data before it names its last transaction. */
 const LOAD_MS = 30_000;
@@ -48,55 +50,53 @@ const STOP_MS = 10_000;
  */
 export async function rescue(request: RescueRequest, context: UpContext): Promise<RescueResult> {
   const startedAt = performance.now();
-  const { engine, observer, signal, confirm } = context;
   const { name, timeoutMs, yes, dryRun } = request;
-  const look = (): Promise<ObservedEnsemble> => observe(engine, name, { details: true });
-  const observed = await lookWhenQuiet(look, { name, timeoutMs, observer, signal });
-  const { record } = observed;
-  if (!record) throw noSuchEnsemble(name);
-  refuseUnfinishedRestore(observed);
-
-  const finish = async (found: Omit<RescueResult, 'cluster' | 'changed' | 'tookMs'>): Promise<RescueResult> => {
-    const { cluster } = await bringUp({ ...AS_STORED, name, timeoutMs }, context);
-    return { cluster, changed: true, ...found, tookMs: Math.round(performance.now() - startedAt) };
-  };
-  const voters = wantedMembers(record).filter(({ role }) => role === 'participant');
-  const view = await viewMembers(engine, observed, { ask: context.ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const lost = lostVoters(await explainTrouble(engine, view, true));
-  const alive = voters.filter(({ id }) => !lost.includes(id));
-  // An earlier rescue was interrupted before its member ran again, or while new members joined.
-  const isAlone =
-    record.hosts &&
-    record.membership &&
-    voters.length === 1 &&
-    view.members.every(({ health }) => !health.status?.mode);
-  if (lost.length === 0 && (isAlone || membershipOf(record).joining.length > 0) && !dryRun)
-    return finish({ lost, survivors: [], from: null });
-  if (observed.hosts && view.members.every(({ health }) => !health.status?.mode)) demandHosts(record, observed.hosts);
-  if (alive.length >= quorumOf(voters.length)) throw quorumCanReturn(name, voters, lost);
-  if (alive.length === 0) throw nothingLeft(name);
-  if (!dryRun) await startSurvivors(record, alive, observed, context);
-  const survivors = await Promise.all(
-    alive
-      .filter(({ id }) => !dryRun || observed.members.get(id)?.container.state === 'running')
-      .map((member) => readSurvivor(engine, member, { timeoutMs: dryRun ? 0 : Math.min(timeoutMs, LOAD_MS), signal })),
-  );
-  const best = mostRecent(survivors);
+  const plan = await planRescue(request, context);
+  const { lost, survivors, best } = plan;
   const found = { lost, survivors, from: best?.member ?? null };
-  if (dryRun) return { cluster: null, changed: true, ...found, tookMs: Math.round(performance.now() - startedAt) };
+  const finish = (): Promise<UpResult> => bringUp({ ...AS_STORED, name, timeoutMs, dryRun }, context);
+  const resume = async (): Promise<Outcome> => ({ cluster: (await finish()).cluster, ...found });
+  const change: ChangePlan<Outcome> = plan.isResumed
+    ? { preview: resume, apply: resume }
+    : {
+        questions: membersQuestions(name, [describeLoss(plan)], undefined),
+        preview: () => ({ cluster: null, ...found }),
+        async apply() {
+          const chosen = await keepOneMember(request, plan, context);
+          const { cluster } = await finish().catch((error: unknown) => Promise.reject(notFinished(error, name)));
+          return { cluster, lost, ...chosen };
+        },
+      };
+  const outcome = await executeChange(change, { dryRun, yes, confirm: context.confirm });
+  return { ...outcome, changed: true, dryRun, tookMs: Math.round(performance.now() - startedAt) };
+}
+
+/** Compares the data of the survivors, and makes the best one the only member. Stops if that was not confirmed. */
+async function keepOneMember(
+  request: RescueRequest,
+  confirmed: RescuePlan,
+  context: UpContext,
+): Promise<Pick<Outcome, 'survivors' | 'from'>> {
+  const { engine, signal } = context;
+  const { name, yes } = request;
+  const plan = yes ? confirmed : await planRescue(request, context);
+  if (!isAsConfirmed(confirmed, plan)) throw changedMeanwhile(name);
+  const { record, alive, observed } = plan;
+  await startSurvivors(record, alive, observed, context);
+  const timeoutMs = Math.min(request.timeoutMs, LOAD_MS);
+  const survivors = await Promise.all(alive.map((member) => readSurvivor(engine, member, { timeoutMs, signal })));
+  const best = mostRecent(survivors);
   const chosen = alive.find(({ id }) => id === best?.member);
   if (!best || !chosen) throw noneStarts(name, alive);
-  const silent = survivors.filter(({ zxid }) => zxid === null).map(({ member }) => member);
-  const without = [...lost, ...silent].sort((a, b) => a - b);
-  await agree(name, [whatIsLost(best, without)], { yes, confirm });
-  await continueWith(chosen, record, context);
-  return finish(found);
+  if (!yes && confirmed.best && confirmed.best.member !== best.member) throw otherMember(name, confirmed.best, best);
+  await continueWith(chosen, record, context).catch((error: unknown) => Promise.reject(notFinished(error, name)));
+  return { survivors, from: best.member };
 }
 
-function whatIsLost({ member, zxid, lastChangeAt }: Survivor, lost: readonly number[]): string {
-  const when = lastChangeAt === null ? '' : ` of ${lastChangeAt}`;
-  return `that it continues with the data of member ${member}, whose last change is ${zxid ?? 'unknown'}${when}: later changes, which only ${nameMembers(lost)} had, are lost`;
-}
+const notFinished = (error: unknown, name: string): ZkdError =>
+  unfinishedError(error, `The rescue of ensemble "${name}" is not finished`, {
+    suggestions: ['Run the same command again: it finishes the work'],
+  });
 
 /**
  * Starts the members that have data; those that run already, once more. They are no quorum, so nothing can be written,
@@ -152,20 +152,19 @@ async function continueWith(
   observer.end(step, 'done');
 }
 
-function quorumCanReturn(name: string, voters: readonly WantedMember[], lost: readonly number[]): ZkdError {
-  const alive = voters.length - lost.length;
-  return new ZkdError(
-    'refused',
-    `Ensemble "${name}" needs no rescue: ${alive} of ${voters.length} voting members have their data, which is enough for a quorum`,
-    { suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster status ${name}`], details: { cluster: name, lost } },
-  );
-}
-
-const nothingLeft = (name: string): ZkdError =>
-  new ZkdError('refused', `No voting member of ensemble "${name}" has data: there is nothing to rescue`, {
-    suggestions: ['Restore the data volumes, or start without data:', cmd`zkd cluster up ${name} --accept-data-loss`],
-    details: { cluster: name, override: '--accept-data-loss' },
+const changedMeanwhile = (name: string): ZkdError =>
+  new ZkdError('conflict', `Ensemble "${name}" has changed since the rescue was planned, so nothing was done`, {
+    suggestions: ['Run the same command again'],
+    details: { cluster: name },
   });
+
+function otherMember(name: string, confirmed: Survivor, best: Survivor): ZkdError {
+  const finding = `member ${best.member} has the most recent usable data, not member ${confirmed.member}`;
+  return new ZkdError('partial', `After a restart, ${finding}. Nothing of ensemble "${name}" was removed`, {
+    suggestions: ['Run the same command again'],
+    details: { cluster: name, confirmed: confirmed.member, from: best.member },
+  });
+}
 
 function noneStarts(name: string, alive: readonly WantedMember[]): ZkdError {
   const ids = alive.map(({ id }) => id);

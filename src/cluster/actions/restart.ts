@@ -14,7 +14,7 @@ import { restartOperations, type ClusterHealth } from '../plan/plan-roll.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { Outage } from '../apply/roll.js';
-import { neverStarted } from '../plan/start-plan.js';
+import { neverStarted, notThere } from '../plan/start-plan.js';
 import { rollingStepsOf } from '../apply/rolling-steps.js';
 import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, refuseBlind } from '../observe/view.js';
@@ -56,6 +56,8 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
   const there = chooseMembers(observed, members);
   const unstarted = there.filter(({ container }) => container.state === 'created');
   if (unstarted.length > 0) throw neverStarted(name, unstarted);
+  const missing = members.length > 0 ? [] : membersOf(observed).filter(({ id }) => !observed.members.has(id));
+  if (missing.length > 0) throw notThere(name, missing, 'conflict');
   const chosen = there.map(({ id }) => id);
   if (!force && there.some(({ container }) => isUp(container))) refuseBlind(engine, observed);
   await refuseEmptied(observed, context);

@@ -19,12 +19,21 @@ import { shrinkWarnings } from '../placement/regroup.js';
 import type { Plan } from '../plan/plan.js';
 import { makePlan } from '../plan/make-plan.js';
 import type { MemberData, UpContext, UpRequest } from '../plan/up-request.js';
-import { agree } from './agree.js';
+import { membersQuestions } from './agree.js';
 import { lookWhenQuiet } from './await-quiet.js';
 import { endContainer } from '../apply/stop-container.js';
 import { bringUp, type UpResult } from './up.js';
+import { unfinishedError } from './unfinished.js';
+import { planUp } from '../plan/up-plan.js';
+import { currentImage } from '../plan/plan-image.js';
+import { refuseBlind } from '../observe/view.js';
+import type { Question } from '../../runtime/consent.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { rollBack } from '../apply/rollback.js';
 
 export interface RestoreTarget {
+  /** Id of the ensemble that has this name now, if there is one. */
+  readonly ensemble: string | undefined;
   /** Id of the image of an ensemble that exists. */
   readonly image: string | undefined;
   readonly settings: Settings | undefined;
@@ -54,6 +63,7 @@ export async function findRestoreTarget(engine: Engine, name: string): Promise<R
   const hasOldMembers = [...members.values()].some(({ container }) => container.state !== 'created');
   const exists = record !== undefined && (!restore || hasOldMembers);
   return {
+    ensemble: record?.ensemble,
     image: record?.image.id,
     settings: record?.settings,
     exists,
@@ -62,13 +72,76 @@ export async function findRestoreTarget(engine: Engine, name: string): Promise<R
   };
 }
 
+type RestoreUpRequest = Omit<UpRequest, 'mode' | 'acceptDataLoss' | 'dryRun'>;
+
+const asUpRequest = (request: RestoreUpRequest, dryRun: boolean): UpRequest => ({
+  ...request,
+  mode: 'up',
+  acceptDataLoss: true,
+  dryRun,
+});
+
+export interface MembersPlan {
+  readonly lines: readonly string[];
+  readonly questions: readonly Question[];
+}
+
+/**
+ * Plans the members as they will be created once the present ones are gone. Changes nothing, and rejects settings that
+ * would otherwise be rejected after the data was removed.
+ */
+export async function planRestoredMembers(request: RestoreUpRequest, context: UpContext): Promise<MembersPlan> {
+  const { name, given } = request;
+  const up = asUpRequest({ ...request, yes: true }, true);
+  const observed = await observe(context.engine, name, given.network ? { networkName: given.network } : {});
+  const seed = await planSeed(up, observed, context);
+  const emptied: ObservedEnsemble = {
+    ...observed,
+    record: observed.record && (seed?.record ?? observed.record),
+    members: new Map(),
+    orphans: [],
+    restore: { id: '', backup: '', epoch: 0, volumes: [], isFilled: false },
+    volumes: new Map([...observed.volumes].filter(([key]) => isKeptVolume(key, seed !== undefined))),
+  };
+  const { lines, warnings } = await planUp(up, emptied, context);
+  for (const warning of warnings) context.observer.caution(warning);
+  if (observed.record && request.wait) refuseBlind(context.engine, observed);
+  return { lines, questions: membersQuestions(name, seed?.questions ?? [], undefined) };
+}
+
+/** Rejects with `conflict` if the name belongs to another ensemble than when the restore was planned. */
+function refuseOtherEnsemble({ name, record }: ObservedEnsemble, planned: RestoreTarget): void {
+  if (record?.ensemble === planned.ensemble) return;
+  throw new ZkdError('conflict', `Ensemble "${name}" was created or removed since the restore was planned`, {
+    suggestions: [cmd`zkd cluster status ${name}`],
+    details: { cluster: name },
+  });
+}
+
+/**
+ * Checks that the target is still the planned one. Returns the id of the image for an ensemble that exists, and pulls
+ * that image if necessary, while the ensemble still has its data.
+ */
+export async function prepareRestoreTarget(
+  request: RestoreUpRequest,
+  planned: RestoreTarget,
+  context: UpContext,
+): Promise<string | undefined> {
+  const observed = await observe(context.engine, request.name);
+  refuseOtherEnsemble(observed, planned);
+  if (!observed.record) return undefined;
+  const emptied = { ...observed, members: new Map<number, never>() };
+  return (await currentImage(observed.record, emptied, context, asUpRequest(request, false))).id;
+}
+
 /**
  * Removes the members and their data, if there are any, and creates them again with the given data. Their settings,
  * ports, names and network stay. Safe to repeat after a SIGKILL. After another failure, a new ensemble is removed; an
  * existing one has no data, and this has to be repeated.
  */
 export async function restoreEnsemble(
-  request: Omit<UpRequest, 'mode' | 'acceptDataLoss' | 'dryRun'>,
+  request: RestoreUpRequest,
+  planned: RestoreTarget,
   { write, ...about }: Omit<RestoreMark, 'id'> & Omit<MemberData, 'id'>,
   context: UpContext,
 ): Promise<UpResult> {
@@ -76,19 +149,33 @@ export async function restoreEnsemble(
   const { name, timeoutMs } = request;
   const observed = await lookWhenQuiet(() => observe(engine, name), { name, timeoutMs, observer, signal });
   const data = { id: randomBytes(4).toString('hex'), write };
-  const up = { ...request, mode: 'up', acceptDataLoss: true, dryRun: false } as const;
-  const seeded = await planSeed(up, observed, context);
+  const up = asUpRequest(request, false);
+  refuseOtherEnsemble(observed, planned);
+  const seeded = (await planSeed(up, observed, context))?.record;
   await mark(engine, observed, { id: data.id, ...about }, seeded !== undefined);
   try {
     await removeData(observed, seeded, context);
     // `--replace` is the consent: a question now would leave the work half done.
     return await bringUp({ ...up, yes: true }, { ...context, data });
   } catch (error) {
+    // If the engine does not tell what is left, the rollback reports that.
     const left = await observe(engine, name).catch(() => undefined);
-    if (left?.record) throw unfinished(error, name, about.saved ?? null);
-    await Promise.all((left?.restore?.volumes ?? []).map((volume) => engine.removeVolume(volume.name)));
-    throw error;
+    const isUnfinished = planned.ensemble !== undefined || !left || left.record !== undefined;
+    throw await rollBack(isUnfinished ? unfinished(error, name, about.saved ?? null) : error, [
+      {
+        description: `remove the volume that marks the restore of ensemble "${name}"`,
+        suggestions: [],
+        run: () => removeUnusedMark(engine, name),
+      },
+    ]);
   }
+}
+
+/** Removes the mark of a restore if nothing else is left of the ensemble. */
+async function removeUnusedMark(engine: Engine, name: string): Promise<void> {
+  const { record, restore } = await observe(engine, name);
+  if (record) return;
+  await Promise.all((restore?.volumes ?? []).map((volume) => engine.removeVolume(volume.name)));
 }
 
 /** Where only one member can get the data: the record in which the others join it. */
@@ -96,7 +183,7 @@ async function planSeed(
   request: UpRequest,
   observed: ObservedEnsemble,
   context: UpContext,
-): Promise<EnsembleRecord | undefined> {
+): Promise<Pick<Plan, 'record' | 'questions'> | undefined> {
   const { seed } = placementOf(context.engine, observed.record?.settings ?? request.given);
   if (!seed) return undefined;
   const {
@@ -108,8 +195,7 @@ async function planSeed(
     : await makePlan(request, observed, context);
   const seeded = await seed(record, !observed.record);
   for (const warning of [...warnings, ...shrinkWarnings(record, seeded)]) context.observer.caution(warning);
-  await agree(request.name, questions, { yes: request.yes, confirm: context.confirm });
-  return seeded;
+  return { record: seeded, questions };
 }
 
 /** Marks the ensemble before it loses the mark of an earlier restore. */
@@ -124,6 +210,9 @@ async function mark(
   const earlier = (restore?.volumes ?? []).filter((other) => other.name !== volume);
   await Promise.all(earlier.map((other) => engine.removeVolume(other.name)));
 }
+
+/** The configuration has the super user's password. On a swarm it has only a list of servers that is wrong now. */
+const isKeptVolume = (key: string, isSeeded: boolean): boolean => !isSeeded && key.endsWith('/conf');
 
 async function removeData(
   { name, members, orphans, volumes }: ObservedEnsemble,
@@ -143,19 +232,16 @@ async function removeData(
   );
   await removeFilesContainer(engine, name);
   await save();
-  // The configuration has the super user's password. On a swarm it has only a list of servers that is wrong now.
-  const names = [...volumes].flatMap(([key, volume]) => (seeded || !key.endsWith('/conf') ? [volume.name] : []));
+  const names = [...volumes].flatMap(([key, volume]) => (isKeptVolume(key, seeded !== undefined) ? [] : [volume.name]));
   await Promise.all(names.map((volume) => engine.removeVolume(volume)));
   observer.end(step, 'done');
 }
 
 /** The error, with what to do about an ensemble that has lost its old data and not got the new one. */
-function unfinished(error: unknown, name: string, saved: string | null): unknown {
-  if (!(error instanceof ZkdError)) return error;
+function unfinished(error: unknown, name: string, saved: string | null): ZkdError {
   const before = saved === null ? '' : `; the data before is in ${saved}`;
-  return new ZkdError(error.code, `${error.message}\nThe restore of ensemble "${name}" is not finished${before}`, {
-    cause: error.cause,
-    suggestions: ['Run the same command again: it finishes the work', ...error.suggestions],
-    details: { ...error.details, unfinished: name, saved },
+  return unfinishedError(error, `The restore of ensemble "${name}" is not finished${before}`, {
+    suggestions: ['Run the same command again: it finishes the work'],
+    details: { unfinished: name, saved },
   });
 }

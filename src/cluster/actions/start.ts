@@ -5,7 +5,7 @@ import { actOnMembers, type ActionContext, type ActionResult } from './member-ac
 import { quorumOf, type WantedMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
-import { notThere, planStart } from '../plan/start-plan.js';
+import { planStart, type StartPlan } from '../plan/start-plan.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
 import { notReady } from '../apply/up-failure.js';
 import { membersOf } from '../observe/view.js';
@@ -28,10 +28,7 @@ export async function startMembers(request: StartRequest, context: ActionContext
   const { engine, observer, signal } = context;
   const { name } = request;
   const observed = await observe(engine, name);
-  if (!observed.record) throw noSuchEnsemble(name);
-  refuseUnfinishedRestore(observed);
-  const { plan, chosen } = planStart(observed, observed.record, request.members);
-  if (plan.operations.length > 0) await refuseEmptied(observed, context);
+  const { plan, chosen } = await checkStart(observed, request.members, context);
   const tasks = chosen.map(({ id, container }) => {
     const operations = plan.operations.filter((operation) => 'member' in operation && operation.member.id === id);
     // Use a separate plan for each member, so that a failure does not stop the others.
@@ -41,6 +38,19 @@ export async function startMembers(request: StartRequest, context: ActionContext
   const result = await actOnMembers(tasks, { cluster: name, action: 'started', signal, startedAt });
   if (request.wait) await awaitStarted(request, observed, context);
   return { ...result, tookMs: Math.round(performance.now() - startedAt) };
+}
+
+/** Plans the start without changing anything. Rejects if these members, or all, cannot be started. */
+export async function checkStart(
+  observed: ObservedEnsemble,
+  members: readonly number[],
+  context: ActionContext,
+): Promise<StartPlan> {
+  if (!observed.record) throw noSuchEnsemble(observed.name);
+  refuseUnfinishedRestore(observed);
+  const planned = planStart(observed, observed.record, members);
+  if (planned.plan.operations.length > 0) await refuseEmptied(observed, context);
+  return planned;
 }
 
 /** Waits for the started members, provided that enough members run to form a quorum. */
@@ -75,10 +85,7 @@ export async function awaitStarted(
       observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
   });
   observer.end(step, result.ended === 'ready' ? 'done' : 'failed');
-  if (result.ended === 'gone') {
-    const missing = membersOf(before).filter(({ id }) => only.length === 0 && !before.members.has(id));
-    throw missing.length > 0 ? notThere(name, missing, 'conflict') : takenAway(name);
-  }
+  if (result.ended === 'gone') throw takenAway(name);
   if (result.ended !== 'ready') throw notReady(name, timeoutMs, result);
 }
 

@@ -69,14 +69,16 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
   const steps = [...prepared, ...plan.lines];
   const questions = questionsOf(plan, request, expected, context);
   const preview = (): Outcome => {
+    const hint = request.yes ? '' : '. It needs --yes';
     for (const consequence of consequencesOf(plan))
-      context.observer.caution(`this change of ensemble "${request.name}" means ${consequence}. It needs --yes`);
+      context.observer.caution(`this change of ensemble "${request.name}" means ${consequence}${hint}`);
     return { cluster: null, changed: steps.length > 0, plan: steps, outages: [] };
   };
   const apply = async (): Promise<Outcome> => {
     const begun = withConfirmed(context, consequencesOf(plan));
     const mayBeStale = prepared.length > 0 && questions.length > 0 && !request.yes;
     const current = mayBeStale ? await observeAfterPrompt(preparation, request, context) : observed;
+    await context.beforeChange?.();
     if (request.mode === 'up') await endNetworkFault(current, context);
     if (prepared.length === 0) return applyStages(plan, request, observed, begun);
     await setAsideUnfit(preparation, request, current, context);

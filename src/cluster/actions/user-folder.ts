@@ -1,5 +1,6 @@
 /** The folder with a user's files. It is the only place that has the user's key. */
 import { X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loadTlsFiles } from '../../connection/index.js';
@@ -9,6 +10,7 @@ import { replaceFile } from '../../runtime/replace-file.js';
 import { clientSettings, zkdVariables, type ClientFiles } from '../member/client-settings.js';
 import { formatIdentity, type Identity } from '../model/keys.js';
 import type { UserCertificate } from '../model/security.js';
+import { checkCreatable } from '../../runtime/check-writable.js';
 
 const OWN = 'user.pem';
 const AUTHORITY = 'ca.pem';
@@ -41,6 +43,18 @@ export class UserFolder {
       suggestions: ['Give another folder with --out'],
       details: { file: this.path },
     });
+  }
+
+  /** Rejects with `usage` if files cannot be written here. */
+  async checkWritable(): Promise<void> {
+    await checkCreatable(this.path).catch((error: unknown) => Promise.reject(this.#unwritable(error)));
+  }
+
+  /** Describes what will be written, as a line of a plan. */
+  describeWrite(hasNewKey: boolean): string {
+    if (!hasNewKey) return `write the settings in ${this.path}, and keep the key`;
+    const isReplaced = existsSync(join(this.path, OWN));
+    return `${isReplaced ? 'replace the' : 'write a'} key and settings in ${this.path}`;
   }
 
   async writeSettings(authority: string, connect: string): Promise<void> {

@@ -15,12 +15,14 @@ import type { UpContext, UpRequest } from '../plan/up-request.js';
 import { AS_STORED, bringUp, type UpResult } from './up.js';
 import { UserFolder } from './user-folder.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { Lazy } from '../../runtime/async/lazy.js';
 
 export type User = Omit<UserCertificate, 'issuer'>;
 
 interface UserRequest {
   readonly cluster: string;
   readonly timeoutMs: number;
+  readonly dryRun?: boolean;
 }
 
 export interface AddRequest extends UserRequest {
@@ -32,7 +34,7 @@ export interface AddRequest extends UserRequest {
   readonly renew: boolean;
 }
 
-export interface UserChange<Entry = User> extends Pick<UpResult, 'changed' | 'outages' | 'tookMs'> {
+export interface UserChange<Entry = User> extends Pick<UpResult, 'changed' | 'dryRun' | 'plan' | 'outages' | 'tookMs'> {
   readonly cluster: string;
   readonly users: readonly Entry[];
 }
@@ -58,7 +60,10 @@ export async function listUsers(engine: Engine, cluster: string): Promise<User[]
   return (await observeSecure(engine, cluster)).security.users.map(shown).sort((a, b) => compareText(a.name, b.name));
 }
 
-/** The files are written first, so that no certificate is trusted whose key is lost. */
+/**
+ * Adds users, or renews their certificates. The files are written after all checks and before the members change, so
+ * that no certificate is trusted whose key is lost. A dry run issues no certificate, so it lists no users.
+ */
 export async function addUsers(request: AddRequest, context: UpContext): Promise<UserChange<AddedUser>> {
   const { cluster, names, out, validMs, renew } = request;
   const { observed, security } = await observeSecure(context.engine, cluster);
@@ -67,6 +72,7 @@ export async function addUsers(request: AddRequest, context: UpContext): Promise
       const folder = new UserFolder(resolve(out, name));
       const present = security.users.filter((user) => user.name === name);
       await folder.refuseForeign(cluster);
+      await folder.checkWritable();
       const { own, next } = await folder.find(present);
       if (renew && present.length === 0) throw noSuchUser(cluster, name);
       if (!renew && present.length > 0 && !own && !next) throw existsAlready(request, name);
@@ -84,20 +90,28 @@ export async function addUsers(request: AddRequest, context: UpContext): Promise
     import('../member/certificates.js'),
   ]);
   const added = await Promise.all(
-    found.map(async ({ name, folder, kept, isNext }) => {
-      await folder.writeSettings(keys.authority.certificate, ZKD_CONNECT);
-      if (kept) return kept;
-      const { identity, user } = await issueUser(name, validMs);
-      await folder.writeKey(identity, isNext ? 'next' : 'own');
-      return user;
+    found.map(async (one) => {
+      const issued = one.kept ? { user: one.kept, identity: undefined } : await issueUser(one.name, validMs);
+      return { ...one, ...issued };
     }),
   );
-  const result = await change(request, context, (present) => [
+  const steps = added.map(({ folder, identity, isNext }) => folder.describeWrite(identity !== undefined || isNext));
+  const writeFiles = async (): Promise<void> => {
+    for (const { folder, identity, isNext } of added) {
+      await folder.writeSettings(keys.authority.certificate, ZKD_CONNECT);
+      if (identity) await folder.writeKey(identity, isNext ? 'next' : 'own');
+    }
+  };
+  const written = new Lazy<void>();
+  const users = added.map(({ user }) => user);
+  const result = await change(request, { ...context, beforeChange: () => written.get(writeFiles) }, (present) => [
     ...present,
-    ...added.filter(({ id }) => present.every((other) => other.id !== id)),
+    ...users.filter(({ id }) => present.every((other) => other.id !== id)),
   ]);
+  const plan = [...steps, ...result.plan];
+  if (result.dryRun) return { ...result, plan, users: [] };
   for (const { folder, isNext } of found) if (isNext) await folder.useNext();
-  return { ...result, users: added.map((user) => ({ ...shown(user), folder: resolve(out, user.name) })) };
+  return { ...result, plan, users: users.map((user) => ({ ...shown(user), folder: resolve(out, user.name) })) };
 }
 
 /** With `onlyOld` the user's newest certificate stays. Resolves when no member trusts the others any more. */
@@ -123,17 +137,21 @@ export async function removeUser(
   return { ...result, users: removed.map(shown) };
 }
 
-async function change({ cluster, timeoutMs }: UserRequest, context: UpContext, users: NonNullable<UpRequest['users']>) {
+async function change(
+  { cluster, timeoutMs, dryRun = false }: UserRequest,
+  context: UpContext,
+  users: NonNullable<UpRequest['users']>,
+) {
   // The command itself is the consent, for example to the restart of the only voter.
   const confirm = async (question: string): Promise<boolean> => {
     context.observer.caution(question.replace(/^This/, 'this').replace(/\. Continue\?$/, ''));
     return true;
   };
-  const { changed, outages, tookMs } = await bringUp(
-    { ...AS_STORED, yes: false, name: cluster, timeoutMs, users },
+  const { changed, plan, outages, tookMs } = await bringUp(
+    { ...AS_STORED, yes: dryRun, name: cluster, timeoutMs, users, dryRun },
     { ...context, confirm },
   );
-  return { cluster, changed, outages, tookMs };
+  return { cluster, changed, plan, outages, dryRun, tookMs };
 }
 
 const noSuchUser = (cluster: string, user: string): ZkdError =>

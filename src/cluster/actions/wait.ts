@@ -81,7 +81,9 @@ async function awaitReadiness(
 function remedyFor(observed: ObservedEnsemble): Suggestion[] {
   const states = membersOf(observed).map(({ id }) => observed.members.get(id)?.container.state);
   if (states.some((state) => state === undefined || state === 'created')) return [cmd`zkd cluster up ${observed.name}`];
-  return states.some((state) => state === 'exited' || state === 'paused') ? [cmd`zkd cluster start ${observed.name}`] : [];
+  return states.some((state) => state === 'exited' || state === 'paused')
+    ? [cmd`zkd cluster start ${observed.name}`]
+    : [];
 }
 
 /**

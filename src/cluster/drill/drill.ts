@@ -2,7 +2,6 @@
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp, type Later } from '../../runtime/async/clean-up.js';
-import { demandConsent } from '../../runtime/consent.js';
 import type { Address, OpenSession } from '../../zookeeper/index.js';
 import { heal } from '../actions/heal.js';
 import { demandPerl } from '../faults/cut-members.js';
@@ -17,12 +16,14 @@ import { runScenario, type Ground } from './run-scenario.js';
 import { notRun, type Scenario, type ScenarioResult } from './scenarios.js';
 import { Writers } from './writers.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
+import type { ChangePlan } from '../../runtime/change.js';
+import { checkStart } from '../actions/start.js';
+import { rollBack } from '../apply/rollback.js';
 
 interface DrillRequest extends Pick<Ground, 'timeoutMs' | 'maxOutageMs' | 'tested'> {
   readonly name: string;
   readonly scenarios: readonly Scenario[];
   readonly holdMs: number | undefined;
-  readonly yes: boolean;
 }
 
 type DrillContext = UpContext & { readonly openSession: OpenSession };
@@ -38,19 +39,30 @@ export interface DrillResult {
 /** Twice the time after which servers notice silence. */
 const HOLD_TICKS = 10;
 
-export async function drill(request: DrillRequest, context: DrillContext): Promise<DrillResult> {
-  const startedAt = performance.now();
-  const { name, yes } = request;
-  refuseBlind(context.engine, await observeForFault(context.engine, name));
+/** Checks that the drill can run, without changing anything. */
+export async function planDrill(request: DrillRequest, context: DrillContext): Promise<ChangePlan<DrillResult>> {
+  const { name } = request;
+  const { engine } = context;
+  const observed = await observeForFault(engine, name);
+  refuseBlind(engine, observed);
+  await refuseOtherDrill(engine, name);
+  await checkStart(observed, [], context);
   const harm = `A drill takes members of ensemble "${name}" away, and its clients may lose their sessions`;
-  await demandConsent(
-    { yes, confirm: context.confirm },
-    {
-      text: `${harm}. Begin?`,
-      unasked: new ZkdError('usage', `${harm}: confirm that with --yes`, { suggestions: ['--yes'] }),
-      declined: new ZkdError('refused', 'The drill was not confirmed'),
-    },
-  );
+  const question = {
+    text: `${harm}. Begin?`,
+    unasked: new ZkdError('usage', `${harm}: confirm that with --yes`, { suggestions: ['--yes'] }),
+    declined: new ZkdError('refused', 'The drill was not confirmed'),
+  };
+  return {
+    questions: [question],
+    preview: () => ({ cluster: name, passed: false, scenarios: [], tookMs: 0 }),
+    apply: () => drill(request, context),
+  };
+}
+
+async function drill(request: DrillRequest, context: DrillContext): Promise<DrillResult> {
+  const startedAt = performance.now();
+  const { name } = request;
   const scenarios = await withCleanUp((later) => runAll(request, context, later));
   const has = (wanted: ScenarioResult['status']): boolean => scenarios.some(({ status }) => status === wanted);
   return {
@@ -85,8 +97,14 @@ async function runAll(request: DrillRequest, context: DrillContext, later: Later
       results.push(result);
     }
   } catch (error) {
-    await heal(request, { ...context, signal: new AbortController().signal }).catch(warn);
-    throw error;
+    const uninterrupted = { ...context, signal: new AbortController().signal };
+    throw await rollBack(error, [
+      {
+        description: `heal ensemble "${request.name}"`,
+        suggestions: [cmd`zkd cluster heal ${request.name}`],
+        run: async () => void (await heal(request, uninterrupted)),
+      },
+    ]);
   }
   return results;
 }
@@ -128,17 +146,26 @@ async function tryScenario(scenario: Scenario, ground: Ground, context: FaultCon
 
 /** Two drills would heal each other's faults. A volume that exists keeps its labels, so one of them gets it. */
 async function claim(engine: Engine, name: string): Promise<void> {
-  const [self, volume] = [await describeSelf(engine), drillName(name)];
-  const readOwner = async () => (await engine.listVolumes({ names: [volume] }))[0]?.labels[DRILL_LABEL];
-  const earlier = await readOwner();
-  const isFree = earlier === undefined || (await isProvenDead(earlier, self, engine));
-  if (isFree) {
-    if (earlier !== undefined) await engine.removeVolume(volume);
-    await engine.createVolume(volume, { [LABEL.cluster]: name, [DRILL_LABEL]: JSON.stringify(self) });
-    if ((await readOwner()) === JSON.stringify(self)) return;
-  }
-  throw new ZkdError('conflict', `Another drill of ensemble "${name}" may be running`, {
-    suggestions: [advice`If it has ended: ${cmd`docker volume rm ${volume}`}`],
+  const self = JSON.stringify(await describeSelf(engine));
+  const isAbandoned = await refuseOtherDrill(engine, name);
+  if (isAbandoned) await engine.removeVolume(drillName(name));
+  await engine.createVolume(drillName(name), { [LABEL.cluster]: name, [DRILL_LABEL]: self });
+  if ((await readOwner(engine, name)) !== self) throw otherDrill(name);
+}
+
+/** Rejects if another drill may be running. Returns whether one that has ended has left its volume. */
+async function refuseOtherDrill(engine: Engine, name: string): Promise<boolean> {
+  const owner = await readOwner(engine, name);
+  if (owner === undefined) return false;
+  if (await isProvenDead(owner, await describeSelf(engine), engine)) return true;
+  throw otherDrill(name);
+}
+
+const readOwner = async (engine: Engine, name: string): Promise<string | undefined> =>
+  (await engine.listVolumes({ names: [drillName(name)] }))[0]?.labels[DRILL_LABEL];
+
+const otherDrill = (name: string): ZkdError =>
+  new ZkdError('conflict', `Another drill of ensemble "${name}" may be running`, {
+    suggestions: [advice`If it has ended: ${cmd`docker volume rm ${drillName(name)}`}`],
     details: { cluster: name, reason: 'claimed' },
   });
-}

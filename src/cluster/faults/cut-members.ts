@@ -7,6 +7,7 @@ import { cutName } from '../model/names.js';
 import type { LocalEnsemble } from '../observe/faults.js';
 import type { ObservedMember } from '../observe/observe.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { rollBack, type Rollback } from '../apply/rollback.js';
 
 /** Members that have a network. */
 export const livingMembers = ({ members }: LocalEnsemble): ObservedMember[] =>
@@ -52,8 +53,13 @@ export async function cutMembers(
   const started = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [{ id: outcome.value }] : []));
   const failed = outcomes.find((outcome) => outcome.status === 'rejected');
   if (!failed) return started;
-  await endCuts(engine, started);
-  throw failed.reason;
+  throw await rollBack(failed.reason, [endOfCuts(engine, observed.name, started)]);
 }
+
+export const endOfCuts = (engine: Engine, name: string, cuts: readonly { readonly id: string }[]): Rollback => ({
+  description: 'end the fault',
+  suggestions: [cmd`zkd cluster heal ${name}`],
+  run: () => endCuts(engine, cuts),
+});
 
 export const timeIn = (ms: number): string => new Date(Date.now() + ms).toISOString();

@@ -6,11 +6,12 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { hostOf, parseDump } from '../../sessions/index.js';
 import { endCuts } from '../apply/cut.js';
 import { activeCut, observeForFault, type LocalEnsemble } from '../observe/faults.js';
-import { addressesOf, cutInForce, cutMembers, demandPerl, livingMembers, timeIn } from './cut-members.js';
+import { addressesOf, cutInForce, cutMembers, demandPerl, endOfCuts, livingMembers, timeIn } from './cut-members.js';
 import { askMembers, readClients, type Client } from './clients.js';
 import type { FaultResult } from './hit-members.js';
 import { chooseTargets, type FaultContext } from './targets.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { withCleanup } from '../apply/rollback.js';
 
 interface ExpireRequest {
   readonly name: string;
@@ -23,7 +24,7 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   const before = await observeForFault(engine, name);
   const earlier = activeCut(before);
   if (earlier?.kind === 'isolate') throw cutInForce(before, earlier);
-  await Promise.all([demandPerl(engine, before), endCuts(engine, before.cuts)]);
+  await demandPerl(engine, before);
   const observed = { ...before, cuts: [] };
   // Only a leader lets sessions expire.
   await chooseTargets(observed, 'leader', context);
@@ -35,16 +36,16 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   const members = livingMembers(observed).map(({ id }) => id);
   const step = `cut off the clients until their sessions have expired, at most ${formatDurationMs(timeoutMs)}`;
   observer.start(step);
+  await endCuts(engine, before.cuts);
   const cut = { kind: 'expire', target: container ?? '', members, until: timeIn(timeoutMs) } as const;
   const started = await cutMembers(engine, observed, cut, () => [
     ...new Set(clients.map((one) => hostOf(one.address))),
   ]);
-  try {
-    const areOver = async () => (await areLogged(observed, sessions, Math.floor(nowMs / 1000), context)) || undefined;
-    await retryUntil(areOver, { timeoutMs, intervalMs: 250, signal });
-  } finally {
-    await endCuts(engine, started);
-  }
+  const areOver = async () => (await areLogged(observed, sessions, Math.floor(nowMs / 1000), context)) || undefined;
+  await withCleanup(
+    () => retryUntil(areOver, { timeoutMs, intervalMs: 250, signal }),
+    endOfCuts(engine, name, started),
+  );
   await proveEnded(observed, sessions, context);
   observer.end(step, 'done');
   return { cluster: name, fault: 'expire', members, sessions, until: null };

@@ -2,9 +2,11 @@
  * Manages the folder of an export. It is used only if it is empty or contains nothing but an earlier export, is
  * readable only by its owner, and is emptied again if the export fails.
  */
+import { existsSync } from 'node:fs';
 import { mkdir, open, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
+import { checkCreatable } from '../../runtime/check-writable.js';
 
 /** Written last. Its presence marks a folder as an export. */
 export const INDEX_FILE = 'export.json';
@@ -36,6 +38,13 @@ export class ExportFolder {
       suggestions: ['Name a folder that does not exist yet'],
       details: { dir: resolve(path) },
     });
+  }
+
+  /** Returns whether the folder has an earlier export. Rejects with `failure` if the folder cannot be written. */
+  static async preview(path: string): Promise<boolean> {
+    const folder = new ExportFolder(resolve(path));
+    await folder.#attempt('', () => checkCreatable(folder.path));
+    return existsSync(join(folder.path, INDEX_FILE));
   }
 
   /**
@@ -79,11 +88,11 @@ export class ExportFolder {
     this.files.sort();
   }
 
-  /** Removes everything that was written. */
+  /** Removes everything that was written. Rejects if files are left. */
   async discard(): Promise<void> {
-    const entries = await readdir(this.path).catch(() => []);
-    for (const entry of entries)
-      await rm(join(this.path, entry), { recursive: true, force: true }).catch(() => undefined);
+    const entries = (await isFolder(this.path)) ? await readdir(this.path) : [];
+    for (const entry of entries) await rm(join(this.path, entry), { recursive: true, force: true });
+    // Others may have put files into a parent by now.
     for (const made of this.#made) await rmdir(made).catch(() => undefined);
   }
 

@@ -2,6 +2,7 @@
  * `logs --export`: writes all diagnostic data of an ensemble to one folder, without secrets. Works even if some or all
  * servers are down: missing data is listed in the export.
  */
+import { resolve } from 'node:path';
 import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
@@ -18,6 +19,8 @@ import { readStatus } from '../observe/status.js';
 import { outOfReach } from '../observe/reach.js';
 import { addressOf, membersOf, PROBE_TIMEOUT_MS, reachFrom } from '../observe/view.js';
 import { parseProperties, CHEAP_WORDS } from '../member/zoo-cfg.js';
+import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
+import { rollBack } from '../apply/rollback.js';
 
 export interface ExportRequest {
   readonly name: string;
@@ -26,12 +29,14 @@ export interface ExportRequest {
   readonly members: readonly number[];
   readonly tail?: number | undefined;
   readonly since?: string | undefined;
+  readonly dryRun?: boolean;
 }
 
 export interface ExportContext {
   readonly engine: Engine;
   readonly ask: ServerProbe;
   readonly signal: AbortSignal;
+  readonly show?: ChangeOptions['show'];
 }
 
 /** A file that is missing from the export, and the reason. */
@@ -42,9 +47,10 @@ export interface ExportGap {
 
 export interface ExportResult {
   readonly dir: string;
-  /** Relative to the folder, sorted. */
+  /** Relative to the folder, sorted. Empty in a dry run. */
   readonly files: readonly string[];
   readonly missing: readonly ExportGap[];
+  readonly dryRun: boolean;
 }
 
 const BATCH = 64 * 1024;
@@ -61,13 +67,28 @@ export async function exportEnsemble(request: ExportRequest, context: ExportCont
   await ExportFolder.check(request.directory);
   const observed = await observe(context.engine, request.name, { details: true });
   checkMembers(observed, request.members);
+  const dir = resolve(request.directory);
+  const isReplaced = await ExportFolder.preview(dir);
+  const plan: ChangePlan<ExportResult> = {
+    steps: isReplaced ? [`remove the earlier export in ${dir}`] : [],
+    preview: () => ({ dir, files: [], missing: [], dryRun: true }),
+    apply: () => writeExport(request, observed, context),
+  };
+  return executeChange(plan, { dryRun: request.dryRun ?? false, yes: false, show: context.show });
+}
+
+async function writeExport(
+  request: ExportRequest,
+  observed: ObservedEnsemble,
+  context: ExportContext,
+): Promise<ExportResult> {
   const folder = await ExportFolder.create(request.directory);
   try {
     const missing = await new Exporter(folder, observed, request, context).write();
-    return { dir: folder.path, files: folder.files, missing };
+    return { dir: folder.path, files: folder.files, missing, dryRun: false };
   } catch (error) {
-    await folder.discard();
-    throw error;
+    const description = `remove the incomplete export in ${folder.path}`;
+    throw await rollBack(error, [{ description, suggestions: [], run: () => folder.discard() }]);
   }
 }
 

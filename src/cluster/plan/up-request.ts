@@ -61,6 +61,8 @@ export interface UpContext {
   readonly confirmed?: readonly string[] | undefined;
   /** Set when `up` plans again after its preparation, so that it keeps the image and does not pull twice. */
   readonly plannedImage?: ImageChoice | undefined;
+  /** Called after all checks and questions, before the first change. Called again if `up` plans again. */
+  readonly beforeChange?: () => Promise<void>;
   /** Set by a restore, which has created its mark before. */
   readonly data?: MemberData | undefined;
   /** Set when zkd tries again with other ports. */

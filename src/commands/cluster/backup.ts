@@ -1,31 +1,40 @@
-import { mkdir, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, rm, stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
 import {
   backUp,
   backupName,
-  removeOldest,
+  checkBackupFile,
+  findOldest,
+  previewManifest,
   writeBackupFile,
+  type BackupContext,
   type BackupManifest,
+  type BackupRequest,
   type BackupWriter,
 } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { warnIfUnprotected } from '../../cli/native-windows.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { checkCreatable } from '../../runtime/check-writable.js';
+import { findBackupMembers } from '../../cluster/index.js';
 
 interface BackupResult {
   /** Null if the backup went to stdout. */
   readonly file: string | null;
   readonly sizeBytes: number;
+  /** In a dry run it lists no files. */
   readonly backup: BackupManifest;
-  /** Names of older backups that were removed. */
+  /** Names of older backups that were removed, or would be. */
   readonly removed: readonly string[];
+  readonly dryRun: boolean;
   readonly tookMs: number;
 }
 
@@ -66,6 +75,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
       parse: async (input) => parseWholeNumber(input, 'Number of backups', 1, 1_000_000),
       summary: 'With --dir: after a verified backup, remove all but the newest N of this ensemble.',
     })(),
+    ...dryRunFlag,
     ...idleYesFlag,
     ...verboseFlag,
   };
@@ -76,10 +86,36 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     const { verify, dir, keep } = flags;
     this.#check(args.file, flags);
     const name = await this.clusterName({ args: {}, flags });
-    if (dir !== undefined) await createFolder(dir);
-    const signal = this.interruption();
-    const [engine, observer] = await Promise.all([this.engine(flags), this.observer()]);
+    if (dir !== undefined) await checkCreatable(dir).catch((error: unknown) => rejectFolder(dir, error));
+    const context = await this.acting(flags);
     const file = args.file === '-' ? null : (args.file ?? resolve(dir ?? '.', backupName(name, new Date())));
+    const removed =
+      file !== null && dir !== undefined && keep !== undefined ? await findOldest(dir, name, keep, basename(file)) : [];
+    const members = await findBackupMembers(context.engine, name, context);
+    const outcome = await this.execute<Pick<BackupResult, 'sizeBytes' | 'backup'>>({
+      async preview() {
+        if (file !== null && dir === undefined) await checkBackupFile(file);
+        return { sizeBytes: 0, backup: previewManifest(members[0]) };
+      },
+      apply: async () => {
+        if (dir !== undefined) await createFolder(dir);
+        const written = await this.#write(file, { name, verify, members }, context);
+        for (const old of removed) await rm(resolve(dir ?? '.', old), { force: true });
+        return written;
+      },
+    });
+    const tookMs = Math.round(performance.now() - startedAt);
+    const result = { file, ...outcome, removed, dryRun: this.isDryRun, tookMs };
+    if (result.dryRun) this.#showPlan(result);
+    else this.#show(result);
+    return result;
+  }
+
+  async #write(
+    file: string | null,
+    request: BackupRequest,
+    context: BackupContext,
+  ): Promise<Pick<BackupResult, 'sizeBytes' | 'backup'>> {
     let sizeBytes = 0;
     const write: BackupWriter = async (bytes) => {
       if (file !== null) {
@@ -91,18 +127,11 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
         if (!(await this.writeFile(chunk))) throw new ZkdError('failure', 'Nobody reads the backup any more');
       }
     };
-    const ask = this.context.askServer;
     // What went into a pipe or a device cannot be taken back.
     const isRepeatable = file !== null && ((await stat(file).catch(() => undefined))?.isFile() ?? true);
-    const backup = await backUp({ name, verify, isRepeatable }, write, { engine, ask, observer, signal });
-    const removed =
-      file !== null && dir !== undefined && keep !== undefined
-        ? await removeOldest(dir, name, keep, basename(file))
-        : [];
-    const result = { file, sizeBytes, backup, removed, tookMs: Math.round(performance.now() - startedAt) };
+    const backup = await backUp({ ...request, isRepeatable }, write, context);
     if (file !== null) warnIfUnprotected(this.context.platform, file, (text) => this.caution(text));
-    this.#show(result);
-    return result;
+    return { sizeBytes, backup };
   }
 
   #check(
@@ -123,18 +152,27 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
       throw new ZkdError('usage', 'A backup cannot be shown on a terminal: give a FILE, or redirect stdout');
   }
 
+  #showPlan({ file, removed }: BackupResult): void {
+    if (file === null) return this.talk(this.withTarget('Would write a backup to stdout'));
+    this.summarize(`${file}: would be ${existsSync(file) ? 'replaced' : 'written'}`);
+    this.print(removed.map((old) => `would remove ${old}`));
+  }
+
   #show({ file, sizeBytes, backup, removed, tookMs }: BackupResult): void {
     const { znodes, zxid, lastChangeAt } = backup;
     const content = znodes === null ? 'not verified' : `verified, ${znodes} znodes`;
     const facts = `${formatSize(sizeBytes)}, ${content}, last change ${lastChangeAt ?? 'unknown'} (${zxid}), ${formatDurationMs(tookMs)}`;
     if (file === null) return this.talk(`Backup of ${backup.cluster}: ${facts}`);
-    this.print([`${file}: ${facts}`, ...removed.map((old) => `removed ${old}`)]);
+    this.summarize(`${file}: ${facts}`);
+    this.print(removed.map((old) => `removed ${old}`));
     this.next(cmd`zkd cluster backup inspect ${file}`);
   }
 }
 
 async function createFolder(folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o700 }).catch((error: unknown) => {
-    throw new ZkdError('usage', `Folder "${folder}" cannot be created: ${messageOf(error)}`, { cause: error });
-  });
+  await mkdir(folder, { recursive: true, mode: 0o700 }).catch((error: unknown) => rejectFolder(folder, error));
+}
+
+function rejectFolder(folder: string, error: unknown): never {
+  throw new ZkdError('usage', `Folder "${folder}" cannot be created: ${messageOf(error)}`, { cause: error });
 }

@@ -33,9 +33,10 @@ If other containers use the network, nothing is removed (exit 12); --force disco
     const signal = this.interruption();
     const [engine, observer] = await Promise.all([this.engine(parsed.flags), this.observer()]);
     const { volumes, force, 'dry-run': dryRun } = parsed.flags;
-    const result = await takeDown({ name, volumes, force, dryRun }, { engine, observer, signal });
+    const { show } = this.changeOptions;
+    const result = await takeDown({ name, volumes, force, dryRun }, { engine, observer, signal, show });
     if (dryRun) {
-      this.print(renderRemoval(result, true));
+      this.print(renderRemoval(result));
       return result;
     }
     const isKept = result.kept.length > 0;

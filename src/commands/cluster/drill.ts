@@ -8,10 +8,11 @@ import { repeated } from '../../cli/flags/repeated.js';
 import { durationFlag, timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderDrill, renderJunit } from '../../cli/render/drill.js';
-import { chooseScenarios, drill, type DrillResult } from '../../cluster/index.js';
+import { chooseScenarios, planDrill, type DrillResult } from '../../cluster/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { checkCreatable } from '../../runtime/check-writable.js';
 
 export default class ClusterDrill extends ClusterCommand<DrillResult> {
   static override takesChild = true;
@@ -71,14 +72,22 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
       tested !== undefined,
     );
     const limits = { holdMs: flags.hold, maxOutageMs: flags['max-outage'], timeoutMs: flags.timeout };
-    const report = flags.junit === undefined ? undefined : await openReport(flags.junit);
+    const { junit } = flags;
+    if (junit !== undefined) await checkCreatable(dirname(junit)).catch(rejectReport);
+    const context = { ...(await this.acting(flags)), openSession: this.context.openSession };
+    const plan = await planDrill({ name, scenarios, tested, ...limits }, context);
+    const result = await this.execute({ ...plan, apply: () => this.#withReport(junit, () => plan.apply()) });
+    if (!result.passed) this.endWith('negative');
+    this.next(cmd`zkd cluster trace ${name}`);
+    return result;
+  }
+
+  async #withReport(file: string | undefined, drill: () => Promise<DrillResult>): Promise<DrillResult> {
+    const report = file === undefined ? undefined : await openReport(file).catch(rejectReport);
     try {
-      const context = { ...(await this.acting(flags)), openSession: this.context.openSession };
-      const result = await drill({ name, scenarios, tested, yes: flags.yes, ...limits }, context);
+      const result = await drill();
       this.printReport(renderDrill(result, this.layout));
       await report?.writeFile(renderJunit(result));
-      if (!result.passed) this.endWith('negative');
-      this.next(cmd`zkd cluster trace ${name}`);
       return result;
     } finally {
       await report?.close();
@@ -86,12 +95,12 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
   }
 }
 
-/** Empties the file at once, so that an earlier report is never taken for this one. */
+/** Empties the file when the drill starts, so that an earlier report is never taken for this one. */
 async function openReport(file: string): Promise<FileHandle> {
-  try {
-    await mkdir(dirname(file), { recursive: true });
-    return await open(file, 'w');
-  } catch (error) {
-    throw new ZkdError('usage', `The file of --junit cannot be written: ${messageOf(error)}`, { cause: error });
-  }
+  await mkdir(dirname(file), { recursive: true });
+  return open(file, 'w');
+}
+
+function rejectReport(error: unknown): never {
+  throw new ZkdError('usage', `The file of --junit cannot be written: ${messageOf(error)}`, { cause: error });
 }

@@ -1,7 +1,7 @@
 import { boolean, custom, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import type { EngineFlagValues } from '../../cli/flags/engine.js';
 import { membersFlag } from '../../cli/flags/member.js';
 import { repeated } from '../../cli/flags/repeated.js';
@@ -29,7 +29,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
   static override description = `Shows stdout and stderr of the members' containers, including stopped ones. The log of a removed container is gone.
 --follow keeps running while members are restarted or replaced, and while the engine is unavailable. It ends with Ctrl-C (exit 130), or when the ensemble has had no container for 5 seconds (exit 0). Lines that arrive up to 100 ms late are still sorted by time; later ones appear in the order in which they arrive.
 --json prints one document per line: {"time","member","stream","line"}.
---export writes a folder instead: the log, container details, configuration and four-letter-word answers of each member, the status, and the engine's version and events. Secrets are removed, and export.json lists what could not be read. The folder must be new, empty or an earlier export, which is replaced (exit 4 otherwise).`;
+--export writes a folder instead: the log, container details, configuration and four-letter-word answers of each member, the status, and the engine's version and events. Secrets are removed, and export.json lists what could not be read. The folder must be new, empty or an earlier export, which is replaced (exit 4 otherwise). --dry-run applies only to --export.`;
   static override examples = [
     { description: 'The last lines of every member', command: '<%= config.bin %> cluster logs zk --tail 20' },
     {
@@ -60,6 +60,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       helpValue: 'DIR',
       summary: 'Write logs, configuration and status into a folder.',
     }),
+    ...dryRunFlag,
     ...idleYesFlag,
   };
 
@@ -72,7 +73,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       throw new ZkdError('usage', '--export and --follow cannot be used together');
     const name = await this.clusterName(parsed);
     const about = { name, members: repeated(flags.member), tail: flags.tail, since: flags.since };
-    if (directory !== undefined) return this.#export({ ...about, directory }, parsed.flags);
+    if (directory !== undefined) return this.#export({ ...about, directory, dryRun: this.isDryRun }, parsed.flags);
     await this.#stream({ ...about, follow: flags.follow }, parsed.flags);
     return {};
   }
@@ -88,7 +89,12 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       engine: await this.engine(flags),
       ask: this.context.askServer,
       signal,
+      show: this.changeOptions.show,
     });
+    if (result.dryRun) {
+      this.print(`${request.name}: would write an export into ${result.dir}`);
+      return result;
+    }
     for (const { file, error } of result.missing) this.caution(`${file} is missing: ${error}`);
     this.print(`${request.name}: ${result.files.length} files in ${result.dir}`);
     this.next(cmd`cat ${request.directory}/export.json`);

@@ -9,7 +9,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class ClusterRescue extends ClusterCommand<RescueResult> {
-  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
+  static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'partial', 'refused'];
   static override changes = true;
   static override summary = 'Continue an ensemble after most of its voting members have lost their data.';
   static override description = `Shows which members still have data and how recent it is. After your consent, the one with the most recent data continues, and new members take the place of the others. Changes that only lost members had are lost.

@@ -23,6 +23,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
     'conflict',
     'zookeeper-unavailable',
     'timeout',
+    'partial',
     'refused',
   ];
   static override changes = true;
@@ -99,7 +100,9 @@ If the command was killed, run it again: it finishes the work. Until then, the e
       },
       await this.acting(flags),
     );
-    this.#show(result);
+    const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
+    this.nameTarget(`ensemble "${target}"`);
+    this.#show(target, result);
     return result;
   }
 
@@ -119,10 +122,10 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     throw new ZkdError('usage', 'No backup is named', { suggestions: [cmd`zkd cluster restore FILE`] });
   }
 
-  #show({ cluster, changed, outages, backup, saved, plan }: RestoreResult): void {
+  #show(name: string, { cluster, changed, outages, backup, saved, plan }: RestoreResult): void {
     const { lastChangeAt, zxid, znodes } = backup;
     const data = `data: as of ${lastChangeAt === null ? zxid : `${lastChangeAt} (${zxid})`}${znodes === null ? '' : `, ${znodes} znodes`}`;
-    if (!cluster) return this.print([...plan, data, 'dry run: nothing was done']);
+    if (!cluster) return this.print([...plan, data, `${name}: would be restored`]);
     this.print([
       ...renderUp({ cluster, changed, outages }, this.style.stdout),
       data,

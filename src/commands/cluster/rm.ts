@@ -41,9 +41,9 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
     const ask = this.context.askServer;
     const result = await removeContainers(
       { name, members: repeated(member), force, volumes, dryRun },
-      { engine, ask, observer, signal },
+      { engine, ask, observer, signal, show: this.changeOptions.show },
     );
-    this.print(renderRemoval(result, dryRun));
+    this.print(renderRemoval(result));
     return result;
   }
 }

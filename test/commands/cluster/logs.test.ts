@@ -121,7 +121,7 @@ describe('cluster logs --export', () => {
     const dir = join(folder, 'bundle');
     const { document, exitCode } = await runJson('cluster:logs', ['zk', '--export', dir], world);
     expect(exitCode).toBe(0);
-    expect(Object.keys(document)).toEqual(['dir', 'files', 'missing']);
+    expect(Object.keys(document)).toEqual(['dir', 'files', 'missing', 'dryRun']);
     expect(document).toMatchObject({
       dir,
       missing: [],

@@ -7,7 +7,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { basename, dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { backUp, backupName, readBackup, removeOldest, writeBackupFile } from '../../../src/backup/index.js';
+import { backUp, backupName, readBackup, findOldest, writeBackupFile } from '../../../src/backup/index.js';
 import { backupSource } from '../../../src/backup/sources/read-backup.js';
 import { unpackArchive } from '../../../src/engine/docker/archive.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
@@ -186,21 +186,20 @@ describe('a backup file', () => {
     expect(await failureOf(readBackup(file))).toMatchObject({ code: 'refused', details: { reason: 'newer-format' } });
   });
 
-  it('has the time in its name, and the oldest ones go', async () => {
+  it('has the time in its name, and the oldest ones of the ensemble are found', async () => {
     const folder = inFolder('');
     const names = [1, 2, 3].map((day) => backupName('zk', new Date(Date.UTC(2026, 11, day, 3, 15))));
     expect(names[0]).toBe('zk-20261201T031500Z.tar.gz');
     const others = ['zk-two-20261201T031500Z.tar.gz', 'zk-notes.txt'];
     for (const name of [...names, ...others]) await writeFile(inFolder(name), '');
-    expect(await removeOldest(folder, 'zk', 2, names[2] ?? '')).toEqual([names[0]]);
-    expect(await readdir(folder)).toEqual(expect.arrayContaining([...names.slice(1), ...others]));
+    expect(await findOldest(folder, 'zk', 2, names[2] ?? '')).toEqual([names[0]]);
   });
 
   it('stays if older ones have a later time in their names, because the clock was wrong', async () => {
     const named = (year: number): string => `clock-${year}1224T031500Z.tar.gz`;
     for (const year of [2025, 2026, 2098, 2099]) await writeFile(inFolder(named(year)), '');
-    expect(await removeOldest(inFolder(''), 'clock', 3, named(2026))).toEqual([named(2098)]);
-    expect(await removeOldest(inFolder(''), 'clock', 1, named(2026))).toEqual([named(2025), named(2099)]);
+    expect(await findOldest(inFolder(''), 'clock', 3, named(2026))).toEqual([named(2098)]);
+    expect(await findOldest(inFolder(''), 'clock', 1, named(2026))).toEqual([named(2025), named(2099), named(2098)]);
   });
 
   it('that a killed process has left unfinished goes with the next one', async () => {

@@ -1,4 +1,4 @@
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -111,7 +111,7 @@ describe('a restore', () => {
     const failure = await failureOf(world.restore({ file }));
     expect(failure).toMatchObject({
       code: 'conflict',
-      suggestions: expect.arrayContaining([expect.stringContaining('--replace')]) as string[],
+      suggestions: expect.arrayContaining(['--replace']) as string[],
     });
     expect(await world.inventory()).toEqual(before);
   });
@@ -175,7 +175,7 @@ describe('a restore', () => {
     const world = await createBackupWorld();
     world.engine.failNext('removeVolume', new ZkdError('conflict', 'volume is in use'));
     expect(await failureOf(world.restore({ file, replace: true }))).toMatchObject({
-      code: 'conflict',
+      code: 'partial',
       message: expect.stringContaining('is not finished; the data before is in') as string,
     });
     await world.restore({ file, replace: true });
@@ -240,6 +240,55 @@ describe('a restore', () => {
     expect((await failureOf(world.restore({ file, name: 'copy' }))).message).toContain('the disk is full');
     expect(await world.inventory()).toEqual(before);
   });
+});
+
+describe('a restore that is rejected', () => {
+  it.each([
+    ['a setting that cannot be changed', { network: 'other' }],
+    ['a port that is taken', { clientPort: 3181 }],
+    ['an image that is not available', { image: 'missing:1' }],
+  ])('for %s keeps the data, and writes no backup', async (_, given) => {
+    const world = await createBackupWorld();
+    taken.add(3181);
+    const folder = await mkdtemp(inFolder('rejected-'));
+    const before = await world.inventory();
+    const failure = await failureOf(world.restore({ file, folder, replace: true, settings: () => given }));
+    taken.clear();
+    expect(failure.message).not.toContain('is not finished');
+    expect(await world.inventory()).toEqual(before);
+    expect(await readdir(folder)).toEqual([]);
+  });
+
+  it('leaves an ensemble alone that got the name while the data was read', async () => {
+    let meanwhile: (() => Promise<unknown>) | undefined;
+    const world = await createBackupWorld((engine) =>
+      interceptEngine(engine, async ({ method }) => {
+        const work = method === 'findImage' ? meanwhile : undefined;
+        if (work) meanwhile = undefined;
+        await work?.();
+      }),
+    );
+    meanwhile = () => world.up({ name: 'copy', given: { size: 1, clientPort: 4181 } });
+    expect(await failureOf(world.restore({ file, name: 'copy' }))).toMatchObject({ code: 'conflict' });
+    expect(await dataOf(world, 'copy')).toEqual([expect.not.stringContaining('the tree')]);
+  });
+});
+
+it('a dry run is rejected like the restore if the present data cannot be backed up', async () => {
+  const world = await createBackupWorld();
+  const request = { file, replace: true, dryRun: true };
+  expect(await failureOf(world.restore({ ...request, folder: inFolder('missing') }))).toMatchObject({
+    code: 'refused',
+  });
+  for (const id of [1, 2]) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
+  expect(await failureOf(world.restore(request))).toMatchObject({ code: 'refused' });
+});
+
+it('a dry run pulls no image', async () => {
+  const world = await createBackupWorld();
+  await world.restore({ file, name: 'copy', dryRun: true, settings: () => ({ image: 'missing:1' }) });
+  expect(world.engine.calls.map(({ method }) => method)).not.toContain('pullImage');
+  expect(world.said.join()).toContain('a dry run does not pull the image');
 });
 
 it('a dry run loads the data, and changes nothing', async () => {

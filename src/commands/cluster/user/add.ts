@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
-import { idleYesFlag } from '../../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { addUsers, parseUserName, type AddedUser, type UserChange } from '../../../cluster/index.js';
@@ -43,21 +43,26 @@ The members restart one by one, and stopped ones are started. Sessions live on. 
       summary: 'How long the certificates are valid, such as 90d.',
     }),
     ...timeoutFlag({ default: '60s' }),
+    ...dryRunFlag,
     ...idleYesFlag,
     ...verboseFlag,
   };
 
   async run(): Promise<UserChange<AddedUser>> {
     const { args, flags } = await this.parse(UserAdd);
-    const { out, renew, timeout: timeoutMs } = flags;
+    const { out, renew, timeout: timeoutMs, 'dry-run': dryRun } = flags;
     const [names, validMs] = [args.name.map(parseUserName), parseLifetimeMs(flags.valid, 'Validity')];
     const cluster = await this.clusterName({ args: {}, flags });
-    const result = await addUsers({ cluster, names, out, validMs, renew, timeoutMs }, await this.acting(flags));
+    const result = await addUsers({ cluster, names, out, validMs, renew, timeoutMs, dryRun }, await this.acting(flags));
+    if (dryRun) {
+      this.print(result.plan);
+      this.summarize(`${names.join(', ')}: would be ${renew ? 'renewed' : 'added'}`);
+      return result;
+    }
     for (const { folder } of result.users)
       warnIfUnprotected(this.context.platform, folder, (text) => this.caution(text));
-    this.print(
-      result.users.map(({ name, folder, expiresAt }) => `${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`),
-    );
+    for (const { name, folder, expiresAt } of result.users)
+      this.summarize(`${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`);
     for (const name of renew ? names : []) {
       const removal = cmd`zkd cluster user rm ${name} --old --cluster ${cluster}`;
       this.next(advice`when all its clients have the new files: ${removal}`);

@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
-import { idleYesFlag } from '../../../cli/flags/confirm.js';
+import { dryRunFlag, idleYesFlag } from '../../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { parseUserName, removeUser, type UserChange } from '../../../cluster/index.js';
@@ -26,6 +26,7 @@ export default class UserRm extends ClusterCommand<UserChange> {
   static override flags = {
     old: boolean({ summary: "Keep the user's newest certificate, and remove the others." }),
     ...timeoutFlag({ default: '60s' }),
+    ...dryRunFlag,
     ...idleYesFlag,
     ...verboseFlag,
   };
@@ -35,12 +36,17 @@ export default class UserRm extends ClusterCommand<UserChange> {
     const name = parseUserName(args.name);
     const cluster = await this.clusterName({ args: {}, flags });
     const result = await removeUser(
-      { cluster, name, onlyOld: flags.old, timeoutMs: flags.timeout },
+      { cluster, name, onlyOld: flags.old, timeoutMs: flags.timeout, dryRun: flags['dry-run'] },
       await this.acting(flags),
     );
-    this.print(
-      `${name}: ${flags.old ? 'no older certificate is valid' : result.users.length > 0 ? 'removed' : 'no member knows this user'}`,
-    );
+    if (result.dryRun) this.print(result.plan);
+    this.summarize(`${name}: ${describeOutcome(result, flags.old)}`);
     return result;
   }
+}
+
+function describeOutcome({ users, dryRun }: UserChange, onlyOld: boolean): string {
+  if (dryRun) return `would lose ${users.length} certificate${users.length === 1 ? '' : 's'}`;
+  if (onlyOld) return 'no older certificate is valid';
+  return users.length > 0 ? 'removed' : 'no member knows this user';
 }

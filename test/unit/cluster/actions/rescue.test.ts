@@ -31,6 +31,7 @@ const rescueIn = (
   world: World,
   request: Partial<RescueRequest> = {},
   interceptor: Interceptor = () => undefined,
+  confirm?: (question: string) => Promise<boolean>,
 ): Promise<RescueResult> =>
   rescue(
     { name: 'zk', yes: true, dryRun: false, ...TIMEOUT, ...request },
@@ -39,6 +40,7 @@ const rescueIn = (
       ask: world.zooKeeper.ask,
       observer: world.observer,
       signal: new AbortController().signal,
+      confirm,
     },
   );
 
@@ -78,9 +80,32 @@ describe('a rescue', () => {
       await onStart?.(container);
       if (container.name === 'zkd-zk-4') setTimeout(() => world.engine.exit('zkd-zk-4', 1), 10);
     };
-    const failure = await failureOf(rescueIn(world, { yes: false }));
-    expect(failure.message).toContain('which only members 1, 3, 4, 5 had');
-    expect(await rescueIn(world)).toMatchObject({ from: 2, survivors: [{ member: 2 }, { member: 4, zxid: null }] });
+    const rescueConfirmed = () => rescueIn(world, { yes: false }, undefined, async () => true);
+    expect(await failureOf(rescueConfirmed())).toMatchObject({ code: 'partial', details: { confirmed: 4, from: 2 } });
+    expect(await rescueConfirmed()).toMatchObject({ from: 2, survivors: [{ member: 2 }, { member: 4, zxid: null }] });
+  });
+
+  it('starts and restarts no member before the consent', async () => {
+    const world = await createLossy({ 2: '0x100000009', 4: '0x10000000a' });
+    await world.engine.stopContainer('zkd-zk-4', { timeoutMs: 1 });
+    const calls: string[] = [];
+    const record: Interceptor = ({ method }) => void calls.push(method);
+    const failure = await failureOf(rescueIn(world, { yes: false }, record));
+    expect(failure.message).toContain('starts members 2, 4, and continues with the most recent data');
+    expect(await rescueIn(world, { dryRun: true }, record)).toMatchObject({ from: null, dryRun: true });
+    expect(calls.filter((method) => /^(re)?startContainer$/.test(method))).toEqual([]);
+  });
+
+  it('changes nothing if the chosen member has lost its data during the question', async () => {
+    const world = await createLossy({ 2: '0x100000009', 4: '0x10000000a' });
+    let before: string[] = [];
+    const confirm = async (): Promise<boolean> => {
+      await loseData(world, [4]);
+      before = await world.inventory();
+      return true;
+    };
+    expect(await failureOf(rescueIn(world, { yes: false }, undefined, confirm))).toMatchObject({ code: 'conflict' });
+    expect(await world.inventory()).toEqual(before);
   });
 
   it('changes nothing without consent, or in a dry run', async () => {

@@ -1,0 +1,100 @@
+/** Finds out whether an ensemble can be rescued, and with whose data. Changes nothing. */
+import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { membershipOf, nameMembers, quorumOf, wantedMembers, type WantedMember } from '../model/members.js';
+import type { EnsembleRecord } from '../model/record.js';
+import { explainTrouble, lostVoters } from '../observe/examine.js';
+import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
+import { PROBE_TIMEOUT_MS, refuseBlind, viewMembers } from '../observe/view.js';
+import { demandHosts } from '../placement/regroup.js';
+import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
+import type { UpContext } from '../plan/up-request.js';
+import { lookWhenQuiet } from './await-quiet.js';
+import { mostRecent, readSurvivor, type Survivor } from './survivors.js';
+
+export interface RescuePlan {
+  readonly observed: ObservedEnsemble;
+  readonly record: EnsembleRecord;
+  /** An earlier rescue has chosen its member, so only `up` is left to do. */
+  readonly isResumed: boolean;
+  readonly lost: readonly number[];
+  /** The voting members that have data. */
+  readonly alive: readonly WantedMember[];
+  readonly survivors: readonly Survivor[];
+  /** The member to continue with; undefined if members have to be started before their data can be compared. */
+  readonly best: Survivor | undefined;
+}
+
+/** Rejects with `refused` while a quorum can still return, and if no data is left. */
+export async function planRescue(
+  { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
+  { engine, ask, observer, signal }: UpContext,
+): Promise<RescuePlan> {
+  const look = (): Promise<ObservedEnsemble> => observe(engine, name, { details: true });
+  const observed = await lookWhenQuiet(look, { name, timeoutMs, observer, signal });
+  const { record } = observed;
+  if (!record) throw noSuchEnsemble(name);
+  refuseUnfinishedRestore(observed);
+  const voters = wantedMembers(record).filter(({ role }) => role === 'participant');
+  const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  const lost = lostVoters(await explainTrouble(engine, view, true));
+  const alive = voters.filter(({ id }) => !lost.includes(id));
+  const serving = view.members.filter(({ health }) => health.status?.mode).map(({ id }) => id);
+  // An earlier rescue was interrupted before its member ran again, or while new members joined.
+  const isAlone = record.hosts && record.membership && voters.length === 1 && serving.length === 0;
+  if (lost.length === 0 && (isAlone || membershipOf(record).joining.length > 0))
+    return { observed, record, isResumed: true, lost, alive, survivors: [], best: undefined };
+  if (observed.hosts && serving.length === 0) demandHosts(record, observed.hosts);
+  if (alive.length >= quorumOf(voters.length)) throw quorumCanReturn(name, voters, lost);
+  if (alive.length === 0) throw nothingLeft(name);
+  refuseBlind(engine, observed);
+  const survivors = await Promise.all(
+    alive.map(async (member): Promise<Survivor> => {
+      const { id } = member;
+      if (observed.members.get(id)?.container.state !== 'running')
+        return { member: id, zxid: null, lastChangeAt: null };
+      const survivor = await readSurvivor(engine, member, { timeoutMs: 0, signal });
+      // One that has not noticed the loss yet has logged only the zxid of an earlier election.
+      return serving.includes(id) ? { ...survivor, zxid: null } : survivor;
+    }),
+  );
+  return { observed, record, isResumed: false, lost, alive, survivors, best: chooseSurvivor(survivors) };
+}
+
+function chooseSurvivor(survivors: readonly Survivor[]): Survivor | undefined {
+  if (survivors.length === 1) return survivors[0];
+  return survivors.every(({ zxid }) => zxid !== null) ? mostRecent(survivors) : undefined;
+}
+
+/** Describes what the user has to confirm. */
+export function describeLoss({ alive, best, lost }: RescuePlan): string {
+  if (!best) {
+    const started = `that zkd starts ${nameMembers(alive.map(({ id }) => id))}`;
+    const loss = `later changes, which only ${nameMembers(lost)} or a member that does not start had, are lost`;
+    return `${started}, and continues with the most recent data among them: ${loss}`;
+  }
+  const when = best.lastChangeAt === null ? '' : ` of ${best.lastChangeAt}`;
+  const data = `the data of member ${best.member}, whose last change is ${best.zxid ?? 'unknown'}${when}`;
+  return `that it continues with ${data}: later changes, which only ${nameMembers(lost)} had, are lost`;
+}
+
+/** Whether a later plan does what the user has confirmed for an earlier one. */
+export const isAsConfirmed = (confirmed: RescuePlan, later: RescuePlan): boolean =>
+  later.record.ensemble === confirmed.record.ensemble &&
+  later.lost.join() === confirmed.lost.join() &&
+  (confirmed.best === undefined || later.best?.member === confirmed.best.member);
+
+function quorumCanReturn(name: string, voters: readonly WantedMember[], lost: readonly number[]): ZkdError {
+  const alive = voters.length - lost.length;
+  return new ZkdError(
+    'refused',
+    `Ensemble "${name}" needs no rescue: ${alive} of ${voters.length} voting members have their data, which is enough for a quorum`,
+    { suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster status ${name}`], details: { cluster: name, lost } },
+  );
+}
+
+const nothingLeft = (name: string): ZkdError =>
+  new ZkdError('refused', `No voting member of ensemble "${name}" has data: there is nothing to rescue`, {
+    suggestions: ['Restore the data volumes, or start without data:', cmd`zkd cluster up ${name} --accept-data-loss`],
+    details: { cluster: name, override: '--accept-data-loss' },
+  });
