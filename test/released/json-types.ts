@@ -50,9 +50,9 @@ export function readJsonShapes(sources: string): Shapes {
     const words = file.slice(folder.length, -'.ts'.length).replaceAll('/', ' ');
     const { result, classes } = commandIn(checker, program.getSourceFile(file));
     put(results, words, [result]);
-    // The last one is the base of all commands, and prints what they have in common: the failure.
-    put(lines, words, writtenBy(checker, classes.slice(0, -1)));
-    base = classes.slice(-1);
+    // The last two are the base of all commands, and print what they have in common: the failure.
+    put(lines, words, writtenBy(checker, classes.slice(0, -2)));
+    base = classes.slice(-2);
   }
   put(results, 'COMMAND that fails', writtenIn(checker, base));
   const own = program.getSourceFiles().filter(({ fileName }) => fileName.startsWith(sources));
