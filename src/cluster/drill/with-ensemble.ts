@@ -6,9 +6,12 @@ import { bringUp, type UpResult } from '../actions/up.js';
 import { exportEnsemble } from '../logs/export.js';
 import { ExportFolder } from '../logs/export-folder.js';
 import { LABEL } from '../model/names.js';
+import type { ImageChoice } from '../model/record.js';
+import { DEFAULT_SETTINGS } from '../model/settings.js';
 import { readEnvironment, type Environment } from '../observe/environment.js';
 import { observe } from '../observe/observe.js';
 import { describeSelf, isProvenDead, type ProcessOwner } from '../observe/process-owner.js';
+import { findImage } from '../plan/plan-image.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
 
 export const nameForRun = (): string => `run-${randomBytes(4).toString('hex')}`;
@@ -23,9 +26,11 @@ export async function withEnsemble(
   const { name } = request;
   const given = { clientPort: 'auto', ...request.given } as const;
   if (logs !== undefined) await ExportFolder.check(logs);
-  if (request.dryRun) return bringUp({ ...request, given }, context);
   const self = await describeSelf(engine);
-  await removeAbandoned(self, context);
+  const abandoned = await findAbandoned(self, context);
+  if (request.dryRun) return preview({ ...request, given }, abandoned, context);
+  const plannedImage = abandoned.length > 0 ? await validate({ ...request, given }, abandoned, context) : undefined;
+  await removeAbandoned(abandoned, context);
   const owner = JSON.stringify(self);
   const afterwards = { ...context, signal: new AbortController().signal };
   const finish = async (isMade: boolean, isGood: boolean): Promise<void> => {
@@ -42,7 +47,7 @@ export async function withEnsemble(
   let isGood = false;
   try {
     const keepOnFailure = request.keepOnFailure || logs !== undefined;
-    result = await bringUp({ ...request, given, owner, keepOnFailure }, context);
+    result = await bringUp({ ...request, given, owner, keepOnFailure }, { ...context, plannedImage });
     isGood = await work(await readEnvironment(engine, name));
     return result;
   } finally {
@@ -66,18 +71,66 @@ async function ownerOf(name: string, { engine }: UpContext): Promise<string | un
     : (observed?.networks[0] ?? observed?.leftovers[0])?.labels[LABEL.run];
 }
 
-async function removeAbandoned(self: ProcessOwner, context: UpContext): Promise<void> {
-  const { engine, observer } = context;
+/** Returns the names of the ensembles whose runs have ended without removing them. */
+async function findAbandoned(self: ProcessOwner, context: UpContext): Promise<string[]> {
+  const { engine } = context;
   const labels = { [LABEL.run]: true } as const;
   // Every member has volumes.
   const parts = await Promise.all([engine.listVolumes({ labels }), engine.listNetworks({ labels })]);
   const names = new Set(parts.flat().flatMap((part) => part.labels[LABEL.cluster] ?? []));
-  await Promise.all(
+  const found = await Promise.all(
     Array.from(names, async (name) => {
       const owner = await ownerOf(name, context);
-      if (owner === undefined || !(await isProvenDead(owner, self, engine))) return;
-      observer.caution(`removing ensemble "${name}", which an earlier run has left`);
-      await remove(name, context);
+      return owner !== undefined && (await isProvenDead(owner, self, engine)) ? [name] : [];
     }),
   );
+  return found.flat();
+}
+
+async function removeAbandoned(names: readonly string[], context: UpContext): Promise<void> {
+  for (const name of names) context.observer.caution(`removing ensemble "${name}", which an earlier run has left`);
+  await Promise.all(names.map((name) => remove(name, context)));
+}
+
+/** Rejects an invalid request before abandoned ensembles are removed. Returns the image, which it pulls if needed. */
+async function validate(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<ImageChoice> {
+  // The real run prints the warnings of the plan.
+  const observer = { ...context.observer, caution: (): void => undefined };
+  await preview({ ...request, dryRun: true }, abandoned, { ...context, observer });
+  return findImage(request, context);
+}
+
+/** Plans the run. If an abandoned ensemble is in its way, validates a request that avoids that conflict. */
+async function preview(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<UpResult> {
+  const standIn = await avoidAbandoned(request, abandoned, context);
+  const result = await bringUp(standIn, context);
+  const removals = abandoned.map((name) => `remove ensemble "${name}", which an earlier run has left`);
+  const creation = standIn === request ? result.plan : [`create ensemble "${request.name}"`];
+  return { ...result, plan: [...removals, ...creation] };
+}
+
+/** Returns the request without the name, ports and aliases that become free only when these ensembles are removed. */
+async function avoidAbandoned(
+  request: UpRequest,
+  abandoned: readonly string[],
+  { engine }: UpContext,
+): Promise<UpRequest> {
+  const {
+    clientPort,
+    size = DEFAULT_SETTINGS.size,
+    observers = DEFAULT_SETTINGS.observers,
+    alias = [],
+  } = request.given;
+  const isWanted = (port: number): boolean =>
+    typeof clientPort === 'number' && port >= clientPort && port < clientPort + size + observers;
+  let standIn = abandoned.includes(request.name) ? { ...request, name: nameForRun() } : request;
+  for (const name of abandoned) {
+    const { record } = await observe(engine, name);
+    if (!record) continue;
+    if (Object.values(record.ports).some(isWanted))
+      standIn = { ...standIn, given: { ...standIn.given, clientPort: 'auto' } };
+    if (record.settings.alias.some((one) => alias.includes(one)))
+      standIn = { ...standIn, given: { ...standIn.given, alias: [] } };
+  }
+  return standIn;
 }

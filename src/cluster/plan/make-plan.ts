@@ -92,7 +92,7 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
     { name, settings, given: request.given, usualPort },
     refusedPorts,
   );
-  const image = await placement.image(await findImage(request, context));
+  const image = await placement.image(context.plannedImage ?? (await findImage(request, context)));
   for (const warning of warnings) observer.caution(warning);
   return {
     ...base,

@@ -59,7 +59,7 @@ export interface UpContext {
   readonly showPlan?: ((steps: readonly string[]) => void) | undefined;
   /** Set once `up` has begun its changes: the consequences that the user has confirmed. */
   readonly confirmed?: readonly string[] | undefined;
-  /** Set when `up` plans again after its preparation, so that it keeps the image and does not pull twice. */
+  /** The image of an earlier plan of the same command, so that it stays the same and is not pulled twice. */
   readonly plannedImage?: ImageChoice | undefined;
   /** Called after all checks and questions, before the first change. Called again if `up` plans again. */
   readonly beforeChange?: () => Promise<void>;

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { describeSelf } from '../../../src/cluster/observe/process-owner.js';
 import { ZkdError } from '../../../src/errors.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
@@ -256,5 +257,32 @@ describe('cluster run', () => {
     expect(document).toMatchObject({
       error: { code: 'conflict', suggestions: ['zkd cluster up zk', 'zkd cluster down zk --volumes'] },
     });
+  });
+});
+
+describe('cluster run with a command, beside an abandoned ensemble with the same name and port', () => {
+  const run = (...flags: string[]): ReturnType<typeof runCommand> =>
+    runCommand('cluster:run', ['zk', '--client-port', '2181', ...flags, '--', 'true'], world);
+
+  beforeEach(async () => {
+    await world.up({ owner: JSON.stringify({ ...(await describeSelf(world.engine)), pid: 2 ** 30 }) });
+  });
+
+  it.each([
+    [['--dry-run'], 0, 'remove ensemble "zk", which an earlier run has left'],
+    [['--allow-plain'], 2, 'only with --secure'],
+    [['--network', 'missing'], 3, 'does not exist'],
+    [['--image', 'missing:1', '--pull', 'never'], 5, 'is not available'],
+  ])('leaves it with %j', async (flags, exitCode, text) => {
+    const before = await world.inventory();
+    const result = await run(...flags);
+    expect(result.stdout + result.stderr).toContain(text);
+    expect(result.exitCode).toBe(exitCode);
+    expect(await world.inventory()).toEqual(before);
+  });
+
+  it('removes it, and takes its place', async () => {
+    expect((await run()).exitCode).toBe(0);
+    expect(await world.inventory()).toEqual([]);
   });
 });

@@ -30,6 +30,8 @@ it('isolates the leader, names the fault, heals it, and traces the election', as
   const [old] = fault.members;
   expect(await isolate()).toEqual(fault);
   expect(await run(['cluster', 'fault', 'kill', '1', '--cluster', name])).toMatchObject({ exitCode: 12 });
+  // An up that is rejected leaves the fault in force.
+  expect(await run(['cluster', 'up', name, '--size', '2'])).toMatchObject({ exitCode: 12 });
   await expect.poll(async () => (await look(name)).cluster.leader ?? old, { timeout: 60_000 }).not.toBe(old);
   expect(await look(name)).toMatchObject({
     healthy: false,
