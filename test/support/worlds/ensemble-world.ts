@@ -68,7 +68,7 @@ export function createWorld(through: (engine: Engine) => Engine = (engine) => en
     start: (step) => said.push(`start: ${step}`),
     end: (step, outcome) => said.push(`${outcome}: ${step}`),
     update() {},
-    caution: (text) => said.push(`caution: ${text}`),
+    caution: (text) => said.push(`caution: ${String(text)}`),
   };
   const never = new AbortController().signal;
   const context = { engine: seen, ask: zooKeeper.ask, observer };

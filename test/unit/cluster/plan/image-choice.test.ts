@@ -29,7 +29,7 @@ function choose(engine: FakeEngine, request: Partial<ImageRequest> = {}) {
       start: (step) => said.push(step),
       update: (_, note) => notes.push(note),
       end() {},
-      caution: (text) => said.push(`caution: ${text}`),
+      caution: (text) => said.push(`caution: ${String(text)}`),
     },
     ...request,
   });
