@@ -11,7 +11,7 @@ import type { UpRequest } from './up-request.js';
 export const liveOf = (given: UpRequest['given']): Partial<LiveSettings> =>
   Object.fromEntries(Object.entries(given).filter(([key]) => key in DEFAULTS));
 
-/** Returns the balancer in this container. Throws `conflict` if it is not that of the requested service and registry. */
+/** Returns the balancer in this container. Throws `conflict` unless it has the requested service and registry. */
 export function requireOwn(container: ContainerSummary, { service, registry }: UpRequest): Balancer {
   const { name } = container;
   const conflict = (what: string, suggestions: readonly Suggestion[]): ZkdError =>

@@ -15,7 +15,7 @@ interface DrainChange {
   readonly mark: (typeof DRAIN_MARKS)[number] | null;
 }
 
-/** Plans the marks and records; the result is whether that is a change. Also removes the marks of removed containers. */
+/** Plans the marks and records; the result is whether that is a change. Also clears marks of removed containers. */
 export async function planDrainMark(
   session: ZooKeeperSession,
   { engine, containers }: EngineView,

@@ -1,7 +1,7 @@
 /** Dry runs, rejections and rollbacks of the commands that change containers and their records. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { acquireLease, leadPath } from '../../../src/registry/index.js';
+import { acquireLease, leadPath, planContainers } from '../../../src/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { createRegistryWorld, recordMutations, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
@@ -54,6 +54,28 @@ describe('a dry run', () => {
     const applied = await world.json('agent', ['--once']);
     expect(predicted).toMatchObject({ exitCode: 9, document: { ...applied.document, dryRun: true } });
     expect(applied.document).toMatchObject({ changes: [{ type: 'registered' }, { type: 'deregistered' }] });
+  });
+
+  it('of run lists the running containers whose user files it would overwrite', async () => {
+    const request = {
+      service: 'web',
+      port: 80,
+      replicas: 1,
+      tags: [],
+      metadata: {},
+      connectNames: [],
+      container: { image: 'web:1', restart: 'no' } as const,
+      network: 'app',
+      connect: CONNECT,
+      ensemble: CONNECT,
+      files: [{ path: '/zkd-user/user.pem', content: 'new', mode: 0o444, uid: 0, gid: 0 }],
+    };
+    const observer = { start() {}, end() {}, update() {}, caution() {} };
+    const context = { engine: world.engine, pull: 'never', signal: new AbortController().signal, observer } as const;
+    const mutations = recordMutations(world);
+    const plan = await planContainers(request, context);
+    expect(await plan.preview()).toMatchObject({ plan: ['overwrite the user files in container web-1'] });
+    expect(mutations()).toEqual([]);
   });
 
   it('of a second agent reports that it would stand by', async () => {
