@@ -9,6 +9,8 @@ export interface NodeFailure {
 
 /** Maximum number of failures that are listed; the others are only counted. */
 const LISTED = 1000;
+/** Maximum number of paths in the message about an outdated plan. */
+const NAMED = 20;
 
 /**
  * Whether the error concerns only this node, so that the others can be processed. False if the session or the run is
@@ -35,6 +37,7 @@ export class Failures {
   readonly #listed: NodeFailure[] = [];
   #first: ZkdError | undefined;
   #count = 0;
+  #isPlanStale = false;
 
   get count(): number {
     return this.#count;
@@ -43,6 +46,7 @@ export class Failures {
   add(path: string, error: ZkdError): void {
     if (this.#count === 0) this.#first = error;
     this.#count += 1;
+    this.#isPlanStale ||= error instanceof StalePlanError;
     if (this.#listed.length < LISTED) this.#listed.push({ path, message: error.message });
   }
 
@@ -53,10 +57,8 @@ export class Failures {
   throwIfAny(what: string, done: number, details: Readonly<Record<string, unknown>>): void {
     if (this.#count === 0) return;
     // An outdated plan always has the same exit code and details, however many znodes it had.
-    const isStale = this.#first instanceof StalePlanError;
-    if (this.#count === 1 && done === 0 && this.#first && !isStale) throw this.#first;
-    const [first] = this.#listed;
-    const more = this.#count > 1 ? `; the first is ${first?.path ?? ''}` : `: ${first?.path ?? ''}`;
+    if (this.#count === 1 && done === 0 && this.#first && !this.#isPlanStale) throw this.#first;
+    const more = this.#describePaths();
     throw new ZkdError('partial', `${this.#count} znode${this.#count === 1 ? '' : 's'} could not be ${what}${more}`, {
       cause: this.#first,
       suggestions: this.#first?.suggestions ?? [],
@@ -66,5 +68,13 @@ export class Failures {
         failed: this.#listed.map(({ path, message }) => ({ path, message })),
       },
     });
+  }
+
+  /** After a question there is no JSON document, so the message itself has to name what was left alone. */
+  #describePaths(): string {
+    const paths = this.#listed.slice(0, NAMED).map(({ path }) => path);
+    if (this.#count > 1 && !this.#isPlanStale) return `; the first is ${paths[0] ?? ''}`;
+    const rest = this.#count > NAMED ? `, and ${this.#count - NAMED} more` : '';
+    return `: ${paths.join(', ')}${rest}`;
   }
 }

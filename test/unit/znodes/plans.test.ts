@@ -72,6 +72,12 @@ describe('a confirmed removal', () => {
     expect(below('/app')).toEqual(['/app/a', '/app/a/new', '/app/lock']);
   });
 
+  it('names all znodes that it has kept in its message', async () => {
+    const remove = await confirm();
+    server.putAll(['/app/x', '/app/y']);
+    expect((await failureOf(remove())).message).toBe('2 znodes could not be removed: /app/x, /app/y');
+  });
+
   it('keeps a znode that is written between the check and the deletion', async () => {
     const remove = await confirm('/app/a');
     server.onRequest = ({ method }) => {
