@@ -60,7 +60,8 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const earlier = target.earlier?.backup === id ? target.earlier : undefined;
     if (target.exists && !request.replace && !earlier?.isFilled) throw existsAlready(name);
     const named = { ...request, name, ...(earlier && asBegun(earlier, isOwnData(from, name))) };
-    const opened = file ?? (await openData(named.from, FOLDERS, reading).catch((error) => rejectPull(error, request)));
+    const opened =
+      file ?? (await openData(named.from, FOLDERS, reading).catch((error: unknown) => rejectPull(error, request)));
     const plan = await planRestore(named, opened, target, reading);
     const { dryRun, yes } = request;
     const { backup } = plan;

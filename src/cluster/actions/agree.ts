@@ -1,6 +1,6 @@
 /** The questions with which the user confirms what a change of an ensemble means. */
 import { ZkdError } from '../../errors.js';
-import { demandConsent, type Consent, type Question } from '../../runtime/consent.js';
+import type { Question } from '../../runtime/consent.js';
 import { differences } from '../model/differences.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { withoutSessions } from '../plan/plan-security.js';
@@ -75,8 +75,4 @@ export function resizeQuestions(resize: Resize, record: EnsembleRecord, confirme
       declined: new ZkdError('refused', declined, { details }),
     },
   ];
-}
-
-export async function agree(name: string, consequences: readonly string[], consent: Consent): Promise<void> {
-  for (const question of membersQuestions(name, consequences)) await demandConsent(consent, question);
 }

@@ -59,7 +59,7 @@ export async function rescue(request: RescueRequest, context: UpContext): Promis
   const change: ChangePlan<Outcome> = plan.isResumed
     ? { preview: resume, apply: resume }
     : {
-        questions: membersQuestions(name, [describeLoss(plan)], undefined),
+        questions: membersQuestions(name, [describeLoss(plan)]),
         preview: () => ({ cluster: null, ...found }),
         async apply() {
           const chosen = await keepOneMember(request, plan, context);

@@ -106,7 +106,7 @@ export async function planRestoredMembers(request: RestoreUpRequest, context: Up
   const { lines, warnings } = await planUp(up, emptied, context);
   for (const warning of warnings) context.observer.caution(warning);
   if (observed.record && request.wait) refuseBlind(context.engine, observed);
-  return { lines, questions: membersQuestions(name, seed?.questions ?? [], undefined) };
+  return { lines, questions: membersQuestions(name, seed?.questions ?? []) };
 }
 
 /** Rejects with `conflict` if the name belongs to another ensemble than when the restore was planned. */

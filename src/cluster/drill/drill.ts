@@ -102,7 +102,9 @@ async function runAll(request: DrillRequest, context: DrillContext, later: Later
       {
         description: `heal ensemble "${request.name}"`,
         suggestions: [cmd`zkd cluster heal ${request.name}`],
-        run: async () => void (await heal(request, uninterrupted)),
+        run: async () => {
+          await heal(request, uninterrupted);
+        },
       },
     ]);
   }

@@ -233,6 +233,18 @@ describe('a restore', () => {
     expect(await dataOf(world, 'older')).toEqual(Array(3).fill(RESTORED));
   });
 
+  it('that fails reports the cause, and that its mark cannot be removed', async () => {
+    const world = await createBackupWorld((engine) =>
+      interceptEngine(engine, ({ method, args }) => {
+        if (method === 'removeVolume' && String(args[0]).includes('-restore-')) throw new Error('volume is busy');
+      }),
+    );
+    world.engine.failNext('writeArchive', new Error('the disk is full'));
+    const { message } = await failureOf(world.restore({ file, name: 'copy' }));
+    expect(message).toContain('the disk is full');
+    expect(message).toContain('volume is busy');
+  });
+
   it('that fails leaves nothing of a new ensemble', async () => {
     const world = await createBackupWorld();
     const before = await world.inventory();
