@@ -259,7 +259,7 @@ describe('a rollback that fails', () => {
     };
     const others = interceptEngine(engine, () => undefined);
     return new Proxy(others, {
-      get: (target, name) => (name === 'writeFiles' ? writeFiles : Reflect.get(target, name)),
+      get: (target, name): unknown => (name === 'writeFiles' ? writeFiles : Reflect.get(target, name)),
     });
   }
 
