@@ -43,11 +43,13 @@ async function createFrom(
     await awaitAnswer(engine, name, id, { timeoutMs: request.timeoutMs, signal }, files.configuration);
     return id;
   } catch (error) {
-    throw await rollBack(error, {
-      undo: () => removeIfPresent(engine, id),
-      left: `container ${name}`,
-      suggestions: [cmd`zkd lb rm ${name} --force`],
-    });
+    throw await rollBack(error, [
+      {
+        description: `remove container ${name}`,
+        suggestions: [cmd`zkd lb rm ${name} --force`],
+        run: () => removeIfPresent(engine, id),
+      },
+    ]);
   }
 }
 
@@ -106,7 +108,7 @@ export async function resumeBalancer(
       const certificate = added && !configuration.includes(added.summary.file) ? { ...added, pem: '' } : undefined;
       await engine.writeFiles(id, balancerFiles({ configuration, memory, certificate }));
     };
-    throw await rollBack(error, { undo, left: `the new configuration in container ${name}` });
+    throw await rollBack(error, [{ description: `restore the configuration of container ${name}`, run: undo }]);
   }
 }
 
@@ -160,11 +162,13 @@ export async function replaceBalancer(
     id = await createFrom(imageId, successor, request, context);
   } catch (error) {
     if (!isPortShared || !wasUp) throw error;
-    throw await rollBack(error, {
-      undo: () => engine.startContainer(old.container.id),
-      left: `stopped container ${old.name}`,
-      suggestions: [cmd`docker start ${old.name}`],
-    });
+    throw await rollBack(error, [
+      {
+        description: `start container ${old.name} again`,
+        suggestions: [cmd`docker start ${old.name}`],
+        run: () => engine.startContainer(old.container.id),
+      },
+    ]);
   }
   if (!isPortShared && wasUp) await engine.stopContainer(old.container.id, { timeoutMs: GRACE_MS });
   await engine.removeContainer(old.container.id, { force: true, anonymousVolumes: true });

@@ -11,7 +11,6 @@ import {
   type CommandTarget,
   type TargetFlags,
 } from './flags/target.js';
-import { keepTarget } from './suggestion-text.js';
 
 /** They take addresses in place of a name, but do not read ZKD_CONNECT. */
 const FOR_ANY_SERVERS = ['status', 'wait'];
@@ -36,7 +35,7 @@ interface ZkdCommandLine {
  * reading command is returned once for each, and a command that would change znodes is left out.
  */
 export function renderSuggestion(suggestion: Suggestion, target: CommandTarget): string[] {
-  if (typeof suggestion === 'string') return keepTarget(suggestion, target);
+  if (typeof suggestion === 'string') return [suggestion];
   const hasTwoSides = sidesOf(withImplied(target)).length > 1;
   if (hasTwoSides && suggestion.commands.some(changesOneSide)) return [];
   const texts = [0, 1].map((side) => suggestion.mapCommands((command) => addTarget(command, target, side)).toString());
@@ -81,7 +80,17 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
     groups.flatMap((names) => spellFirstFlag(names, flags, args));
   if (takesAnyServers(command) && flags['connect'] && !flags['cluster'])
     return [...start, ...spell([['connect'], ...TLS_FLAGS.map((name) => [name]), ENGINE_FLAGS])];
-  return [...start, ...nameFor(command, flags), ...args, ...spell(flagGroupsOf(command, target.topic)), ...child];
+  // A pasted repetition of a dry run must not be the real change.
+  const isRepetition = [...start.slice(1), ...args, ''].join(' ').startsWith(`${target.dryRunOf} `);
+  const dryRun = target.dryRunOf !== undefined && isRepetition && !args.includes('--dry-run') ? ['--dry-run'] : [];
+  return [
+    ...start,
+    ...nameFor(command, flags),
+    ...args,
+    ...spell(flagGroupsOf(command, target.topic)),
+    ...dryRun,
+    ...child,
+  ];
 }
 
 /** A variable may have been set for one command only. So a command that changes something spells it out. */

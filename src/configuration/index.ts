@@ -13,7 +13,7 @@ export {
   readDeliveryStatus,
   type TargetStatus,
 } from './delivery/delivery-status.js';
-export { failedRollbackOf, type FailedRollback } from './delivery/rollback.js';
+export { failedRollbackOf, type KeptBackups } from './delivery/rollback.js';
 export { parseFilePath, parseTarget, type NamedTarget, type WantedTargets } from './delivery/delivery-targets.js';
 export {
   changesOf,

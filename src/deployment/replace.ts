@@ -51,7 +51,7 @@ export async function replace(
   } catch (error) {
     observer.end(step, 'failed');
     if (signal.aborted) throw error;
-    throw await rollBack(error, { undo: () => takeBack(old, id, context), left: `container ${name}` });
+    throw await rollBack(error, [{ description: `remove container ${name}`, run: () => takeBack(old, id, context) }]);
   }
   observer.end(step, 'done');
   await retire(old.id, context);

@@ -1,33 +1,73 @@
-/** Undoes the changes of a failed operation, and reports a rollback that fails as part of the error. */
-import { messageOf, ZkdError } from '../errors.js';
-import type { Suggestion } from './text/suggestion.js';
+/** Undoes the steps of a change that has failed. A rollback that fails becomes part of the error. */
+import { hasReason, messageOf, ZkdError } from '../errors.js';
+import { uniqueSuggestions, type Suggestion } from './text/suggestion.js';
 
-interface Rollback {
-  undo(): Promise<void>;
-  /** What remains if `undo` fails, such as `container web-1`. */
-  readonly left: string;
-  /** How the user can finish the rollback. */
+export interface Rollback {
+  /** Starts with a verb in the imperative, such as `start member 2 again`. */
+  readonly description: string;
+  /** What the user can do if it fails. */
   readonly suggestions?: readonly Suggestion[];
+  run(): Promise<void>;
 }
 
-/** Runs the rollback and returns the error to throw: the original one, extended by what is left behind. */
-export async function rollBack(error: unknown, rollback: Rollback): Promise<unknown> {
+export interface FailedRollback {
+  readonly step: string;
+  readonly error: string;
+}
+
+export const describeFailedRollback = ({ step, error }: FailedRollback): string =>
+  `The rollback failed to ${step}: ${error}`;
+
+/** Returns the rollbacks that have failed after this error. */
+export function failedRollbacksOf(error: unknown): readonly FailedRollback[] {
+  const failures = error instanceof ZkdError ? error.details['failedRollbacks'] : undefined;
+  return (failures as readonly FailedRollback[] | undefined) ?? [];
+}
+
+/** Runs the rollbacks in order, even after one has failed. Returns the error, extended by those that have failed. */
+export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): Promise<unknown> {
+  const failures: FailedRollback[] = [];
+  const suggestions: Suggestion[] = [];
+  for (const rollback of rollbacks) {
+    try {
+      await rollback.run();
+    } catch (failure) {
+      // Somebody else has removed the container, so there is nothing to restore.
+      if (hasReason(failure, 'no-such-container')) continue;
+      failures.push({ step: rollback.description, error: messageOf(failure) });
+      suggestions.push(...(rollback.suggestions ?? []));
+    }
+  }
+  if (failures.length === 0) return error;
+  const first = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error), { cause: error });
+  const lines = failures.map(describeFailedRollback);
+  return new ZkdError(first.code, [first.message, ...lines].join('\n'), {
+    cause: first.cause,
+    suggestions: uniqueSuggestions([...suggestions, ...first.suggestions]),
+    details: { ...first.details, failedRollbacks: [...failedRollbacksOf(first), ...failures] },
+  });
+}
+
+/** Runs `work`, and the rollbacks if it fails. */
+export async function withRollback<T>(work: () => Promise<T>, rollbacks: readonly Rollback[]): Promise<T> {
   try {
-    await rollback.undo();
-    return error;
-  } catch (failure) {
-    const original = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error));
-    const left = `${rollback.left} (${messageOf(failure)})`;
-    return new ZkdError(original.code, `${original.message}\nLeft behind: ${left}`, {
-      cause: error,
-      suggestions: [...(rollback.suggestions ?? []), ...original.suggestions],
-      details: { ...original.details, left: [...leftBehindBy(error), left] },
-    });
+    return await work();
+  } catch (error) {
+    throw await rollBack(error, rollbacks);
   }
 }
 
-/** Returns what failed rollbacks have left behind after this error. */
-export function leftBehindBy(error: unknown): string[] {
-  const left = error instanceof ZkdError ? error.details['left'] : undefined;
-  return Array.isArray(left) ? left.map(String) : [];
+/** Runs `work`, and then `cleanup` in any case. A failure of the cleanup never hides one of the work. */
+export async function withCleanup<T>(work: () => Promise<T>, cleanup: Rollback): Promise<T> {
+  const result = await withRollback(work, [cleanup]);
+  try {
+    await cleanup.run();
+  } catch (error) {
+    const code = error instanceof ZkdError ? error.code : 'failure';
+    throw new ZkdError(code, `Cannot ${cleanup.description}: ${messageOf(error)}`, {
+      cause: error,
+      suggestions: cleanup.suggestions ?? [],
+    });
+  }
+  return result;
 }

@@ -1,5 +1,6 @@
 /** A suggested command works where the command that suggests it has worked. */
 import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderSuggestion } from '../../src/cli/suggestion.js';
@@ -99,4 +100,23 @@ describe('a rendered suggestion', () => {
     expect(printed.split('\0').slice(0, -1)).toEqual(samples.flatMap(({ words }) => words));
     expect(samples.filter(({ line }) => !isOneLine(line))).toEqual([]);
   });
+});
+
+it('a suggestion to repeat a dry run is a dry run, and other commands are not', () => {
+  const target = { topic: 'cluster', typed: {}, implied: {}, dryRunOf: 'cluster down' };
+  const rendered = [cmd`zkd cluster down zk --force`, cmd`zkd cluster stop zk`].flatMap((one) =>
+    renderSuggestion(one, target),
+  );
+  expect(rendered).toEqual(['zkd cluster down zk --force --dry-run', 'zkd cluster stop zk']);
+});
+
+it('no source file builds a command as a string, which would not get the target', () => {
+  /** Their commands have no values, and are shown before a target is known. */
+  const FIXED_TEXTS = ['cli/help.ts', 'cli/pointers/table.ts', 'ui/server.ts'];
+  const COMMAND =
+    /(?<!cmd|\* .*|\/\/ .*)(['`]|: )zkd (cluster|config|containers|doctor|lb|leader|lock|session|znode)\b/;
+  const folder = new URL('../../src/', import.meta.url);
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'));
+  const found = files.filter((file) => COMMAND.test(readFileSync(new URL(file, folder), 'utf8')));
+  expect(found.sort()).toEqual(FIXED_TEXTS);
 });

@@ -16,7 +16,6 @@ import type { Consent } from '../../runtime/consent.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
-import { asShellWord } from '../../runtime/text/encode-text.js';
 import { returnAccountVariables } from '../account-variables.js';
 import { ChildReport } from '../child-report.js';
 import { formatFailure, toFailure, unknownFlagsOf, type Failure } from '../failure.js';
@@ -200,18 +199,13 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   }
 
   protected caution(warning: Suggestion): void {
-    const texts = typeof warning === 'string' ? [warning] : this.onTarget([warning]);
-    for (const text of texts) this.talk(`${this.style.stderr.warning('Warning:')} ${text}`);
+    for (const text of this.onTarget([warning])) this.talk(`${this.style.stderr.warning('Warning:')} ${text}`);
   }
 
-  /**
-   * Suggests the next useful command as the last line of a success, ready for a shell. Pass text from outside as
-   * `words`, so that it is quoted.
-   */
-  protected next(command: Suggestion, ...words: readonly string[]): void {
+  /** Suggests the next useful command as the last line of a success, ready for a shell. */
+  protected next(suggestion: Suggestion): void {
     if (this.jsonEnabled()) return;
-    const whole = typeof command === 'string' ? [command, ...words.map(asShellWord)].join(' ') : command;
-    for (const text of this.onTarget([whole])) this.talk(this.style.stderr.faint(`next: ${text}`));
+    for (const text of this.onTarget([suggestion])) this.talk(this.style.stderr.faint(`next: ${text}`));
   }
 
   /** Says why a list may be empty, and what comes next. */
@@ -228,7 +222,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
 
   /** Adds the flags that let suggested commands work where this one does. */
   protected onTarget(suggestions: readonly Suggestion[]): string[] {
-    return suggestions.flatMap((text) => renderSuggestion(text, this.#target));
+    return suggestions.flatMap((suggestion) => renderSuggestion(suggestion, this.#target));
   }
 
   /** Ends with another exit code than 0 although there is a result, e.g. `negative` for "no". */
@@ -265,6 +259,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     this.closeProgress();
     const bare = await this.#toFailure(error);
     const exitCode = bare.exitCode + (this.endsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
+    if (this.isDryRun) this.#target = { ...this.#target, dryRunOf: this.words };
     const failure: Failure = { ...bare, exitCode, suggestions: this.onTarget(bare.suggestions) };
     const { stderr } = this.context;
     if (this.jsonEnabled()) this.logJson({ error: failure });

@@ -15,7 +15,6 @@ import {
 import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
-import { demandConsent } from '../../runtime/consent.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { Inquiry } from '../../sessions/index.js';
 import {
@@ -182,11 +181,6 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     } catch (error) {
       throw error instanceof ZkdError ? ofOtherSide(error) : error;
     }
-  }
-
-  /** Requires a confirmation, by `--yes` or at the terminal. Rejects with `usage` without a terminal. */
-  protected consent(yes: boolean, question: string): Promise<void> {
-    return demandConsent({ yes, confirm: this.confirm }, { text: question });
   }
 
   /** Checks that two variables agree about the ensemble. Returns whether the addresses are known to belong to it. */

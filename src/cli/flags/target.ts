@@ -14,6 +14,8 @@ export interface CommandTarget {
   readonly typed: TargetFlags;
   /** From variables, or chosen by zkd. */
   readonly implied: TargetFlags;
+  /** After a dry run has failed: the words of the command, such as `cluster down`. */
+  readonly dryRunOf?: string;
 }
 
 export function readTarget(

@@ -7,6 +7,7 @@ import { isUp, type Engine } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { executeChange } from '../../runtime/change.js';
+import { rollBack, type Rollback } from '../../runtime/rollback.js';
 import type { Made } from '../apply/apply-context.js';
 import { membershipOf, type MemberEntry, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -31,7 +32,6 @@ import {
 import { applyPlan, takenAway } from '../apply/apply.js';
 import type { JoinWaits } from '../apply/join-member.js';
 import type { Outage } from '../apply/roll.js';
-import { rollBack, type Rollback } from '../apply/rollback.js';
 import { rollingStepsOf } from '../apply/rolling-steps.js';
 import { anotherIsChanging } from '../apply/name-reservation.js';
 import { isOutdated, refuseOutdated, saveRecord } from '../apply/save-record.js';

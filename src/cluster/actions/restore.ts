@@ -29,7 +29,7 @@ import { currentImage } from '../plan/plan-image.js';
 import { refuseBlind } from '../observe/view.js';
 import type { Question } from '../../runtime/consent.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { rollBack } from '../apply/rollback.js';
+import { rollBack } from '../../runtime/rollback.js';
 
 export interface RestoreTarget {
   /** Id of the ensemble that has this name now, if there is one. */

@@ -6,12 +6,12 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import { warnOnce } from '../../runtime/step-observer.js';
+import { failedRollbacksOf } from '../../runtime/rollback.js';
 import { placementOf } from '../placement/placement-of.js';
 import type { ApplyContext, ApplyRequest } from './apply-context.js';
 import { anotherIsChanging, isTakenOver } from './name-reservation.js';
 import { checkImageConf } from './check-image-conf.js';
 import { createNetwork } from './create-network.js';
-import { hasFailedRollback } from './rollback.js';
 import { runOperation } from './run-operation.js';
 import { formatOperation, type Operation } from '../plan/operations.js';
 import { ReadAhead } from './read-ahead.js';
@@ -86,7 +86,7 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
 
 /** Explains why a container has disappeared: another zkd took over the ensemble, or someone is removing it. */
 async function whyGone(error: unknown, { engine, plan, observed, made }: ApplyContext): Promise<unknown> {
-  if (!hasReason(error, 'no-such-container') || hasFailedRollback(error)) return error;
+  if (!hasReason(error, 'no-such-container') || failedRollbacksOf(error).length > 0) return error;
   return (await isTakenOver(engine, plan.record, { observed, made: made.containers }))
     ? anotherIsChanging(plan.record.cluster, error)
     : takenAway(plan.record.cluster, error);

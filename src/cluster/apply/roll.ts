@@ -7,13 +7,13 @@
 import type { ContainerSpec, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { withCleanup, withRollback, type Rollback } from '../../runtime/rollback.js';
 import type { AwaitResult } from '../observe/await-ready.js';
 import type { Placement } from '../placement/placement.js';
 import { anotherIsChanging, createContainer } from './name-reservation.js';
 import { rollName } from '../model/names.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { withCleanup, withRollback, type Rollback } from './rollback.js';
 import { endContainer } from './stop-container.js';
 
 /** How long a member was unavailable because it was replaced or restarted. */

@@ -2,12 +2,12 @@
 import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { withRollback, type Rollback } from '../../runtime/rollback.js';
 import { awaitReady } from '../observe/await-ready.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import type { Preparation } from '../plan/preparation.js';
 import { checkEmptied, requireSources } from '../plan/unfit-data.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
-import { withRollback, type Rollback } from './rollback.js';
 import { saveRecord } from './save-record.js';
 import { setAside } from './set-aside.js';
 import { endContainer } from './stop-container.js';

@@ -17,8 +17,8 @@ import { notRun, type Scenario, type ScenarioResult } from './scenarios.js';
 import { Writers } from './writers.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { ChangePlan } from '../../runtime/change.js';
+import { rollBack } from '../../runtime/rollback.js';
 import { checkStart } from '../actions/start.js';
-import { rollBack } from '../apply/rollback.js';
 
 interface DrillRequest extends Pick<Ground, 'timeoutMs' | 'maxOutageMs' | 'tested'> {
   readonly name: string;

@@ -7,7 +7,7 @@ import { cutName } from '../model/names.js';
 import type { LocalEnsemble } from '../observe/faults.js';
 import type { ObservedMember } from '../observe/observe.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { rollBack, type Rollback } from '../apply/rollback.js';
+import { rollBack, type Rollback } from '../../runtime/rollback.js';
 
 /** Members that have a network. */
 export const livingMembers = ({ members }: LocalEnsemble): ObservedMember[] =>

@@ -11,7 +11,7 @@ import { askMembers, readClients, type Client } from './clients.js';
 import type { FaultResult } from './hit-members.js';
 import { chooseTargets, type FaultContext } from './targets.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { withCleanup } from '../apply/rollback.js';
+import { withCleanup } from '../../runtime/rollback.js';
 
 interface ExpireRequest {
   readonly name: string;

@@ -20,7 +20,7 @@ import { outOfReach } from '../observe/reach.js';
 import { addressOf, membersOf, PROBE_TIMEOUT_MS, reachFrom } from '../observe/view.js';
 import { parseProperties, CHEAP_WORDS } from '../member/zoo-cfg.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
-import { rollBack } from '../apply/rollback.js';
+import { rollBack } from '../../runtime/rollback.js';
 
 export interface ExportRequest {
   readonly name: string;

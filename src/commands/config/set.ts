@@ -72,11 +72,10 @@ const withoutLineBreak = (value: Buffer): Buffer => {
 const isLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(10) === value.length - 1;
 
 /** Returns the flags that a suggestion has to repeat, so that the command keeps its meaning. */
-function keptFlags(flags: { version?: number | undefined; trim: boolean; 'dry-run': boolean }): string[] {
+function keptFlags(flags: { version?: number | undefined; trim: boolean }): string[] {
   return [
     ...(flags.version === undefined ? [] : ['--version', String(flags.version)]),
     ...(flags.trim ? ['--trim'] : []),
-    ...(flags['dry-run'] ? ['--dry-run'] : []),
   ];
 }
 

@@ -18,7 +18,7 @@ import {
   templateSource,
   type DeliveryOutcome,
   type DeliverySource,
-  type FailedRollback,
+  type KeptBackups,
   type WantedDelivery,
 } from '../../configuration/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
@@ -33,7 +33,7 @@ interface SyncDocument {
   readonly outcome: DeliveryOutcome['outcome'];
   readonly error: string | null;
   /** Present if the container could not be returned to its old file. */
-  readonly failedRollback?: FailedRollback;
+  readonly failedRollback?: KeptBackups;
 }
 
 interface SyncResult {

@@ -25,7 +25,7 @@ export interface Replaced {
   readonly version: string;
 }
 
-export interface FailedRollback {
+export interface KeptBackups {
   readonly error: string;
   /** The paths of the backups that remain in the container. */
   readonly backups: readonly string[];
@@ -34,13 +34,13 @@ export interface FailedRollback {
 /** What a rollback adds to the error of the delivery. */
 export interface RollbackReport {
   readonly summary: string;
-  readonly details: { readonly failedRollback?: FailedRollback };
+  readonly details: { readonly failedRollback?: KeptBackups };
 }
 
 const NOTIFY_TIMEOUT_MS = 10_000;
 
-export const failedRollbackOf = (error: ZkdError | null): FailedRollback | undefined =>
-  error?.details['failedRollback'] as FailedRollback | undefined;
+export const failedRollbackOf = (error: ZkdError | null): KeptBackups | undefined =>
+  error?.details['failedRollback'] as KeptBackups | undefined;
 
 /** Restores the old files. `notified`: how the program was notified of the new ones, which is then repeated. */
 export async function rollBack(

@@ -61,7 +61,8 @@ export async function planDrainMark(
           await restoreMarks();
           await Promise.all(rewritten.map((path) => rewrite(session, path, wasDrained)));
         };
-        throw await rollBack(error, { undo, left: `the changed drain state of container ${containerId.slice(0, 12)}` });
+        const description = `restore the drain state of container ${containerId.slice(0, 12)}`;
+        throw await rollBack(error, [{ description, run: undo }]);
       }
       return changed;
     },

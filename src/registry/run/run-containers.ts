@@ -7,7 +7,7 @@ import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { ChangePlan } from '../../runtime/change.js';
-import { leftBehindBy, rollBack } from '../../runtime/rollback.js';
+import { describeFailedRollback, failedRollbacksOf, rollBack } from '../../runtime/rollback.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import {
@@ -173,10 +173,12 @@ async function create(name: string, request: RunRequest, { engine, signal }: Run
     if (request.files) await engine.writeFiles(id, request.files);
     await engine.startContainer(id);
   } catch (error) {
-    throw await rollBack(error, {
-      undo: () => engine.removeContainer(id, { force: true, anonymousVolumes: true }),
-      left: `container ${name}`,
-    });
+    throw await rollBack(error, [
+      {
+        description: `remove container ${name}`,
+        run: () => engine.removeContainer(id, { force: true, anonymousVolumes: true }),
+      },
+    ]);
   }
   return { id, name, action: 'created' };
 }
@@ -225,11 +227,20 @@ function notAll({ service, replicas }: RunRequest, done: readonly Done[], failed
       : new ZkdError('failure', messageOf(first?.error), { cause: first?.error });
   const { suggestions } = cause;
   const errors = failed.map(({ name, error }): FailedContainer => ({ name, error: messageOf(error) }));
-  const left = failed.flatMap(({ error }) => leftBehindBy(error));
-  const details = { ...cause.details, service, containers: done, failed: errors, ...(left.length > 0 && { left }) };
+  const failedRollbacks = failed.flatMap(({ error }) => failedRollbacksOf(error));
+  const left = failed.flatMap(({ name, error }) =>
+    failedRollbacksOf(error).map((one) => `container ${name} (${one.error})`),
+  );
+  const details = {
+    ...cause.details,
+    service,
+    containers: done,
+    failed: errors,
+    ...(left.length > 0 && { left, failedRollbacks }),
+  };
   if (done.length === 0) {
-    const others = failed.slice(1).flatMap(({ error }) => leftBehindBy(error));
-    const message = [cause.message, ...others.map((what) => `Left behind: ${what}`)].join('\n');
+    const others = failed.slice(1).flatMap(({ error }) => failedRollbacksOf(error));
+    const message = [cause.message, ...others.map(describeFailedRollback)].join('\n');
     return new ZkdError(cause.code, message, { cause: cause.cause, suggestions, details });
   }
   const words = errors.map(({ name, error }) => `  ${name}: ${error}`);

@@ -123,6 +123,6 @@ describe('config set', () => {
 
   it('keeps --version and --dry-run in its suggestions', async () => {
     const { stderr } = await world.run('set', ['shop/color', '--version', '3', '--dry-run']);
-    expect(stderr).toContain('zkd config set shop/color --file FILE --version 3 --dry-run');
+    expect(stderr).toMatch(/zkd config set shop\/color --file FILE --version 3 .* --dry-run/);
   });
 });

@@ -145,8 +145,8 @@ it('the error of a rollout names the new container that it could not remove', as
   world.engine.failNext('removeContainer', new ZkdError('failure', 'device is busy'));
   expect((await world.json('rollout', ['web', '--image', 'web:2'])).document).toMatchObject({
     error: {
-      message: expect.stringMatching(/^no such user\nLeft behind: container web-1.next/) as string,
-      details: { left: ['container web-1.next (device is busy)'] },
+      message: expect.stringMatching(/^no such user\nThe rollback failed to remove container web-1.next/) as string,
+      details: { failedRollbacks: [{ step: 'remove container web-1.next', error: 'device is busy' }] },
     },
   });
 });
@@ -157,6 +157,6 @@ it('the error of run names every container that it could not remove', async () =
     world.engine.failNext('removeContainer', new ZkdError('failure', 'device is busy'));
   }
   const { stderr } = await world.run('run', [...RUN, '--name', 'new', '--replicas', '2', 'web:1']);
-  expect(stderr).toContain('Left behind: container new-1');
-  expect(stderr).toContain('Left behind: container new-2');
+  expect(stderr).toContain('failed to remove container new-1');
+  expect(stderr).toContain('failed to remove container new-2');
 });

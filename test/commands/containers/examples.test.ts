@@ -67,7 +67,9 @@ it.each(examples)('containers %s: %s', async (id, text) => {
     ...(id === 'run' && { env: { ZKD_NETWORK: 'app' } }),
   });
   const said =
-    id === 'run' ? (expect.stringMatching(/^Pulling [^]*\nnext: zkd containers ls (web|files)\n$/) as string) : '';
+    id === 'run'
+      ? (expect.stringMatching(/^Using --network .*\nPulling [^]*\nnext: zkd containers ls (web|files)\n$/) as string)
+      : '';
   expect([exitCode, stderr]).toEqual([0, isHeld ? 'Container "web-1" has ended; its record is removed\n' : said]);
   expect(stdout).not.toBe('');
 });

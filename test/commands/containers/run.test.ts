@@ -563,7 +563,7 @@ describe('a start that fails', () => {
       4,
       {
         error: {
-          message: expect.stringContaining('\nLeft behind: container web-1 (device busy)') as string,
+          message: expect.stringContaining('\nThe rollback failed to remove container web-1: device busy') as string,
           details: { reason: 'port-taken' },
         },
       },

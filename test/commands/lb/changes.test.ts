@@ -84,7 +84,7 @@ describe('with a running balancer', () => {
     };
     expect((await world.json('up', ['web', '--publish', '0.0.0.0:8080'])).document).toMatchObject({
       error: {
-        message: 'the new one fails\nLeft behind: stopped container zkd-lb-web (the old one fails)',
+        message: 'the new one fails\nThe rollback failed to start container zkd-lb-web again: the old one fails',
         suggestions: ['docker start zkd-lb-web'],
       },
     });
@@ -96,7 +96,7 @@ it('lb up names the container that it could not remove, and its suggestion remov
   world.engine.failNext('removeContainer', failure('device is busy'));
   expect((await world.json('up', ['web'])).document).toMatchObject({
     error: {
-      message: 'no such user\nLeft behind: container zkd-lb-web (device is busy)',
+      message: 'no such user\nThe rollback failed to remove container zkd-lb-web: device is busy',
       suggestions: ['zkd lb rm zkd-lb-web --force'],
     },
   });

@@ -93,10 +93,11 @@ describe('the ensemble', () => {
     });
   });
 
-  it('that is typed beats a variable; of the variables the connection string needs no engine', async () => {
+  it('that is typed beats a variable; of the variables the connection string wins', async () => {
     await world.up({ name: 'dev', given: { clientPort: 2181 } });
     const env = { ZKD_CONNECT: 'zoo:1', ZKD_CLUSTER: 'dev' };
-    expect(await ls([], env)).toMatchObject({ openings: [], sessions: [{ servers: [{ host: 'zoo', port: 1 }] }] });
+    expect(await ls([], env)).toMatchObject({ sessions: [{ servers: [{ host: 'zoo', port: 1 }] }] });
+    expect(await ls([], { ZKD_CONNECT: 'zoo:1' })).toMatchObject({ exitCode: 0, openings: [] });
     expect(await ls(['--cluster=dev'], env)).toMatchObject({ sessions: [{ servers: SERVERS }] });
     expect(await ls(['--connect', 'b:2'], env)).toMatchObject({
       openings: [],

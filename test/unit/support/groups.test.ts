@@ -7,7 +7,7 @@ it('a machine without programs leaves out every group and says why, unless all t
   vi.stubEnv('PATH', '/nowhere');
   vi.stubEnv('ZKD_ALL_TESTS', '');
   expect(findMissingGroups()).toEqual(ALL_GROUPS);
-  expect(describeMissing(ALL_GROUPS)).toMatch(/^ {2}zsh +completion: needs zsh$/m);
+  expect(describeMissing(ALL_GROUPS)).toMatch(/^ {2}zsh +completion and quoting: needs zsh$/m);
   vi.stubEnv('ZKD_ALL_TESTS', '1');
   expect(describeMissing(findMissingGroups())).toBe('');
 });
