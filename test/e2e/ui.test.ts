@@ -131,6 +131,16 @@ it('refuses a missing token, another site, a large request, and writes without -
   expect(await read('/kept')).toBe('old');
 });
 
+it('stays read-only in a dry run, even with --write', async () => {
+  const address = await serve(`${WRITING} --dry-run`);
+  const response = await fetch(new URL('/api/create', address), {
+    method: 'POST',
+    headers: { authorization: address.hash.replace('#token=', 'Bearer ') },
+    body: JSON.stringify({ path: '/rehearsed', text: '' }),
+  });
+  expect([response.status, await response.text()]).toEqual([403, expect.stringContaining('read-only')]);
+});
+
 it('shows markup as text, hides secrets, follows changes, and leaves no watch', async () => {
   const markup = '<img src=x onerror=alert(1)>&"#?';
   await put(`/a/${markup}`, `<b>${markup}</b>`);

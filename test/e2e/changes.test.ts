@@ -1,0 +1,46 @@
+/** Variables that a script has set for something else, on a real ensemble. */
+import { beforeAll, expect, it } from 'vitest';
+import { belongingsOf, expectFailure, keep, succeed, useEnsembles, type Cluster } from '../support/story.js';
+import { zkd } from '../support/zkd.js';
+
+const ensembles = useEnsembles();
+let cluster: Cluster;
+beforeAll(async () => {
+  ({ cluster } = await ensembles.share());
+  await keep(cluster, '/kept', 'blue');
+});
+
+const read = async () => (await zkd(['znode', 'get', '/kept', '--cluster', cluster.name])).stdout;
+
+it('a ZKD_CONNECT that was left from another ensemble stops a removal, and is a warning for a read', async () => {
+  const exported = await succeed<Record<string, string>>(['cluster', 'env', cluster.name]);
+  const env = { ...exported, ZKD_CLUSTER: 'zkdtest-staging' };
+  const conflict = `ZKD_CONNECT leads to ensemble "${cluster.name}"`;
+  await expectFailure(['znode', 'rm', '/kept'], { exitCode: 2, code: 'usage', says: [conflict] }, { env });
+  expect(await zkd(['znode', 'get', '/kept'], { env })).toMatchObject({
+    exitCode: 0,
+    stdout: 'blue',
+    stderr: expect.stringContaining(conflict) as string,
+  });
+});
+
+it('a rehearsal with ZKD_DRY_RUN leaves the data and the ensemble as they are', async () => {
+  const before = await belongingsOf(cluster.name);
+  const env = { ZKD_CLUSTER: cluster.name, ZKD_DRY_RUN: 'true' };
+  for (const line of [
+    'znode set /kept green',
+    'znode acl set /kept ip:10.0.0.1:r',
+    'znode rm /kept --recursive --yes',
+    'cluster rm --force --volumes',
+    'cluster down --volumes --force',
+  ]) {
+    const { exitCode, stderr } = await zkd(line.split(' '), { env });
+    expect([line, exitCode, stderr]).toEqual([
+      line,
+      0,
+      expect.stringContaining(`Dry run on ensemble "${cluster.name}"`),
+    ]);
+  }
+  expect(await read()).toBe('blue');
+  expect(await belongingsOf(cluster.name)).toEqual(before);
+});
