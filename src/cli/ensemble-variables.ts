@@ -2,7 +2,7 @@
 import type { AddressOwner } from '../cluster/index.js';
 import type { EndpointOptions } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
-import { withCleanUp } from '../runtime/async/clean-up.js';
+import { within } from '../runtime/async/within.js';
 import type { ServerAddress } from '../zookeeper/index.js';
 import type { CommandContext } from './command-context.js';
 
@@ -15,32 +15,42 @@ export async function findOwners(
   choice: EndpointOptions,
   context: CommandContext,
 ): Promise<AddressOwner[]> {
+  const opening = context.openEngine({ ...choice, answerMs: ANSWER_MS });
+  const search = async (): Promise<AddressOwner[]> => {
+    const [engine, { findAddressOwners }] = await Promise.all([opening, import('../cluster/index.js')]);
+    return findAddressOwners(engine, servers);
+  };
   try {
-    return await withCleanUp(async (defer) => {
-      const engine = await context.openEngine({ ...choice, answerMs: ANSWER_MS });
-      defer(() => engine.close());
-      const { findAddressOwners } = await import('../cluster/index.js');
-      return findAddressOwners(engine, servers);
-    });
+    return (await within(ANSWER_MS, search())) ?? [];
   } catch (error) {
     if (error instanceof ZkdError) return [];
     throw error;
+  } finally {
+    // Closing ends the requests that have no answer yet. The engine may still be opening, so this is not awaited.
+    opening.then((engine) => engine.close()).catch(() => undefined);
   }
 }
 
-/** Returns the error for two variables that select different ensembles. `flags` are the names of their flags. */
-export function variableConflict(
-  owner: string,
-  cluster: string,
-  flags: readonly [connect: string, cluster: string],
-): ZkdError {
+interface Disagreement {
+  /** The ensemble that the connection string leads to. */
+  readonly owner: string;
+  readonly cluster: string;
+  readonly chroot: string | null;
+  /** The names of the flags that belong to the two variables. */
+  readonly flags: readonly [connect: string, cluster: string];
+}
+
+/** Returns the error for two variables that select different ensembles. */
+export function variableConflict({ owner, cluster, chroot, flags }: Disagreement): ZkdError {
   const [connectVariable, clusterVariable] = flags.map((flag) => `ZKD_${flag.toUpperCase().replace('-', '_')}`);
   const message = `${connectVariable} leads to ensemble "${owner}", but ${clusterVariable} names "${cluster}"`;
+  // Without its chroot, the same path is another znode.
+  const toCluster =
+    chroot === null
+      ? `run: unset ${connectVariable}`
+      : `set ${connectVariable} to its addresses, followed by the chroot ${chroot}`;
   return new ZkdError('usage', message, {
-    suggestions: [
-      `To work on "${cluster}", add --${flags[1]} ${cluster}, or run: unset ${connectVariable}`,
-      `To work on "${owner}", add --${flags[1]} ${owner}`,
-    ],
+    suggestions: [`To work on "${cluster}", ${toCluster}`, `To work on "${owner}", run: unset ${clusterVariable}`],
     details: { clusters: [owner, cluster] },
   });
 }

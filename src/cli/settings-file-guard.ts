@@ -20,6 +20,6 @@ async function isSettingsFile(path: string): Promise<boolean> {
   if (!found?.isFile() || path.startsWith('/dev/')) return false;
   const { readSpecFile } = await import('../cluster/index.js');
   const file = await readSpecFile(path).catch(() => undefined);
-  // `{}` is valid as settings, but more likely to be data.
-  return file !== undefined && (file.name !== undefined || Object.keys(file.given).length > 0);
+  // `{}` and a lone `name` are valid as settings, but more likely to be data.
+  return file !== undefined && Object.keys(file.given).length > 0;
 }

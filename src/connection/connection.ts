@@ -36,9 +36,13 @@ export class Connection {
     this.#network = network;
   }
 
+  get credentials(): NonNullable<Access['auth']> {
+    return this.#access.auth ?? [];
+  }
+
   /** Whether the sessions have an identity, which the ACL scheme `auth` stands for. */
   get hasCredentials(): boolean {
-    return (this.#access.auth ?? []).length > 0 || this.#access.tls?.cert !== undefined;
+    return this.credentials.length > 0 || this.#access.tls?.cert !== undefined;
   }
 
   get addresses(): Address[] {

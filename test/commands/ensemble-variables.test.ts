@@ -8,12 +8,15 @@ import { SHARED_VARIABLES } from '../../src/cli/flags/topic-variables.js';
 import { ZkdError } from '../../src/errors.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
+import { interceptEngine } from '../fakes/intercepted-engine.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
 import { runCommand, stepByStep } from '../support/run-command.js';
+import { useQuickTime } from '../support/run/quick-time.js';
 import { signalsFromNow } from '../support/signals.js';
 import { createWorld } from '../support/worlds/ensemble-world.js';
 
 useFakeHostPorts();
+useQuickTime();
 
 const LIVE = '127.0.0.1:2181';
 const STAGING = '127.0.0.1:2281';
@@ -34,7 +37,7 @@ async function createTwoEnsembles() {
 describe('a ZKD_CONNECT of another ensemble than ZKD_CLUSTER', () => {
   const env = { ZKD_CONNECT: LIVE, ZKD_CLUSTER: 'staging' };
 
-  it.each([LIVE, 'localhost:2181', 'zkd-live-1:2181', `${LIVE}/app`, `${STAGING},${LIVE}`])(
+  it.each([LIVE, 'localhost:2181', '0.0.0.0:2181', 'zkd-live-1:2181', `${LIVE}/app`, `${STAGING},${LIVE}`])(
     'stops a change, given as %s',
     async (ZKD_CONNECT) => {
       const { run } = await createTwoEnsembles();
@@ -43,6 +46,12 @@ describe('a ZKD_CONNECT of another ensemble than ZKD_CLUSTER', () => {
       expect(stderr).toContain('ZKD_CONNECT leads to ensemble "live", but ZKD_CLUSTER names "staging"');
     },
   );
+
+  it('suggests nothing that would drop the chroot', async () => {
+    const { run } = await createTwoEnsembles();
+    const { stderr } = await run('znode rm /app', { ...env, ZKD_CONNECT: `${LIVE}/kafka` });
+    expect(stderr).toMatch(/followed by the chroot \/kafka\n.*unset ZKD_CLUSTER\n$/);
+  });
 
   it('stops a copy to the second side', async () => {
     const { run } = await createTwoEnsembles();
@@ -86,6 +95,13 @@ describe('both variables keep working', () => {
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: `Dry run on ${target}: nothing was changed.\n` });
   });
 
+  it('with an engine that never answers', async () => {
+    const world = createWorld();
+    const engine = interceptEngine(world.engine, () => new Promise(() => undefined));
+    const env = { ZKD_CONNECT: LIVE, ZKD_CLUSTER: 'staging' };
+    expect(await runCommand('znode:create', ['/app'], { ...world, engine }, { env })).toMatchObject({ exitCode: 0 });
+  });
+
   it('without an engine', async () => {
     const noEngine = new ZkdError('engine-unavailable', 'No engine');
     const env = { ZKD_CONNECT: LIVE, ZKD_CLUSTER: 'staging' };
@@ -117,7 +133,7 @@ describe('ZKD_FILE', () => {
     },
   );
 
-  it.each(['color: blue', '{}'])('with %s is written, and reported', async (content) => {
+  it.each(['color: blue', '{}', '{"name":"alice"}'])('with %s is written, and reported', async (content) => {
     const { run, znodes } = await createTwoEnsembles();
     const { stderr } = await run('znode set /app', { ZKD_CONNECT: LIVE, ZKD_FILE: await fileWith(content) });
     expect(znodes.text('/app')).toBe(content);

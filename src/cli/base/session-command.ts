@@ -168,7 +168,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   }
 
   /** Opens a session with the ensemble of the second path; undefined if both paths are in the same ensemble. */
-  protected async otherSession(flags: Flags & OtherSideFlagValues): Promise<ZooKeeperSession | undefined> {
+  protected async connectOtherSide(flags: Flags & OtherSideFlagValues): Promise<Connected | undefined> {
     const { 'to-connect': connect, 'to-cluster': cluster, 'to-auth-file': authFile } = flags;
     if (connect === undefined && cluster === undefined) {
       const loose = authFile === undefined ? OTHER_SIDE_FLAGS.find((name) => this.isTyped(name)) : 'to-auth-file';
@@ -177,7 +177,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     }
     const auth = authFile === undefined ? [] : await readCredentials(authFile);
     try {
-      return (await this.#open(flags, { connect, cluster, names: ['to-connect', 'to-cluster'] }, auth)).session;
+      return await this.#open(flags, { connect, cluster, names: ['to-connect', 'to-cluster'] }, auth);
     } catch (error) {
       throw error instanceof ZkdError ? ofOtherSide(error) : error;
     }
@@ -186,14 +186,14 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
   /** Checks that two variables agree about the ensemble. Returns whether the addresses are known to belong to it. */
   async #compareVariables(
     flags: Flags,
-    { servers }: ConnectTarget,
+    { servers, chroot }: ConnectTarget,
     cluster: string,
     { names }: Named,
   ): Promise<boolean> {
     const owners = await this.#ownersOf(flags, servers);
     const other = owners.find(({ name }) => name !== cluster);
     if (!other) return owners.length > 0;
-    const conflict = variableConflict(other.name, cluster, names);
+    const conflict = variableConflict({ owner: other.name, cluster, chroot, flags: names });
     if (this.isChanging) throw conflict;
     this.caution(`${conflict.message}. This command reads "${other.name}"`);
     return false;

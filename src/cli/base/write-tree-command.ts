@@ -6,7 +6,7 @@ import {
   type WriteTreeResult,
 } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { describeParent } from '../render/znode.js';
+import { describeParent, listPaths } from '../render/znode.js';
 import { trackNodes } from '../terminal/node-progress.js';
 import { SessionCommand } from './session-command.js';
 
@@ -22,9 +22,6 @@ export interface WriteTreeCommandResult extends WriteTreeResult {
 }
 
 type Write = (options: Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode'>>) => Promise<WriteTreeResult>;
-
-/** The number of kept znodes that the text names. The JSON document has all. */
-const LISTED = 10;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
   /** Writes the tree without a question, or shows what that would do. */
@@ -51,8 +48,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
   /** Names the extra znodes that are not removed. */
   protected reportKept({ keptEphemerals, keptParents }: WriteTreeResult): void {
     const report = (what: string, paths: readonly string[]): void => {
-      const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
-      if (paths.length > 0) this.talk(`${what}: ${paths.slice(0, LISTED).join(', ')}${more}`);
+      if (paths.length > 0) this.talk(`${what}: ${listPaths(paths)}`);
     };
     report('Ephemeral or unreadable znodes are kept', keptEphemerals);
     report('Their parents are kept', keptParents);

@@ -78,6 +78,14 @@ export function describeParent({ path, acl }: MissingParent): string {
   return `${path}  parent, empty, ACL ${acl.map(formatAclEntry).join(',')}`;
 }
 
+const LISTED_PATHS = 10;
+
+/** Names the first paths, and counts the others. */
+export function listPaths(paths: readonly string[]): string {
+  const more = paths.length > LISTED_PATHS ? `, and ${paths.length - LISTED_PATHS} more` : '';
+  return `${paths.slice(0, LISTED_PATHS).join(', ')}${more}`;
+}
+
 /** Shows the lines from the first difference to the last: the old ones with `-`, then the new ones with `+`. */
 export function renderTextChange(before: string, after: string, style: Style): string[] {
   const oldLines = before.split('\n');

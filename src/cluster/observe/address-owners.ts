@@ -37,4 +37,4 @@ function addressesOf(vantage: Vantage, record: EnsembleRecord, id: number): stri
   return isReachable ? [internal, externalAddress(vantage, record, id)] : [internal];
 }
 
-const normalize = (address: string): string => address.toLowerCase().replace(/^localhost:/, '127.0.0.1:');
+const normalize = (address: string): string => address.toLowerCase().replace(/^(localhost|0\.0\.0\.0):/, '127.0.0.1:');

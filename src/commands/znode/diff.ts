@@ -57,7 +57,7 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
     const { ephemerals } = flags;
     const different: Difference[] = [];
     await this.inSession(flags, async (session, signal) => {
-      const other = (await this.otherSession(flags)) ?? session;
+      const other = (await this.connectOtherSide(flags))?.session ?? session;
       const read = (side: Side, on: ZooKeeperSession) => this.#read(side, on, { ephemerals, signal });
       const [first, second] = [await read(a, session), await read(b, other)];
       for await (const difference of diffTrees(first, second)) {

@@ -4,7 +4,7 @@ import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/wr
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { filesFlags, filesOfEnsemble, momentFlag, namedFiles } from '../../cli/flags/data-origin.js';
 import { pathArgument } from '../../cli/flags/znode.js';
-import { describeParent, renderDifference } from '../../cli/render/znode.js';
+import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
 import { counted } from '../../cli/terminal/node-progress.js';
 import { readSuperCredential } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
@@ -31,7 +31,7 @@ export default class ZnodeRestore extends WriteTreeCommand {
   static override summary = 'Put a tree back as it was before a moment.';
   static override description = `Reads the tree from the ensemble's snapshots and logs, shows how it differs from today's, asks, and writes it with data and ACLs. The ensemble works on. "+" comes back, "~" gets its old value, and "-" is newer and goes, but only with --prune. Missing parents are created without data, with the ACLs that they had.
 
-Only the znodes that were shown are changed. Those that somebody else changes in the meantime are left alone and listed at the end (exit code 9). --prune never removes ephemeral znodes or their parents.
+Only the znodes that were shown are changed. Those that somebody else changes while the question is open are left alone and listed at the end (exit code 9). --prune never removes ephemeral znodes or their parents.
 
 "znode history" shows the moments. A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m. With --backup or the files of another server, --before can be left out, and the target can be any ZooKeeper.
 
@@ -101,9 +101,12 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       this.reportKept(result);
       return { ...result, dryRun: this.isDryRun };
     };
-    // Much can happen while a question waits for its answer.
+    const onDrift = (paths: readonly string[]): void =>
+      this.caution(`these znodes have changed since the question, and are left alone: ${listPaths(paths)}`);
+    // --yes confirms the planned paths, whatever they contain by then: a busy znode could never be restored otherwise.
+    const concurrency = flags.yes ? { ignoresRevisions: true } : { onDrift };
     const apply = (): Promise<WriteTreeCommandResult> =>
-      this.applyWrite(`Restore ${path}`, session, (options) => write({ ...options, reportsDrift: !flags.yes }));
+      this.applyWrite(`Restore ${path}`, session, (options) => write({ ...options, ...concurrency }));
     const result = await this.execute({
       steps,
       questions: count === 0 ? [] : [{ text: `Change ${counted(count)} in "${path}"?` }],

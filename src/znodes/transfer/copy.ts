@@ -1,6 +1,13 @@
 /** Copies a tree to another path or to another ensemble. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { isWholeAcl, OPEN_ACL, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import {
+  digestId,
+  isWholeAcl,
+  OPEN_ACL,
+  type AclEntry,
+  type Stat,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 import { readTree } from './read-tree.js';
@@ -11,6 +18,13 @@ export interface TreeLocation {
   readonly path: string;
 }
 
+interface ParentRules {
+  /** The credentials of the target's session. */
+  readonly credentials: readonly { readonly scheme: string; readonly credential: string }[];
+  /** Called for a parent that is protected in the source, and open in the copy. */
+  readonly onOpenParent: (path: string) => void;
+}
+
 /**
  * Copies data, ACLs, kinds and times to live, but not versions and timestamps. Has the same guarantees as {@link
  * writeTree}. Not atomic: each node is copied in the state it has when it is read.
@@ -18,7 +32,7 @@ export interface TreeLocation {
 export async function copyTree(
   from: TreeLocation,
   to: TreeLocation,
-  options: WriteTreeOptions,
+  options: WriteTreeOptions & Partial<ParentRules>,
 ): Promise<WriteTreeResult> {
   await refuseOverlap(from, to, options.mode === 'mirror');
   if (isReserved(from.path, from.session.chroot))
@@ -27,26 +41,33 @@ export async function copyTree(
   const records = readTree(from.session, from.path, { ephemerals: true, ...(signal && { signal }) });
   const parentAcl = (path: string): Promise<readonly AclEntry[]> | readonly AclEntry[] =>
     options.ignoreAcl !== true && path !== from.path && isWithin(path, from.path)
-      ? readParentAcl(from, path)
+      ? readParentAcl(from, path, options)
       : OPEN_ACL;
   return writeTree(to.session, to.path, records, { ...options, ephemerals, parentAcl });
 }
 
 /**
- * Returns the ACL of a parent of the source, for the parent of the copy that has the same path. Rejects with `denied`
- * if that ACL cannot be used, because the alternative would be to open a protected znode to everybody.
+ * Returns the ACL of a parent of the source, for the parent of the copy that has the same path. If the copy could not
+ * be written below that ACL, this reports it and returns an open one.
  */
-async function readParentAcl({ session }: TreeLocation, path: string): Promise<readonly AclEntry[]> {
+async function readParentAcl(
+  { session }: TreeLocation,
+  path: string,
+  { credentials = [], onOpenParent }: Partial<ParentRules>,
+): Promise<readonly AclEntry[]> {
   const found = await session.getAcl(path).catch((error: unknown) => {
     if (!hasReason(error, 'no-auth')) throw error;
   });
-  const isReadable = found !== undefined && isWholeAcl(found.acl);
-  if (isReadable && found.acl.some(({ permissions }) => permissions.includes('create'))) return found.acl;
-  const why = isReadable ? 'allows no new children' : 'cannot be read completely';
-  throw new ZkdError('denied', `The parent "${path}" is not created: its ACL in the source ${why}`, {
-    suggestions: [`Create "${path}" first, in the ensemble that gets the copy`, '--ignore-acl'],
-    details: { reason: 'no-auth', path },
-  });
+  if (found !== undefined && isWholeAcl(found.acl) && allowsChildren(found.acl, credentials)) return found.acl;
+  onOpenParent?.(path);
+  return OPEN_ACL;
+}
+
+/** Whether the ACL is known to let a session with these credentials create children. */
+function allowsChildren(acl: readonly AclEntry[], credentials: ParentRules['credentials']): boolean {
+  const digests = credentials.filter(({ scheme }) => scheme === 'digest').map(({ credential }) => digestId(credential));
+  const creators = acl.filter(({ permissions }) => permissions.includes('create'));
+  return creators.some(({ scheme, id }) => scheme === 'world' || (scheme === 'digest' && digests.includes(id)));
 }
 
 /**

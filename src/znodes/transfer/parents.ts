@@ -17,7 +17,9 @@ export async function findMissingParents(
   aclOf: ParentAcl,
 ): Promise<MissingParent[]> {
   const missing: MissingParent[] = [];
-  for (let path = parentPath(target); path !== null && path !== '/'; path = parentPath(path)) {
+  for (let path = parentPath(target); path !== null; path = parentPath(path)) {
+    // The root can be missing only if it is a chroot.
+    if (path === '/' && session.chroot === null) break;
     if ((await readStat(session, path)) !== null) break;
     missing.unshift({ path, acl: await aclOf(path) });
   }

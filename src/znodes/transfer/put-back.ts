@@ -1,6 +1,6 @@
 /** Plans how to return a tree to an earlier state, and applies exactly that plan. */
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { revisionOf, type ConcurrentChange, type Revision } from '../tree/revision.js';
+import { revisionOf, type Revision } from '../tree/revision.js';
 import { absolutePath, comparePaths } from '../tree/tree-path.js';
 import { diffTrees, type Difference } from './diff.js';
 import { Extras } from './extras.js';
@@ -28,11 +28,11 @@ export interface PutBack {
 }
 
 interface PutBackOptions extends Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode'> {
-  /** Whether to read the tree again, and also list the differences that the plan does not know. */
-  readonly reportsDrift?: boolean;
+  /** Also writes and removes the planned znodes if they have changed. Ephemeral ones stay in any case. */
+  readonly ignoresRevisions?: boolean;
+  /** If given, the tree is read again, and this gets the other znodes that have changed since the plan was made. */
+  readonly onDrift?: (paths: readonly string[]) => void;
 }
-
-const DRIFT = { missing: 'deleted', extra: 'created', changed: 'changed' } as const;
 
 /** Compares `past` with the current tree. Ephemeral znodes are neither restored nor removed. */
 export async function planPutBack(
@@ -56,22 +56,23 @@ export async function planPutBack(
   const parents = await findMissingParents(session, root, pastAcl);
   const records = past.records.map((one) => (writes.get(absolutePath(root, one.path)) === null ? one : plain(one)));
 
-  const findDrift = async (): Promise<Map<string, ConcurrentChange>> => {
+  const findDrift = async (): Promise<string[]> => {
     const known = new Set(different.map(({ path }) => path));
     // The removal itself reports the new children of its znodes.
     const isReported = ({ path, kind }: Difference): boolean =>
       kind !== 'extra' || (prune && !removals.has(parentPath(path) ?? ''));
     const again = await compare(session, root, past.records, signal);
     const drift = again.different.filter((one) => !known.has(one.path) && isReported(one));
-    return new Map(drift.map(({ path, kind }) => [path, DRIFT[kind]]));
+    return drift.map(({ path }) => path);
   };
   return {
     different,
     changes: different.filter(({ path }) => writes.has(path) || removals.has(path)),
     parents,
-    write: async ({ reportsDrift = false, ...options }) => {
-      const drift = reportsDrift ? await findDrift() : new Map<string, ConcurrentChange>();
-      const plan = { parents, writes, extras, removals, drift };
+    write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
+      const drift = onDrift ? await findDrift() : [];
+      if (drift.length > 0) onDrift?.(drift);
+      const plan = { parents, writes, extras, removals, drift: new Set(drift), checksRevisions: !ignoresRevisions };
       return writeTree(session, root, each(records), { ...options, mode: 'overwrite', plan });
     },
   };

@@ -97,7 +97,8 @@ async function tryOnce(
   options: WriteTreeNodeOptions,
 ): Promise<Tried> {
   const { dryRun, isExpected = false, planned } = options;
-  const mayCreate = !dryRun && path !== '/' && !planned;
+  const isRoot = path === '/' && session.chroot === null;
+  const mayCreate = !dryRun && !isRoot && !planned;
   if (mayCreate && !isExpected && (await isCreated(session, path, wanted))) return 'created';
   const found = await read(session, path);
   if (!found) {

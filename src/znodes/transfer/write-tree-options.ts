@@ -1,6 +1,6 @@
 /** What writing a tree takes and returns. */
 import type { PlannedRemovals } from '../tree/removal-guard.js';
-import type { ConcurrentChange, Revision } from '../tree/revision.js';
+import type { Revision } from '../tree/revision.js';
 import type { Extras, KeptExtras } from './extras.js';
 import type { MissingParent, ParentAcl } from './parents.js';
 import type { NodeAction } from './write-tree-node.js';
@@ -18,8 +18,10 @@ export interface WritePlan {
   readonly writes: ReadonlyMap<string, Revision | null>;
   readonly extras: Extras;
   readonly removals: PlannedRemovals;
-  /** Other nodes, which have changed since the plan was made. They are only reported. */
-  readonly drift: ReadonlyMap<string, ConcurrentChange>;
+  /** Other nodes, which have changed since the plan was made. They are not counted as unchanged. */
+  readonly drift: ReadonlySet<string>;
+  /** Whether nodes are left alone if they no longer have their revisions. */
+  readonly checksRevisions: boolean;
 }
 
 export interface WriteTreeOptions {

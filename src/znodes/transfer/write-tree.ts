@@ -106,8 +106,6 @@ class TreeWriter {
       throw error;
     }
     await this.#prune();
-    for (const [path, change] of this.#options.plan?.drift ?? [])
-      this.#failures.add(path, new StalePlanError(path, change));
   }
 
   finish(): WriteTreeResult {
@@ -289,7 +287,7 @@ class TreeWriter {
         dryRun,
         isExpected,
         mayBeOurs,
-        planned: plan?.writes.get(path),
+        planned: plan?.checksRevisions ? plan.writes.get(path) : undefined,
         signal,
       });
       this.#wasThere = action !== 'created';
@@ -313,7 +311,7 @@ class TreeWriter {
   /** Creates the missing parents of the target. If one fails, nothing is written below it. */
   async #createParents(): Promise<void> {
     const { dryRun = false, plan, parentAcl = () => OPEN_ACL, signal } = this.#options;
-    const options = { overwrite: false, dryRun, planned: plan ? null : undefined, signal };
+    const options = { overwrite: false, dryRun, planned: plan?.checksRevisions ? null : undefined, signal };
     for (const parent of plan?.parents ?? (await findMissingParents(this.#session, this.#target, parentAcl))) {
       const wanted = { data: Buffer.alloc(0), acl: parent.acl, kind: 'persistent', ttlMs: null } as const;
       try {
@@ -332,7 +330,8 @@ class TreeWriter {
   async #prune(): Promise<void> {
     const { dryRun = false, plan, signal } = this.#options;
     const onRemoved = (path: string): void => this.#count(path, 'removed');
+    const planned = plan?.checksRevisions ? plan.removals : undefined;
     if (dryRun) this.#extras.preview(this.#failures).forEach(onRemoved);
-    else await this.#extras.prune(this.#session, this.#failures, { planned: plan?.removals, signal, onRemoved });
+    else await this.#extras.prune(this.#session, this.#failures, { planned, signal, onRemoved });
   }
 }

@@ -158,7 +158,8 @@ it('restores only what was confirmed at the terminal, and reports the rest', { t
     return 'y';
   });
   expect(screen).toContain(`On ensemble "${cluster.name}": Change 3 znodes`);
-  expect(screen).toContain('3 znodes could not be written');
+  expect(screen).toMatch(/are\s+left\s+alone:\s+\/shop\/balance/);
+  expect(screen).toContain('2 znodes could not be written');
   expect(exitCode).toBe(9);
   const read = async (name: string): Promise<string> => String((await session.get(`/shop/${name}`)).data);
   expect(await Promise.all(['url', 'color', 'balance', 'locks/held'].map(read))).toEqual(['x', 'new', 'new', 'x']);

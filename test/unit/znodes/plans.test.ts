@@ -125,8 +125,21 @@ describe('a confirmed restore', () => {
     const { write } = await planPutBack(session, '/app', past, options);
     server.putAll(['/app/new', '/app/extra/new']);
     server.put('/app/a', { data: 'theirs' });
-    expect(await skippedBy(write({ reportsDrift: true }))).toEqual(['/app/a', '/app/extra/new', '/app/new']);
+    const drift: string[] = [];
+    expect(await skippedBy(write({ onDrift: (paths) => drift.push(...paths) }))).toEqual(['/app/extra/new']);
+    expect(drift).toEqual(['/app/a', '/app/new']);
     expect(server.text('/app/a')).toBe('theirs');
+  });
+
+  it('with --yes, restores and removes busy znodes of the plan, but no others and no held lock', async () => {
+    const past = await remember('/app');
+    for (const path of ['/app/a', '/app/extra', '/app/locks']) server.put(path, { data: 'wrong' });
+    const { write } = await planPutBack(session, '/app', past, options);
+    for (const path of ['/app/a', '/app/b', '/app/extra', '/app/new']) server.put(path, { data: 'busy' });
+    await hold('/app/locks/held');
+    expect(await write({ ignoresRevisions: true })).toMatchObject({ changed: 1, removed: 1 });
+    const texts = ['a', 'b', 'extra', 'new', 'locks/held'].map((name) => server.text(`/app/${name}`));
+    expect(texts).toEqual(['/app/a', 'busy', undefined, 'busy', '']);
   });
 
   it('finishes a znode after a lost reply, without taking its own write for a conflict', async () => {
@@ -190,8 +203,8 @@ describe('a copy to another ensemble', () => {
   beforeEach(async () => {
     target = await openFakeSession(new FakeZooKeeper());
   });
-  const copy = (path: string, ignoreAcl = false) =>
-    copyTree({ session, path: '/app/a' }, { session: target, path }, { mode: 'create', ignoreAcl });
+  const copy = (path: string, more = {}) =>
+    copyTree({ session, path: '/app/a' }, { session: target, path }, { mode: 'create', ...more });
 
   it('gives a missing parent the ACL of the same parent in the source', async () => {
     await session.setAcl('/app', NO_ADMIN);
@@ -200,13 +213,33 @@ describe('a copy to another ensemble', () => {
     expect((await target.getAcl('/app/new')).acl).toEqual(OPEN_ACL);
   });
 
-  it.each([`digest:${digestId('a:b')}:cdrwa,world:anyone:r`, 'world:anyone:r'])(
-    'opens a parent with the ACL %s only on request',
-    async (acl) => {
-      await session.setAcl('/app', parseAcl(acl));
-      expect((await failureOf(copy('/app/a'))).code).toBe('denied');
-      expect(await target.exists('/app')).toBeNull();
-      expect(await copy('/app/a', true)).toMatchObject({ parents: [{ path: '/app', acl: OPEN_ACL }] });
-    },
-  );
+  const ADMIN_ONLY = `digest:${digestId('a:b')}:cdrwa,world:anyone:r`;
+  const credentials = [{ scheme: 'digest', credential: 'a:b' }] as const;
+
+  it.each([ADMIN_ONLY, 'world:anyone:r'])('opens and reports a parent whose ACL %s would stop it', async (acl) => {
+    await session.setAcl('/app', parseAcl(acl));
+    const opened: string[] = [];
+    const result = await copy('/app/a', { onOpenParent: (path: string) => opened.push(path) });
+    expect([result, opened]).toMatchObject([{ created: 1, parents: [{ path: '/app', acl: OPEN_ACL }] }, ['/app']]);
+  });
+
+  it('keeps the ACL of a parent below which its credentials may write', async () => {
+    await session.setAcl('/app', parseAcl(ADMIN_ONLY));
+    const options = { servers: [{ host: 'fake', port: 2181 }], auth: credentials };
+    session = await openFakeSession(server, options);
+    target = await openFakeSession(new FakeZooKeeper(), options);
+    expect(await copy('/app/a', { credentials })).toMatchObject({
+      created: 1,
+      parents: [{ acl: parseAcl(ADMIN_ONLY) }],
+    });
+  });
+
+  it('creates a chroot that is missing, as its dry run says', async () => {
+    const second = new FakeZooKeeper();
+    target = await openFakeSession(second, { servers: [{ host: 'fake', port: 2181 }], chroot: '/new' });
+    const preview = await copy('/a', { dryRun: true });
+    expect(preview).toMatchObject({ created: 1, parents: [{ path: '/' }] });
+    expect(await copy('/a')).toEqual(preview);
+    expect(second.text('/new/a')).toBe('/app/a');
+  });
 });
