@@ -5,6 +5,7 @@ import { listRegistrations, servicePath, type Reachable } from '../registry/inde
 import type { ChangePlan } from '../runtime/change.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { lookAfterChecks } from './haproxy/inside.js';
+import { nameRegistry } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
 import { chosen, noSuchBalancer } from './remove.js';
 import { balancedOf } from './servers/servers.js';
@@ -31,10 +32,20 @@ export interface SyncedBalancer {
 
 /** Finds the balancers of this engine that follow the registry, limited to `names` unless that is empty. */
 export async function findFollowers(engine: Engine, { registryId, names }: Selection): Promise<Balancer[]> {
-  const own = (await findBalancers(engine)).filter(({ creation }) => creation.registry.id === registryId);
+  const all = await findBalancers(engine);
+  const own = all.filter(({ creation }) => creation.registry.id === registryId);
   if (names.length === 0) return own;
-  for (const name of names) if (chosen(own, [name]).length === 0) throw await noSuchBalancer(engine, name);
-  return chosen(own, names);
+  const missing = names.find((name) => chosen(own, [name]).length === 0);
+  if (missing === undefined) return chosen(own, names);
+  const [other] = chosen(all, [missing]);
+  throw other ? followsOtherRegistry(other) : await noSuchBalancer(engine, missing);
+}
+
+function followsOtherRegistry({ name, creation }: Balancer): ZkdError {
+  return new ZkdError('not-found', `Balancer "${name}" follows another registry: ${nameRegistry(creation.registry)}`, {
+    suggestions: ['Select that one with --cluster or --connect'],
+    details: { balancer: name },
+  });
 }
 
 /** Plans the update of these balancers. */

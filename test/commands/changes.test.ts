@@ -21,7 +21,6 @@ const READING = [
 
 /** They add, start or stop something, or run the user's own command. The arguments only have to parse. */
 const WITHOUT_DRY_RUN: Readonly<Record<string, string>> = {
-  'cluster:drill': '--scenario kill-leader',
   'cluster:exec': '--member 9 -- true',
   'cluster:fault': 'kill 9',
   'cluster:heal': 'other',
@@ -41,8 +40,8 @@ interface Scenario {
   /** Arguments that it rejects after they were parsed. */
   readonly rejected?: string;
   readonly asks?: true;
-  /** No agent runs here, so the command fails after its first changes, and prints no summary. */
-  readonly needsAgent?: true;
+  /** No agent and no client runs here, so the command fails after its first changes. */
+  readonly fails?: true;
   readonly env?: Readonly<Record<string, string>>;
   prepare?(world: ChangeWorld): Promise<unknown>;
 }
@@ -66,6 +65,12 @@ async function withUser(world: ChangeWorld) {
 const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
   'cluster:backup': { line: '~/zk.tar.gz --no-verify', rejected: '~/zk.tar.gz --cluster other' },
   'cluster:down': { line: '--volumes --force', rejected: '--volumes', prepare: withContainer },
+  'cluster:drill': {
+    line: '--scenario expire --junit ~/keys.yaml',
+    rejected: '--scenario kill-all',
+    asks: true,
+    fails: true,
+  },
   'cluster:logs': { line: '--export ~/logs', rejected: '--export ~/data' },
   'cluster:rescue': {
     line: '',
@@ -118,7 +123,7 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
     line: 'web --image web:2 --timeout 100ms',
     rejected: 'web --image web:3 --pull never',
     prepare: withService,
-    needsAgent: true,
+    fails: true,
   },
   'containers:run': { line: `${WEB} web:1`, rejected: `${WEB} --pull never web:3` },
   'containers:undrain': {
@@ -197,7 +202,7 @@ it('every command of the manifest is listed as what it declares', () => {
   expect(idsWhere((one) => !one.changes && hasDryRun(one))).toEqual([]);
 });
 
-describe.each(Object.entries(WITH_DRY_RUN))('%s', (id, { line, rejected, asks, needsAgent, env }) => {
+describe.each(Object.entries(WITH_DRY_RUN))('%s', (id, { line, rejected, asks, fails, env }) => {
   it('changes nothing with ZKD_DRY_RUN, and names the target with and without it', async () => {
     const world = await worldFor(id);
     const dryEnv = { ...env, ZKD_DRY_RUN: 'true' };
@@ -213,7 +218,7 @@ describe.each(Object.entries(WITH_DRY_RUN))('%s', (id, { line, rejected, asks, n
 
     const real = await world.run(id, line, { ...(env && { env }), tty: true, answer: () => true });
     expect(real.mutations, real.stderr).not.toEqual([]);
-    if (needsAgent) return;
+    if (fails) return;
     expect(real.exitCode, real.stderr).toBe(0);
     expect(real.stdout + real.stderr).toMatch(TARGET);
   });
@@ -252,15 +257,9 @@ async function expectRejection(id: string, line: string): Promise<void> {
   expect(mutations).toEqual([]);
 }
 
-it('cluster:drill names the target in its question, and changes nothing after a "no"', async () => {
-  const world = await createChangeWorld();
-  const answer = (question: string) => !TARGET.test(question);
-  expect(await world.run('cluster:drill', '', { tty: true, answer })).toMatchObject({ exitCode: 12, mutations: [] });
-});
-
 describe('if ZKD_CONNECT and ZKD_CLUSTER lead to different ensembles', () => {
   const readsBoth = idsWhere(({ changes, flags }) => Boolean(changes) && flags['connect']?.env !== undefined);
-  /** These take the ensemble from ZKD_CLUSTER, because they need its network. */
+  /** Without it, they take the ensemble from ZKD_CLUSTER, because they need its network. */
   const network = '--network zkd-zk';
   const lines: Readonly<Record<string, string>> = {
     'containers:run': `${WEB} ${network} web:1`,
@@ -272,6 +271,17 @@ describe('if ZKD_CONNECT and ZKD_CLUSTER lead to different ensembles', () => {
     ui: '--write',
   };
 
+  it.each([
+    ['containers:run', `${WEB} web:1`],
+    ['lb:up', 'web'],
+  ])('%s without --network uses ZKD_CLUSTER, and warns', async (id, line) => {
+    const world = await worldFor(id);
+    await world.up({ name: 'staging', given: { size: 1, clientPort: 2281 } });
+    const { stdout, stderr } = await world.run(id, `${line} --dry-run`, { env: { ZKD_CONNECT: '127.0.0.1:2281' } });
+    expect(stdout).toContain('ensemble "zk"');
+    expect(stderr).toContain('ZKD_CONNECT, which leads to "staging"');
+  });
+
   it.each(readsBoth)('%s refuses', async (id) => {
     const world = await worldFor(id);
     const scenario = WITH_DRY_RUN[id];
@@ -281,4 +291,11 @@ describe('if ZKD_CONNECT and ZKD_CLUSTER lead to different ensembles', () => {
     expect({ exitCode, mutations }).toEqual({ exitCode: 2, mutations: [] });
     expect(stderr).toContain('ZKD_CONNECT leads to ensemble "zk"');
   });
+});
+
+it('lb:sync names the ensemble of a balancer that follows another one', async () => {
+  const world = await worldFor('lb:rm');
+  world.znodes.remove('/zkd/registry');
+  const { exitCode, stderr } = await world.run('lb:sync', 'web');
+  expect([exitCode, stderr]).toEqual([3, expect.stringContaining('follows another registry: ensemble "zk"')]);
 });

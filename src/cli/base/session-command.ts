@@ -277,9 +277,18 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
    * For commands that need the network of an ensemble. `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER, but only
    * ZKD_CLUSTER identifies the network.
    */
-  protected onNetwork<Values extends Flags & { readonly network?: string | undefined }>(flags: Values): Values {
-    const isClusterMeant = flags.cluster !== undefined && flags.network === undefined && !this.isTyped('connect');
-    return isClusterMeant ? { ...flags, connect: undefined } : flags;
+  protected async onNetwork<Values extends Flags & { readonly network?: string | undefined }>(
+    flags: Values,
+  ): Promise<Values> {
+    const { cluster, connect, network } = flags;
+    if (cluster === undefined || network !== undefined || this.isTyped('connect')) return flags;
+    const owners = connect && !this.isTyped('cluster') ? await this.#ownersOf(flags, connect.servers) : [];
+    const other = owners.find(({ name }) => name !== cluster);
+    if (other)
+      this.caution(
+        `this command uses ZKD_CLUSTER, which names "${cluster}", but most others use ZKD_CONNECT, which leads to "${other.name}"`,
+      );
+    return { ...flags, connect: undefined };
   }
 
   /** The same as {@link clusterMeant}, but also after `cluster env`, whose connection string is the ensemble's. */

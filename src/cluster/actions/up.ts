@@ -1,9 +1,10 @@
 /** `up` and `run`: observe the ensemble, plan the changes, have them confirmed, apply them, and wait. */
 import { isDeepStrictEqual } from 'node:util';
-import { hasReason } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { executeChange } from '../../runtime/change.js';
 import type { Question } from '../../runtime/consent.js';
 import { warnOnce } from '../../runtime/step-observer.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { anotherIsChanging } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
 import { setAsideUnfit } from '../apply/unfit-data.js';
@@ -76,8 +77,8 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
   };
   const apply = async (): Promise<Outcome> => {
     const begun = withConfirmed(context, consequencesOf(plan));
-    const mayBeStale = prepared.length > 0 && questions.length > 0 && !request.yes;
-    const current = mayBeStale ? await observeAfterPrompt(preparation, request, context) : observed;
+    const mayBeStale = questions.length > 0 && !request.yes;
+    const current = mayBeStale ? await observeAfterPrompt(observed, preparation, request, context) : observed;
     await context.beforeChange?.();
     if (request.mode === 'up') await endNetworkFault(current, context);
     if (prepared.length === 0) return applyStages(plan, request, observed, begun);
@@ -132,16 +133,27 @@ function questionsOf(
   });
 }
 
-/** Checks the preparation again after a prompt, which may have been open for long. If it differs, `up` starts again. */
+/**
+ * Observes again after a prompt, which may have been open for long. If the settings or the preparation differ, `up`
+ * starts again, and so asks again. The answer does not count for another ensemble of the same name.
+ */
 async function observeAfterPrompt(
+  before: ObservedEnsemble,
   shown: Preparation,
   request: UpRequest,
   context: UpContext,
 ): Promise<ObservedEnsemble> {
   const observed = await observeEnsemble(request, context);
+  if (observed.record?.ensemble !== before.record?.ensemble) throw otherEnsemble(request.name);
+  if (observed.record?.revision !== before.record?.revision) throw anotherIsChanging(request.name);
   const current = await planPreparation(request, observed, context);
   if (!isDeepStrictEqual(current, shown)) throw anotherIsChanging(request.name);
   return observed;
+}
+
+function otherEnsemble(name: string): ZkdError {
+  const message = `Ensemble "${name}" was created or removed while the question was open, so nothing was changed`;
+  return new ZkdError('conflict', message, { suggestions: [cmd`zkd cluster ls`], details: { cluster: name } });
 }
 
 /** Plans the other stages again from the real state. Asks only about consequences that were not confirmed. */

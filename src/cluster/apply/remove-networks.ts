@@ -1,7 +1,7 @@
 /** Removes the networks of an ensemble, and finds other containers that use them. */
 import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
-import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 
@@ -40,11 +40,11 @@ export async function foreignOnNetwork(
   const projects = new Set(composed.map(({ labels }) => labels[COMPOSE_PROJECT] ?? ''));
   const others = names.filter((other) => !composed.some((container) => container.name === other));
   // Compose cannot start a stopped container again once its network has been removed.
-  const suggestions = Array.from(projects, (project) => cmd`docker compose -p ${project} down`);
+  const suggestions: Suggestion[] = Array.from(projects, (project) => cmd`docker compose -p ${project} down`);
   if (others.length > 0) suggestions.push(cmd`docker stop ${others}`);
   if (projects.size > 0)
     suggestions.push(advice`To stop the ensemble and keep its network: ${cmd`zkd cluster stop ${name}`}`);
-  suggestions.push(advice`To disconnect the containers, which keep running: ${cmd`zkd cluster down ${name} --force`}`);
+  suggestions.push('To disconnect the containers, which keep running, add --force');
   return new ZkdError('refused', `Other containers use the network of ensemble "${name}": ${names.join(', ')}`, {
     suggestions,
     details: { containers: names, override: '--force' },

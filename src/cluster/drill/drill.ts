@@ -33,6 +33,7 @@ export interface DrillResult {
   /** No scenario has failed, and one at least was run. */
   readonly passed: boolean;
   readonly scenarios: readonly ScenarioResult[];
+  readonly dryRun: boolean;
   readonly tookMs: number;
 }
 
@@ -55,7 +56,7 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
   };
   return {
     questions: [question],
-    preview: () => ({ cluster: name, passed: false, scenarios: [], tookMs: 0 }),
+    preview: () => ({ cluster: name, passed: false, scenarios: [], dryRun: true, tookMs: 0 }),
     apply: () => drill(request, context),
   };
 }
@@ -69,6 +70,7 @@ async function drill(request: DrillRequest, context: DrillContext): Promise<Dril
     cluster: name,
     passed: has('passed') && !has('failed'),
     scenarios,
+    dryRun: false,
     tookMs: Math.round(performance.now() - startedAt),
   };
 }

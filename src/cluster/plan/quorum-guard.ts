@@ -32,13 +32,12 @@ export function findQuorumLoss({ name, members, away, command }: QuorumRisk): Zk
   const needed = quorumOf(voters.length);
   if (serving.length < needed || left.length >= needed || !serving.some((id) => away.includes(id))) return undefined;
   const ids = [...new Set(away)];
-  const flags = ids.flatMap((id) => ['--member', id]);
   return new ZkdError(
     'refused',
     `${DOING[command]} member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} would take the quorum of ensemble "${name}" away: ` +
       `${serving.length} of ${voters.length} voting members serve, ${left.length} would be left in sync, ${needed} are needed`,
     {
-      suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster ${command} ${name} ${flags} --force`],
+      suggestions: [cmd`zkd cluster status ${name}`, 'The same command with --force'],
       details: { cluster: name, members: ids, serving, needed, override: '--force' },
     },
   );

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { yesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { repeated } from '../../cli/flags/repeated.js';
 import { durationFlag, timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
@@ -58,6 +58,7 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
     }),
     junit: string({ env: 'ZKD_JUNIT', helpValue: 'FILE', summary: 'Write a report as JUnit XML.' }),
     ...timeoutFlag({ default: '2m' }),
+    ...dryRunFlag,
     ...yesFlag,
     ...verboseFlag,
   };
@@ -77,6 +78,11 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
     const context = { ...(await this.acting(flags)), openSession: this.context.openSession };
     const plan = await planDrill({ name, scenarios, tested, ...limits }, context);
     const result = await this.execute({ ...plan, apply: () => this.#withReport(junit, () => plan.apply()) });
+    if (result.dryRun) {
+      this.summarize(`Would run: ${scenarios.map((scenario) => scenario.name).join(', ')}`);
+      if (junit !== undefined) this.print(`${junit}: would be written`);
+      return result;
+    }
     if (!result.passed) this.endWith('negative');
     this.next(cmd`zkd cluster trace ${name}`);
     return result;

@@ -162,7 +162,7 @@ With --connect, you have to give --network, too.`;
 
   async run(): Promise<ContainersRunResult | ContainersRunDryRun> {
     const { args, flags: given } = await this.parse(ContainersRun);
-    const flags = this.onNetwork(given);
+    const flags = await this.onNetwork(given);
     const wanted = await this.#wanted(args.image, flags);
     checkRun(wanted);
     // A reserved name would otherwise be rejected only by the wait, after the containers have started.

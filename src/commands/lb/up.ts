@@ -116,7 +116,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
 
   async run(): Promise<LbUpResult | LbUpDryRun> {
     const { args, flags: given } = await this.parse(LbUp);
-    const flags = this.onNetwork(given);
+    const flags = await this.onNetwork(given);
     const startedAt = performance.now();
     const signal = this.interruption();
     const { publish, slots, image, name, pull } = flags;

@@ -52,9 +52,7 @@ describe('cluster stop', () => {
     });
     expect(await running()).toBe(3);
     const { stderr } = await runCommand('cluster:stop', argv, world);
-    expect(stderr).toContain(
-      'Try:   zkd cluster status zk\n       zkd cluster stop zk --member 1 --member 2 --force\n',
-    );
+    expect(stderr).toContain('Try:   zkd cluster status zk\n       The same command with --force\n');
     expect((await runCommand('cluster:stop', [...argv, '--force'], world)).exitCode).toBe(0);
     expect(await running()).toBe(1);
   });

@@ -119,7 +119,7 @@ describe('an engine that cannot be reached', () => {
     expect(error.message).toBe(
       `Cannot reach the container engine at unix://${folder}/no-such.sock (--docker-host) to get its version: there is no such socket`,
     );
-    expect(error.suggestions).toContain('docker context ls');
+    expect(error.suggestions).toContainEqual('docker context ls');
     expect(error.cause).toMatchObject({ code: 'ENOENT' });
   });
 

@@ -115,6 +115,38 @@ it('up stops if the state after its first stage needs more than was confirmed', 
   expect(world.engine.container('zkd-zk-1').id).toBe(id);
 });
 
+describe('a confirmation of up', () => {
+  it.each([
+    ['removed', false],
+    ['created again', true],
+  ])('does not count for an ensemble that was %s during the prompt', async (_, isCreated) => {
+    const world = await createEnsemble(2);
+    const confirm = async (): Promise<boolean> => {
+      await world.down({ volumes: true });
+      if (isCreated) await world.up({ given: { size: 2 } });
+      world.changes.length = 0;
+      return true;
+    };
+    expect(await failureOf(world.up({ given: { size: 1, ...HEAP } }, undefined, confirm))).toMatchObject({
+      code: 'conflict',
+    });
+    expect(world.changes).toEqual([]);
+  });
+
+  it('is asked for again, as for a new change, if the size was changed during the prompt', async () => {
+    const world = await createEnsemble();
+    const questions: string[] = [];
+    const confirm = async (question: string): Promise<boolean> => {
+      questions.push(question);
+      if (questions.length === 1) await world.up({ given: { size: 4 } });
+      return questions.length === 1;
+    };
+    const failure = await failureOf(world.up({ given: { size: 2 } }, undefined, confirm));
+    expect(questions[1]).toMatch(/^This change of ensemble "zk" means that members 3, 4 leave it/);
+    expect(failure.message).toBe('Ensemble "zk" was not changed');
+  });
+});
+
 it('a rebuild stops no member if the quorum came to depend on it during the prompt', async () => {
   const world = await createEnsemble();
   const confirm = async (): Promise<boolean> => {

@@ -43,7 +43,7 @@ describe('taking members away', () => {
     const loss = lossOf(ensemble('serving', 'serving', 'serving'), 3, 1);
     expect(loss).toMatchObject({
       code: 'refused',
-      suggestions: ['zkd cluster status zk', 'zkd cluster stop zk --member 3 --member 1 --force'],
+      suggestions: ['zkd cluster status zk', 'The same command with --force'],
       details: { cluster: 'zk', members: [3, 1], serving: [1, 2, 3], needed: 2, override: '--force' },
     });
     expect(loss?.message).toBe(
