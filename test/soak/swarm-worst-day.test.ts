@@ -36,7 +36,7 @@ describe.each([
     const last = worstDay.slice(block, block + 1);
     const command = last[0]?.commands.trim() ?? '';
     await succeed(
-      `${command} 2>said & until grep -q 'joins the ensemble' said; do kill -0 $! || { cat said; exit 1; }; sleep 0.1; done; kill -9 $!`,
+      `${command} --verbose 2>said & until grep -q 'joins the ensemble' said; do kill -0 $! || { cat said; exit 1; }; sleep 0.1; done; kill -9 $!`,
     );
     await typeManual(hosts, last);
     expect(await succeed('zkd cluster status; zkd cluster env', 'host5')).toMatch(
