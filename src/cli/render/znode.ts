@@ -75,7 +75,11 @@ export function renderDifference({ path, kind, fields }: Difference, style: Styl
 }
 
 export function describeParent({ path, acl }: MissingParent): string {
-  return `${path}  parent, empty, ACL ${acl.map(formatAclEntry).join(',')}`;
+  // This line ends up in logs, and a password can be guessed from its digest.
+  const shown = acl.map((entry) =>
+    entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':...') } : entry,
+  );
+  return `${path}  parent, empty, ACL ${shown.map(formatAclEntry).join(',')}`;
 }
 
 const LISTED_PATHS = 10;

@@ -5,6 +5,7 @@ import type { OutputFormat } from '../../../src/cli/flags/output.js';
 import type { Cluster, ClusterSummary, Member } from '../../../src/cluster/index.js';
 import { clusterList, memberList, renderStatus, renderUp } from '../../../src/cli/render/cluster.js';
 import { listParts, renderTable, type ListView } from '../../../src/cli/render/list.js';
+import { describeParent } from '../../../src/cli/render/znode.js';
 import { asLine, loadStyle, PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
 
 const SUMMARIES: ClusterSummary[] = [
@@ -195,4 +196,9 @@ it('says of an ensemble that came up where it is, and of one that was up that no
   expect(renderUp({ cluster: { ...CLUSTER, leader: null }, changed: false, outages: [] }, PLAIN_STYLE)[0]).toContain(
     'already up to date',
   );
+});
+
+it('a created parent is shown with its users, but without the digests of their passwords', () => {
+  const acl = [{ scheme: 'digest', id: 'alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=', permissions: ['read'] }] as const;
+  expect(describeParent({ path: '/app', acl })).toBe('/app  parent, empty, ACL digest:alice:...:r');
 });
