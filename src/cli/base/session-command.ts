@@ -1,6 +1,6 @@
 /**
- * The base class of commands that talk to ZooKeeper. It selects the ensemble, and opens a session that is always closed
- * at the end. With only a connection string it opens no container engine, and does not load the modules for it.
+ * The base class of commands that talk to ZooKeeper. It opens a session that is always closed at the end. With only
+ * a connection string it opens no container engine, and does not load the modules for it.
  */
 import {
   Connection,
@@ -12,13 +12,11 @@ import {
   type Credentials,
   type InsightOptions,
 } from '../../connection/index.js';
-import type { AddressOwner } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { Inquiry } from '../../sessions/index.js';
 import {
-  formatServer,
   requiresTls,
   sharesServer,
   withManagedFipsAdvice,
@@ -26,41 +24,16 @@ import {
   type TlsOptions,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
-import { ambiguousEphemeral, findOwners, variableConflict } from '../ensemble-variables.js';
+import { ambiguousEphemeral } from '../ensemble-variables.js';
 import { OTHER_SIDE_FLAGS } from '../flags/target.js';
-import { ZkdCommand } from './base-command.js';
-import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
-import {
-  adminUrlsOf,
-  ofOtherSide,
-  sessionFlags,
-  type OtherSideFlagValues,
-  type SessionFlagValues,
-} from '../flags/session.js';
+import type { EngineFlagValues } from '../flags/engine.js';
+import { adminUrlsOf, ofOtherSide, type OtherSideFlagValues } from '../flags/session.js';
 import { hasTls, readTls } from '../flags/tls.js';
-import { askChoice } from '../terminal/prompt.js';
+import { firstSide, SelectingCommand, type Flags, type Named } from './selecting-command.js';
 
-type Flags = SessionFlagValues & EngineFlagValues & { readonly 'read-only'?: boolean };
-
-interface Named {
-  readonly connect: ConnectTarget | undefined;
-  readonly cluster: string | undefined;
-  /** Names of the two flags, without dashes. */
-  readonly names: readonly [connect: string, cluster: string];
-}
-
-const firstSide = ({ connect, cluster }: Flags): Named => ({ connect, cluster, names: ['connect', 'cluster'] });
-
-export abstract class SessionCommand<Result extends object> extends ZkdCommand<Result> {
-  static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
-
+export abstract class SessionCommand<Result extends object> extends SelectingCommand<Result> {
   protected readonly sessions = new OpenSessions();
   #isEngineAway = false;
-  #hasOtherSide = false;
-  /** The results of {@link #compareVariables}, by the flag of the connection string. */
-  readonly #comparisons = new Map<string, Promise<boolean>>();
-  /** Names of the selected ensembles, by the flag that selects them. */
-  readonly #chosen = new Map<string, string>();
   /**
    * Leaves sessions and their ephemeral nodes to expire at the servers, and ends the process together with the command.
    */
@@ -183,37 +156,11 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     }
   }
 
-  /** Checks that two variables agree about the ensemble. Returns whether the addresses are known to belong to it. */
-  async #compareVariables(
-    flags: Flags,
-    { servers, chroot }: ConnectTarget,
-    cluster: string,
-    { names }: Named,
-  ): Promise<boolean> {
-    const owners = await this.#ownersOf(flags, servers);
-    const other = owners.find(({ name }) => name !== cluster);
-    if (!other) return owners.length > 0;
-    const conflict = variableConflict({ owner: other.name, cluster, chroot, flags: names });
-    if (this.isChanging) throw conflict;
-    this.caution(`${conflict.message}. This command reads "${other.name}"`);
-    return false;
-  }
-
-  #ownersOf(flags: Flags, servers: ConnectTarget['servers']): Promise<AddressOwner[]> {
-    return findOwners(servers, engineChoice(flags, this.argv), this.context);
-  }
-
   /** On an ephemeral ensemble, ZKD_EPHEMERAL was most likely set for `cluster up`. */
   async #rejectEnsembleVariable(flags: Flags): Promise<void> {
     const { servers } = await this.connection(flags);
-    const ephemeral = (await this.#ownersOf(flags, servers)).find(({ isEphemeral }) => isEphemeral);
+    const ephemeral = (await this.ownersOf(flags, servers)).find(({ isEphemeral }) => isEphemeral);
     if (ephemeral) throw ambiguousEphemeral(ephemeral.name);
-  }
-
-  /** A command between two ensembles changes the second one. */
-  #nameSide({ names }: Named, name: string): void {
-    this.#hasOtherSide ||= names[0] === 'to-connect';
-    if (names[0] === 'to-connect' || !this.#hasOtherSide) this.nameTarget(name);
   }
 
   /** Finds the servers again each time: an ensemble may have got other members or ports. */
@@ -240,7 +187,7 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
     } catch (error) {
       // The ensemble may have been converted since the variables were set.
       if (!needsTls && named.cluster !== undefined && requiresTls(error)) return this.#open(flags, named, auth, true);
-      const cluster = this.#chosen.get(named.names[1]);
+      const cluster = this.chosenCluster(named);
       throw cluster === undefined ? error : withManagedFipsAdvice(error, cluster);
     }
   }
@@ -256,14 +203,9 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       (await import('../../cluster/index.js')).readAccess(await this.engine(flags), name, () =>
         this.#readTls(flags, named),
       );
-    const name = await this.#clusterOf(flags, named);
-    if (name !== undefined) {
-      this.#nameSide(named, `ensemble "${name}"`);
-      return accessOf(name);
-    }
+    const name = await this.selectTarget(flags, named);
+    if (name !== undefined) return accessOf(name);
     const { servers, chroot } = named.connect as ConnectTarget;
-    const isOwn = chroot === null && (await this.#comparisons.get(named.names[0])) === true;
-    this.#nameSide(named, isOwn ? `ensemble "${named.cluster}"` : `${servers.map(formatServer).join()}${chroot ?? ''}`);
     let tls = await this.#readTls(flags, named);
     // `cluster env` sets both variables. The ensemble's keys are only for its own addresses.
     if (!tls && named.cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === named.cluster)) {
@@ -271,77 +213,6 @@ export abstract class SessionCommand<Result extends object> extends ZkdCommand<R
       if (own && sharesServer(own.servers, servers)) tls = own.tls;
     }
     return { servers, ...(chroot !== null && { chroot }), ...(tls && { tls }) };
-  }
-
-  /**
-   * For commands that need the network of an ensemble. `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER, but only
-   * ZKD_CLUSTER identifies the network.
-   */
-  protected async onNetwork<Values extends Flags & { readonly network?: string | undefined }>(
-    flags: Values,
-  ): Promise<Values> {
-    const { cluster, connect, network } = flags;
-    if (cluster === undefined || network !== undefined || this.isTyped('connect')) return flags;
-    const owners = connect && !this.isTyped('cluster') ? await this.#ownersOf(flags, connect.servers) : [];
-    const other = owners.find(({ name }) => name !== cluster);
-    if (other)
-      this.caution(
-        `this command uses ZKD_CLUSTER, which names "${cluster}", but most others use ZKD_CONNECT, which leads to "${other.name}"`,
-      );
-    return { ...flags, connect: undefined };
-  }
-
-  /** The same as {@link clusterMeant}, but also after `cluster env`, whose connection string is the ensemble's. */
-  protected async ownCluster(flags: Flags): Promise<string | undefined> {
-    const { cluster, connect } = flags;
-    const meant = await this.clusterMeant(flags);
-    if (meant !== undefined || cluster === undefined || connect?.chroot !== null) return meant;
-    const { readAccess } = await import('../../cluster/index.js');
-    const own = await this.engine(flags)
-      .then((engine) => readAccess(engine, cluster))
-      .catch(() => undefined);
-    return own && sharesServer(own.servers, connect.servers) ? cluster : undefined;
-  }
-
-  /** The name of the ensemble that the flags select, or undefined if they give a connection string. */
-  protected async clusterMeant(flags: Flags): Promise<string | undefined> {
-    return this.#clusterOf(flags, firstSide(flags));
-  }
-
-  /**
-   * A flag overrides a variable. If both variables are set, the connection string wins, because it also works without
-   * an engine: then this returns undefined.
-   */
-  async #clusterOf(flags: Flags, named: Named): Promise<string | undefined> {
-    const { connect, cluster, names } = named;
-    const [isConnectTyped, isClusterTyped] = [this.isTyped(names[0]), this.isTyped(names[1])];
-    if (isConnectTyped && isClusterTyped) {
-      throw new ZkdError('usage', `Two ensembles are named: give --${names[0]} or --${names[1]}, not both`);
-    }
-    if (connect !== undefined && !isClusterTyped) {
-      if (cluster !== undefined && !isConnectTyped && !this.#comparisons.has(names[0]))
-        this.#comparisons.set(names[0], this.#compareVariables(flags, connect, cluster, named));
-      await this.#comparisons.get(names[0]);
-      return undefined;
-    }
-    const { selectCluster } = await import('../../cluster/index.js');
-    // Remember the answer, so that the user is not asked again when the session is reopened.
-    const name =
-      this.#chosen.get(names[1]) ??
-      (await selectCluster(() => this.engine(flags), {
-        argument: undefined,
-        flag: cluster,
-        isFlagTyped: isClusterTyped,
-        ask: this.terminal.interactive ? (all) => askChoice('Which ensemble?', all) : undefined,
-        mustBeSaid: false,
-      }).catch((error: unknown) => {
-        if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
-        // None was named and none was found: it may run elsewhere.
-        throw error.suggesting([...error.suggestions, `--${names[0]} HOST:PORT`]);
-      }));
-    this.#chosen.set(names[1], name);
-    this.implyTarget(names[1], name);
-    return name;
   }
 
   override async finally(): Promise<void> {

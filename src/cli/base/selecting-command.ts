@@ -1,0 +1,148 @@
+/**
+ * Selects the ensemble of a command that talks to ZooKeeper: by flags, by variables, or as the only one. It also names
+ * that target, and checks that the variables agree.
+ */
+import type { AddressOwner } from '../../cluster/index.js';
+import { ZkdError } from '../../errors.js';
+import { formatServer, sharesServer, type ConnectTarget } from '../../zookeeper/index.js';
+import { findOwners, variableConflict } from '../ensemble-variables.js';
+import { ZkdCommand } from './base-command.js';
+import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
+import { sessionFlags, type SessionFlagValues } from '../flags/session.js';
+import { askChoice } from '../terminal/prompt.js';
+
+export type Flags = SessionFlagValues & EngineFlagValues & { readonly 'read-only'?: boolean };
+
+export interface Named {
+  readonly connect: ConnectTarget | undefined;
+  readonly cluster: string | undefined;
+  /** Names of the two flags, without dashes. */
+  readonly names: readonly [connect: string, cluster: string];
+}
+
+export const firstSide = ({ connect, cluster }: Flags): Named => ({ connect, cluster, names: ['connect', 'cluster'] });
+
+export abstract class SelectingCommand<Result extends object> extends ZkdCommand<Result> {
+  static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
+
+  #hasOtherSide = false;
+  /** The results of {@link #compareVariables}, by the flag of the connection string. */
+  readonly #comparisons = new Map<string, Promise<boolean>>();
+  /** Names of the selected ensembles, by the flag that selects them. */
+  readonly #chosen = new Map<string, string>();
+
+  /** Selects and names one side. Returns the name of its ensemble, or undefined for a connection string. */
+  protected async selectTarget(flags: Flags, named: Named): Promise<string | undefined> {
+    const name = await this.#clusterOf(flags, named);
+    this.#nameSide(named, name === undefined ? await this.#describeServers(named) : `ensemble "${name}"`);
+    return name;
+  }
+
+  /** Returns the ensemble that was selected for one side by its name. */
+  protected chosenCluster({ names }: Named): string | undefined {
+    return this.#chosen.get(names[1]);
+  }
+
+  async #describeServers({ connect, cluster, names }: Named): Promise<string> {
+    const { servers, chroot } = connect as ConnectTarget;
+    const isOwn = chroot === null && (await this.#comparisons.get(names[0])) === true;
+    return isOwn ? `ensemble "${cluster}"` : `${servers.map(formatServer).join()}${chroot ?? ''}`;
+  }
+
+  /** A command between two ensembles changes the second one. */
+  #nameSide({ names }: Named, name: string): void {
+    this.#hasOtherSide ||= names[0] === 'to-connect';
+    if (names[0] === 'to-connect' || !this.#hasOtherSide) this.nameTarget(name);
+  }
+
+  /** Checks that two variables agree about the ensemble. Returns whether the addresses are known to belong to it. */
+  async #compareVariables(
+    flags: Flags,
+    { servers, chroot }: ConnectTarget,
+    cluster: string,
+    { names }: Named,
+  ): Promise<boolean> {
+    const owners = await this.ownersOf(flags, servers);
+    const other = owners.find(({ name }) => name !== cluster);
+    if (!other) return owners.length > 0;
+    const conflict = variableConflict({ owner: other.name, cluster, chroot, flags: names });
+    if (this.isChanging) throw conflict;
+    this.caution(`${conflict.message}. This command reads "${other.name}"`);
+    return false;
+  }
+
+  protected ownersOf(flags: Flags, servers: ConnectTarget['servers']): Promise<AddressOwner[]> {
+    return findOwners(servers, engineChoice(flags, this.argv), this.context);
+  }
+
+  /**
+   * For commands that need the network of an ensemble. `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER, but only
+   * ZKD_CLUSTER identifies the network.
+   */
+  protected async onNetwork<Values extends Flags & { readonly network?: string | undefined }>(
+    flags: Values,
+  ): Promise<Values> {
+    const { cluster, connect, network } = flags;
+    if (cluster === undefined || network !== undefined || this.isTyped('connect')) return flags;
+    const owners = connect && !this.isTyped('cluster') ? await this.ownersOf(flags, connect.servers) : [];
+    const other = owners.find(({ name }) => name !== cluster);
+    if (other)
+      this.caution(
+        `this command uses ZKD_CLUSTER, which names "${cluster}", but most others use ZKD_CONNECT, which leads to "${other.name}"`,
+      );
+    return { ...flags, connect: undefined };
+  }
+
+  /** The same as {@link clusterMeant}, but also after `cluster env`, whose connection string is the ensemble's. */
+  protected async ownCluster(flags: Flags): Promise<string | undefined> {
+    const { cluster, connect } = flags;
+    const meant = await this.clusterMeant(flags);
+    if (meant !== undefined || cluster === undefined || connect?.chroot !== null) return meant;
+    const { readAccess } = await import('../../cluster/index.js');
+    const own = await this.engine(flags)
+      .then((engine) => readAccess(engine, cluster))
+      .catch(() => undefined);
+    return own && sharesServer(own.servers, connect.servers) ? cluster : undefined;
+  }
+
+  /** The name of the ensemble that the flags select, or undefined if they give a connection string. */
+  protected async clusterMeant(flags: Flags): Promise<string | undefined> {
+    return this.#clusterOf(flags, firstSide(flags));
+  }
+
+  /**
+   * A flag overrides a variable. If both variables are set, the connection string wins, because it also works without
+   * an engine: then this returns undefined.
+   */
+  async #clusterOf(flags: Flags, named: Named): Promise<string | undefined> {
+    const { connect, cluster, names } = named;
+    const [isConnectTyped, isClusterTyped] = [this.isTyped(names[0]), this.isTyped(names[1])];
+    if (isConnectTyped && isClusterTyped) {
+      throw new ZkdError('usage', `Two ensembles are named: give --${names[0]} or --${names[1]}, not both`);
+    }
+    if (connect !== undefined && !isClusterTyped) {
+      if (cluster !== undefined && !isConnectTyped && !this.#comparisons.has(names[0]))
+        this.#comparisons.set(names[0], this.#compareVariables(flags, connect, cluster, named));
+      await this.#comparisons.get(names[0]);
+      return undefined;
+    }
+    const { selectCluster } = await import('../../cluster/index.js');
+    // Remember the answer, so that the user is not asked again when the session is reopened.
+    const name =
+      this.#chosen.get(names[1]) ??
+      (await selectCluster(() => this.engine(flags), {
+        argument: undefined,
+        flag: cluster,
+        isFlagTyped: isClusterTyped,
+        ask: this.terminal.interactive ? (all) => askChoice('Which ensemble?', all) : undefined,
+        mustBeSaid: false,
+      }).catch((error: unknown) => {
+        if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
+        // None was named and none was found: it may run elsewhere.
+        throw error.suggesting([...error.suggestions, `--${names[0]} HOST:PORT`]);
+      }));
+    this.#chosen.set(names[1], name);
+    this.implyTarget(names[1], name);
+    return name;
+  }
+}
