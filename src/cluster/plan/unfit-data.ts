@@ -29,7 +29,8 @@ export async function checkEmptied(
   const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
   const emptied = await findEmptied(engine, view, mayCreate);
   if (emptied.length === 0 || acceptDataLoss) return emptied;
-  const [members, lost] = [membersOf(observed), [...emptied, ...lostVoters(view)]];
+  const members = membersOf(observed);
+  const lost = [...emptied, ...lostVoters(view)];
   refuseDataLoss(
     observed.name,
     members,

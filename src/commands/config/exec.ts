@@ -19,7 +19,6 @@ import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { describeForeign } from '../../runtime/process/foreign-processes.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The document of `--result`. */
 interface ExecResult extends ChildResult {
@@ -99,7 +98,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     const [file, ...rest] = this.childArgv;
     if (file === undefined) {
       throw new ZkdError('usage', 'No command given: put it after "--"', {
-        suggestions: [cmd`zkd config exec ${prefix} -- COMMAND`],
+        suggestions: ['The same command with -- COMMAND'],
       });
     }
     await this.report.open(flags.result);

@@ -7,7 +7,6 @@ import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { lead } from '../../recipes/index.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class LeaderRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -71,7 +70,7 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
         'usage',
         file === undefined ? `Nothing to run: give ${what}` : `Too many things to run: give either ${what}, not both`,
         {
-          suggestions: [cmd`zkd leader run ${args.path} -- COMMAND`, cmd`zkd leader run ${args.path} --container NAME`],
+          suggestions: ['The same command with -- COMMAND, or with --container NAME'],
         },
       );
     }

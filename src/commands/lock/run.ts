@@ -7,7 +7,6 @@ import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { commandWork, runWithLock } from '../../recipes/index.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 
 export default class LockRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -70,7 +69,7 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
     const [file, ...rest] = this.childArgv;
     if (file === undefined) {
       throw new ZkdError('usage', 'No command given: put it after "--"', {
-        suggestions: [cmd`zkd lock run ${args.path} -- COMMAND`],
+        suggestions: ['The same command with -- COMMAND'],
       });
     }
     await this.report.open(flags.result);
