@@ -116,7 +116,8 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
    */
   async #clusterOf(flags: Flags, named: Named): Promise<string | undefined> {
     const { connect, cluster, names } = named;
-    const [isConnectTyped, isClusterTyped] = [this.isTyped(names[0]), this.isTyped(names[1])];
+    const isConnectTyped = this.isTyped(names[0]);
+    const isClusterTyped = this.isTyped(names[1]);
     if (isConnectTyped && isClusterTyped) {
       throw new ZkdError('usage', `Two ensembles are named: give --${names[0]} or --${names[1]}, not both`);
     }
