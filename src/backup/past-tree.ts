@@ -4,7 +4,7 @@
  */
 import { ZkdError } from '../errors.js';
 import { comparePaths, isReserved, isWithin, relativePath, type PastTree } from '../znodes/index.js';
-import { formatHex } from '../zookeeper/index.js';
+import { copyData, formatHex } from '../zookeeper/index.js';
 import { toAcl } from '../zookeeper/jute/index.js';
 import type { LoggedChange, StoredNode } from './formats/changes.js';
 import { loadData, type DataVisitor, type LoadRequest } from './load-data.js';
@@ -25,7 +25,7 @@ class Subtree implements DataVisitor {
     const node = change.type === 'created' ? change : this.nodes.get(path);
     if (change.type === 'deleted' || !node) this.nodes.delete(path);
     else if (change.type === 'acl') this.nodes.set(path, { ...node, acl: change.acl });
-    else this.nodes.set(path, { ...node, data: Buffer.from(change.data) });
+    else this.nodes.set(path, { ...node, data: copyData(change.data) });
   }
 }
 

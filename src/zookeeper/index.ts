@@ -19,6 +19,7 @@ import type { OpenSession } from './port.js';
 import type { RoundTrip, RoundTripOptions } from './round-trip.js';
 
 export type * from './port.js';
+export { copyData, NULL_DATA } from './null-data.js';
 export {
   digestId,
   formatAclEntry,

@@ -4,6 +4,7 @@
  */
 import { OPEN_ACL, permissionBits } from '../acl.js';
 import type { Creation } from '../client.js';
+import { NULL_DATA } from '../null-data.js';
 import { OP, XID } from './operations.js';
 import { PacketReader } from './packet-reader.js';
 import type { AclEntry, TransactionStep } from '../port.js';
@@ -32,7 +33,7 @@ export class PacketWriter {
   }
 
   buffer(value: Uint8Array): this {
-    this.int(value.byteLength);
+    this.int(value === NULL_DATA ? -1 : value.byteLength);
     this.#room(value.byteLength);
     this.#bytes.set(value, this.#end);
     this.#end += value.byteLength;

@@ -1,5 +1,6 @@
 /** Reads answers in ZooKeeper's wire format, which `jute.ts` writes. Pure. */
 import type { RawAclEntry, RawNode } from '../client.js';
+import { copyData, NULL_DATA } from '../null-data.js';
 import { OP } from './operations.js';
 import type { RawStat } from '../stat.js';
 
@@ -52,7 +53,9 @@ export class PacketReader {
 
   /** Returns a view into the packet, not a copy. */
   buffer(): Buffer {
+    const start = this.#at;
     const length = this.#length();
+    if (length === 0 && this.#bytes.readInt32BE(start) < 0) return NULL_DATA;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
 
@@ -96,7 +99,7 @@ export class PacketReader {
 
   /** `GetDataResponse`. Copies the data, so that it does not keep the whole packet in memory. */
   node(): RawNode {
-    return { data: Buffer.from(this.buffer()), stat: this.stat() };
+    return { data: copyData(this.buffer()), stat: this.stat() };
   }
 
   /**

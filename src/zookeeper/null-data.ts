@@ -1,0 +1,12 @@
+/** ZooKeeper distinguishes null data from empty data, and so do Java clients. */
+
+/**
+ * The data of a znode that was written with null. It is an empty buffer to all code that does not care, and is
+ * recognized by its identity.
+ */
+export const NULL_DATA: Buffer = Buffer.alloc(0);
+
+/** Copies data out of a larger buffer. Null data stays null. */
+export function copyData(data: Buffer): Buffer {
+  return data === NULL_DATA ? data : Buffer.from(data);
+}
