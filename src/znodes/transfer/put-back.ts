@@ -7,7 +7,7 @@ import { Extras } from './extras.js';
 import { findMissingParents, type MissingParent } from './parents.js';
 import { readTree } from './read-tree.js';
 import type { TreeRecord } from './record-format.js';
-import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
+import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 
 export interface PastTree {
@@ -54,7 +54,13 @@ export async function planPutBack(
   const pastAcl = (path: string): readonly AclEntry[] =>
     past.parentAcls.get(absolutePath(session.chroot ?? '/', path)) ?? OPEN_ACL;
   const parents = await findMissingParents(session, root, pastAcl);
-  const records = past.records.map((one) => (writes.get(absolutePath(root, one.path)) === null ? one : plain(one)));
+  const isLeftOut = ({ kind }: TreeRecord): boolean => kind === 'ephemeral';
+  const records = past.records.flatMap((one): PlannedRecord[] => {
+    const planned = writes.get(absolutePath(root, one.path));
+    if (planned === undefined) return isLeftOut(one) ? [one] : [];
+    return [{ ...(planned === null ? one : plain(one)), planned }];
+  });
+  const pastPaths = new Set(past.records.map(({ path }) => absolutePath(root, path)));
 
   const findDrift = async (): Promise<string[]> => {
     const known = new Set(different.map(({ path }) => path));
@@ -72,7 +78,8 @@ export async function planPutBack(
     write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
       const drift = onDrift ? await findDrift() : [];
       if (drift.length > 0) onDrift?.(drift);
-      const plan = { parents, writes, extras, removals, drift: new Set(drift), checksRevisions: !ignoresRevisions };
+      const unchanged = past.records.length - records.length - drift.filter((path) => pastPaths.has(path)).length;
+      const plan = { parents, unchanged, extras, removals, checksRevisions: !ignoresRevisions };
       return writeTree(session, root, each(records), { ...options, mode: 'overwrite', plan });
     },
   };

@@ -17,6 +17,8 @@ export interface TreeRecord {
   readonly kind: NodeKind | null;
   readonly ttlMs: number | null;
   readonly stat: RecordStat | null;
+  /** The number of the next sequential child. Absent if it is 0 or unknown. */
+  readonly nextSequence?: number;
 }
 
 export type RecordStat = Pick<Stat, 'czxid' | 'mzxid' | 'version' | 'aversion' | 'mtime' | 'ephemeralOwner'>;

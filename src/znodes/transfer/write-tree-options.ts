@@ -3,6 +3,7 @@ import type { PlannedRemovals } from '../tree/removal-guard.js';
 import type { Revision } from '../tree/revision.js';
 import type { Extras, KeptExtras } from './extras.js';
 import type { MissingParent, ParentAcl } from './parents.js';
+import type { TreeRecord } from './record-format.js';
 import type { NodeAction } from './write-tree-node.js';
 
 /**
@@ -11,15 +12,18 @@ import type { NodeAction } from './write-tree-node.js';
  */
 export type WriteTreeMode = 'create' | 'overwrite' | 'mirror';
 
+export interface PlannedRecord extends TreeRecord {
+  /** The revision that the node had when the plan was made; null if it did not exist. Absent without a plan. */
+  readonly planned?: Revision | null;
+}
+
 /** The changes that the user has seen. Paths are absolute. */
 export interface WritePlan {
   readonly parents: readonly MissingParent[];
-  /** The nodes to write, each with the revision that it had; null if it did not exist. */
-  readonly writes: ReadonlyMap<string, Revision | null>;
+  /** The number of nodes that need no change, and are therefore not among the records. */
+  readonly unchanged: number;
   readonly extras: Extras;
   readonly removals: PlannedRemovals;
-  /** Other nodes, which have changed since the plan was made. They are not counted as unchanged. */
-  readonly drift: ReadonlySet<string>;
   /** Whether nodes are left alone if they no longer have their revisions. */
   readonly checksRevisions: boolean;
 }
@@ -37,7 +41,7 @@ export interface WriteTreeOptions {
   readonly ignoreAcl?: boolean;
   /** Returns the ACL for a missing parent of the target. Default: open access. */
   readonly parentAcl?: ParentAcl;
-  /** Makes only these changes. Records that the plan does not write count as unchanged. */
+  /** The rest of the plan to which the records belong. */
   readonly plan?: WritePlan;
   readonly signal?: AbortSignal;
   /** Called for each node, in any order. */

@@ -18,12 +18,11 @@ import { pair } from './pair.js';
 import { findMissingParents, type MissingParent } from './parents.js';
 import { parentFailure, reserved, unreadFailure } from './write-tree-errors.js';
 import { writeTreeNode, type NodeAction } from './write-tree-node.js';
-import type { TreeRecord } from './record-format.js';
 import { StalePlanError } from '../tree/revision.js';
 import { AT_ONCE, BYTES_AT_ONCE, isSessionOver } from '../tree/batch-limits.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
 import { CONCURRENCY, walk } from '../tree/walk.js';
-import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
+import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 
 /**
  * Writes records below `target`, parents first, and creates missing parents of the target. Nodes that cannot be written
@@ -36,7 +35,7 @@ import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js'
 export async function writeTree(
   session: ZooKeeperSession,
   target: string,
-  records: AsyncGenerator<TreeRecord, void, undefined>,
+  records: AsyncGenerator<PlannedRecord, void, undefined>,
   options: WriteTreeOptions,
 ): Promise<WriteTreeResult> {
   if (isReserved(target, session.chroot)) throw reserved(target);
@@ -56,7 +55,7 @@ interface Begun {
   readonly path: string;
   /** Null for `/`. */
   readonly parent: string | null;
-  readonly record: TreeRecord;
+  readonly record: PlannedRecord;
   readonly step: TransactionStep | undefined;
   /** Tells the children whether the node exists, so that they can be written. */
   readonly settle: (isThere: boolean) => void;
@@ -90,12 +89,13 @@ class TreeWriter {
     this.#target = target;
     this.#options = options;
     this.#pool = new WorkPool(CONCURRENCY, options.signal);
+    this.#done.unchanged = options.plan?.unchanged ?? 0;
     this.#extras = options.plan?.extras ?? new Extras({ hasPreview: options.dryRun === true });
   }
 
   readonly #isReserved = (path: string): boolean => isReserved(path, this.#session.chroot);
 
-  async run(records: AsyncGenerator<TreeRecord, void, undefined>): Promise<void> {
+  async run(records: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
     try {
       await this.#writeRecords(records);
       await this.#pool.drain();
@@ -133,7 +133,7 @@ class TreeWriter {
   }
 
   /** If a record cannot be read, those before it are still written. */
-  async #writeRecords(records: AsyncGenerator<TreeRecord, void, undefined>): Promise<void> {
+  async #writeRecords(records: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
     try {
       if (this.#options.mode === 'mirror') await this.#mirror(records);
       else for await (const record of records) await this.#begin(record);
@@ -142,7 +142,7 @@ class TreeWriter {
     }
   }
 
-  async #mirror(records: AsyncGenerator<TreeRecord, void, undefined>): Promise<void> {
+  async #mirror(records: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
     let unseen: string | undefined;
     for await (const { path, left, right } of pair(records, this.#existing())) {
       // If the source node could not be read, its children are unknown, so nothing below it counts as extra.
@@ -167,15 +167,11 @@ class TreeWriter {
     }
   }
 
-  async #begin(given: TreeRecord): Promise<void> {
+  async #begin(given: PlannedRecord): Promise<void> {
     const record = this.#options.ignoreAcl === true ? { ...given, acl: OPEN_ACL } : given;
     const path = absolutePath(this.#target, record.path);
     if (record.kind === 'ephemeral' && this.#options.ephemerals !== true) {
       this.#done.leftOut += 1;
-      return;
-    }
-    if (this.#options.plan?.writes.has(path) === false) {
-      if (!this.#options.plan.drift.has(path)) this.#count(path, 'unchanged');
       return;
     }
     // Parents are created only when there is something to write below them.
@@ -192,7 +188,7 @@ class TreeWriter {
     if (this.#together.length >= AT_ONCE || this.#bytesTogether >= BYTES_AT_ONCE) await this.#flush();
   }
 
-  #enter(path: string, record: TreeRecord): Begun {
+  #enter(path: string, record: PlannedRecord): Begun {
     let [settle, fail]: [Begun['settle'], Begun['fail']] = [() => undefined, () => undefined];
     const isThere = new Promise<boolean>((resolve, reject) => ([settle, fail] = [resolve, reject]));
     // The pool reports a failure; this promise only passes it on to children that wait, and there may be none.
@@ -205,10 +201,10 @@ class TreeWriter {
    * Returns the step that creates the node in a transaction. Undefined if the node must be written individually,
    * because it may exist already or a transaction cannot create it.
    */
-  #stepFor(path: string, { data, acl, kind }: TreeRecord): TransactionStep | undefined {
+  #stepFor(path: string, { data, acl, kind, planned }: PlannedRecord): TransactionStep | undefined {
     const isPlain = kind === 'persistent' || kind === 'ephemeral';
-    const { dryRun = false, plan } = this.#options;
-    if (plan?.writes.get(path) || this.#hasParentFailed) return undefined;
+    const { dryRun = false } = this.#options;
+    if (planned || this.#hasParentFailed) return undefined;
     if (this.#wasThere || dryRun || !isPlain || !data || !acl || path === '/' || this.#isReserved(path))
       return undefined;
     return { kind: 'create', path, data, acl };
@@ -269,7 +265,7 @@ class TreeWriter {
   }
 
   /** Returns false if the node cannot be written, and records the failure. */
-  async #write(path: string, { data, acl, kind, ttlMs }: TreeRecord, mayBeOurs: boolean): Promise<boolean> {
+  async #write(path: string, { data, acl, kind, ttlMs, planned }: PlannedRecord, mayBeOurs: boolean): Promise<boolean> {
     const { mode, dryRun = false, ignoreAcl = false, plan, signal } = this.#options;
     try {
       if (this.#isReserved(path)) throw reserved(path);
@@ -287,7 +283,7 @@ class TreeWriter {
         dryRun,
         isExpected,
         mayBeOurs,
-        planned: plan?.checksRevisions ? plan.writes.get(path) : undefined,
+        planned: plan?.checksRevisions ? planned : undefined,
         signal,
       });
       this.#wasThere = action !== 'created';
