@@ -4,7 +4,7 @@
  */
 import { ZkdError } from '../errors.js';
 import { comparePaths, isReserved, isWithin, relativePath, type PastTree } from '../znodes/index.js';
-import { copyData, formatHex } from '../zookeeper/index.js';
+import { copyData, formatHex, parentPath } from '../zookeeper/index.js';
 import { toAcl } from '../zookeeper/jute/index.js';
 import type { LoggedChange, StoredNode } from './formats/changes.js';
 import { loadData, type DataVisitor, type LoadRequest } from './load-data.js';
@@ -19,6 +19,7 @@ class Subtree implements DataVisitor {
 
   visit(change: LoggedChange): void {
     const { path } = change;
+    if (change.type === 'created') this.#raiseCounter(parentPath(path), change.parentSequence ?? 0);
     const isRelated = isWithin(this.root, path) || isWithin(path, this.root);
     if (!isRelated || isReserved(path, null)) return;
     // A znode that was deleted while the snapshot was written may be missing already.
@@ -26,6 +27,12 @@ class Subtree implements DataVisitor {
     if (change.type === 'deleted' || !node) this.nodes.delete(path);
     else if (change.type === 'acl') this.nodes.set(path, { ...node, acl: change.acl });
     else this.nodes.set(path, { ...node, data: copyData(change.data) });
+  }
+
+  /** The snapshot may have a later number already. */
+  #raiseCounter(path: string | null, nextSequence: number): void {
+    const node = path === null ? undefined : this.nodes.get(path);
+    if (node && nextSequence > node.nextSequence) this.nodes.set(node.path, { ...node, nextSequence });
   }
 }
 
@@ -52,13 +59,14 @@ export async function readPastTree(
   const parents = all.filter(({ path }) => !isWithin(root, path));
   const records = all
     .filter(({ path }) => isWithin(root, path))
-    .map(({ path, data, acl, kind, ttlMs }) => ({
+    .map(({ path, data, acl, kind, ttlMs, nextSequence }) => ({
       path: relativePath(root, path),
       data,
       acl: toAcl(acl),
       kind,
       ttlMs,
       stat: null,
+      ...(nextSequence > 0 && { nextSequence }),
     }));
   return {
     records: records.sort((a, b) => comparePaths(a.path, b.path)),

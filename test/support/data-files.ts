@@ -20,10 +20,10 @@ export const stepsOf = (session: bigint) => ({
   open: (): Step => ({ session, type: OP.open, writeBody: (body) => body.int(30_000) }),
   /** As ZooKeeper 3.5 writes it. */
   close: (): Step => ({ session, type: OP.close }),
-  create: (path: string, data = '', isEphemeral = false): Step => ({
+  create: (path: string, data = '', isEphemeral = false, parentSequence = 1): Step => ({
     session,
     type: OP.create,
-    writeBody: (body) => withAcl(body.string(path).string(data)).bool(isEphemeral).int(1),
+    writeBody: (body) => withAcl(body.string(path).string(data)).bool(isEphemeral).int(parentSequence),
   }),
   createTtl: (path: string): Step => ({
     session,
@@ -59,7 +59,10 @@ export function logOf(first: bigint, steps: readonly Step[] | number): Buffer {
 }
 
 /** As ZooKeeper 3.5 writes it, with the znode `/app`. `mzxid` is its last change. */
-export function snapshotOf(text: string, { mzxid = 0n, sessions = [] as readonly bigint[] } = {}): Buffer {
+export function snapshotOf(
+  text: string,
+  { mzxid = 0n, nextSequence = 0, sessions = [] as readonly bigint[] } = {},
+): Buffer {
   const writer = new PacketWriter().int(0x5a4b534e).int(2).long(-1n).int(sessions.length);
   for (const session of sessions) writer.long(session).int(30_000);
   writer.int(0);
@@ -73,7 +76,7 @@ export function snapshotOf(text: string, { mzxid = 0n, sessions = [] as readonly
       .long(0n)
       .long(0n)
       .int(0)
-      .int(0)
+      .int(nextSequence)
       .int(0)
       .long(0n)
       .long(0n);

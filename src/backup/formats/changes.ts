@@ -13,10 +13,17 @@ export interface StoredNode {
   readonly ttlMs: number | null;
   /** The session of an ephemeral znode. */
   readonly owner: bigint | null;
+  /** The number of its next sequential child. It counts the children that were ever created, of any kind. */
+  readonly nextSequence: number;
+}
+
+interface Creation extends StoredNode {
+  /** The `nextSequence` of the parent afterwards. Only logs have it. */
+  readonly parentSequence?: number;
 }
 
 export type LoggedChange =
-  | ({ readonly type: 'created' } & StoredNode)
+  | ({ readonly type: 'created' } & Creation)
   | ({ readonly type: 'changed' } & Pick<StoredNode, 'path' | 'data'>)
   | ({ readonly type: 'acl' } & Pick<StoredNode, 'path' | 'acl'>)
   | { readonly type: 'deleted'; readonly path: string };
@@ -63,13 +70,17 @@ function creation(type: number, body: PacketReader, session: bigint): LoggedChan
   const path = body.string();
   const data = body.buffer();
   const acl = body.aclEntries();
-  if (type === OP.createTtl) {
-    // The counter of the parent.
-    body.int();
-    return { type: 'created', path, data, acl, kind: 'ttl', ttlMs: body.number(), owner: null };
-  }
-  const kind = type === OP.createContainer ? 'container' : body.bool() ? 'ephemeral' : 'persistent';
-  return { type: 'created', path, data, acl, kind, ttlMs: null, owner: kind === 'ephemeral' ? session : null };
+  const kind = readKind(type, body);
+  const parentSequence = body.int();
+  const ttlMs = kind === 'ttl' ? body.number() : null;
+  const owner = kind === 'ephemeral' ? session : null;
+  return { type: 'created', path, data, acl, kind, ttlMs, owner, nextSequence: 0, parentSequence };
+}
+
+function readKind(type: number, body: PacketReader): NodeKind {
+  if (type === OP.createTtl) return 'ttl';
+  if (type === OP.createContainer) return 'container';
+  return body.bool() ? 'ephemeral' : 'persistent';
 }
 
 /** If one step has failed, those before it are in the log too, but were not carried out. */

@@ -39,12 +39,13 @@ export async function readSnapshot(bytes: Bytes, onNode?: (node: StoredNode) => 
     await input.each((record) => {
       const path = record.string();
       if (path === '/') return false;
-      const { data, aclId, owner, zxid } = readNode(record);
+      const { data, aclId, owner, zxid, nextSequence } = readNode(record);
       // Its zxid is the version of the list of members.
       if (path !== CONFIG_NODE && zxid > reach) reach = zxid;
       const kind = kindOfOwner(owner, sessions);
       if (kind.owner !== null) sessions.add(kind.owner);
-      onNode?.({ path: path || '/', data, acl: aclId === -1n ? OPEN : (acls.get(aclId) ?? []), ...kind });
+      const acl = aclId === -1n ? OPEN : (acls.get(aclId) ?? []);
+      onNode?.({ path: path || '/', data, acl, nextSequence, ...kind });
       return true;
     });
     await input.seal();
@@ -61,16 +62,27 @@ export async function readSnapshot(bytes: Bytes, onNode?: (node: StoredNode) => 
   }
 }
 
-function readNode(record: PacketReader): { data: Buffer; aclId: bigint; owner: bigint; zxid: bigint } {
+interface NodeRecord extends Pick<StoredNode, 'data' | 'nextSequence'> {
+  readonly aclId: bigint;
+  readonly owner: bigint;
+  /** The last change of the znode or its list of children. */
+  readonly zxid: bigint;
+}
+
+function readNode(record: PacketReader): NodeRecord {
   const data = record.buffer();
   const aclId = record.long();
   record.number();
   const mzxid = record.long();
-  // Two times and three versions.
-  for (let word = 0; word < 7; word += 1) record.int();
+  // Two times and the version of the data.
+  for (let word = 0; word < 5; word += 1) record.int();
+  // Unlike the `cversion` that clients get, the stored one does not count deletions.
+  const nextSequence = record.int();
+  // The version of the ACL.
+  record.int();
   const owner = BigInt.asUintN(64, record.long());
   const pzxid = record.long();
-  return { data, aclId, owner, zxid: mzxid > pzxid ? mzxid : pzxid };
+  return { data, aclId, owner, nextSequence, zxid: mzxid > pzxid ? mzxid : pzxid };
 }
 
 function kindOfOwner(owner: bigint, sessions: ReadonlySet<bigint>): Pick<StoredNode, 'kind' | 'ttlMs' | 'owner'> {
