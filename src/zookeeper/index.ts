@@ -46,7 +46,7 @@ export {
   transactionSize,
 } from './session/request-checks.js';
 export { withManagedFipsAdvice } from './sasl-problems.js';
-export { compareSequence, SEQUENCE_NUMBER } from './sequence-numbers.js';
+export { compareSequence, nextSequenceOf, SEQUENCE_NUMBER } from './sequence-numbers.js';
 export { checkPath, joinPath, nodeName, parentPath } from './paths.js';
 
 export type { RoundTrip };

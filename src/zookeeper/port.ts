@@ -130,6 +130,10 @@ export interface ZooKeeperSession {
   readonly isReadOnly: boolean;
   /** The prefix of all paths; null if the session sees the whole tree. */
   readonly chroot: string | null;
+  /** Whether the session has an identity for which the ACL scheme `auth` can stand. */
+  readonly hasCredentials: boolean;
+  /** Adds an identity for the rest of the session. The session ends if the servers reject it. */
+  authenticate(scheme: string, credential: string): Promise<void>;
   get(path: string): Promise<NodeData>;
   /** Returns null if the node does not exist. */
   exists(path: string): Promise<Stat | null>;

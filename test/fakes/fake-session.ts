@@ -28,7 +28,16 @@ import type { FakeClient } from './session-words.js';
 /** The port's methods that are a request. */
 export type FakeMethod = Exclude<
   keyof port.ZooKeeperSession,
-  'id' | 'isReadOnly' | 'timeoutMs' | 'connectedAt' | 'state' | 'chroot' | 'close' | 'takes'
+  | 'id'
+  | 'isReadOnly'
+  | 'timeoutMs'
+  | 'connectedAt'
+  | 'state'
+  | 'chroot'
+  | 'close'
+  | 'takes'
+  | 'hasCredentials'
+  | 'authenticate'
 >;
 
 export interface FakeRequest {
@@ -98,7 +107,7 @@ export class FakeZooKeeper {
 
   /** Puts a node there, with its parents, or other data into one that is there. Nobody's permission is asked. */
   put(path: string, { data = '', ...options }: FakeNode = {}): void {
-    const bytes = Buffer.from(data);
+    const bytes = typeof data === 'string' ? Buffer.from(data) : data;
     if (this.tree.stat(path)) {
       this.tree.set(path, bytes, undefined, TEST);
       return;
@@ -239,7 +248,7 @@ class FakeSession implements port.ZooKeeperSession {
   state: port.SessionState = 'connected';
   readonly isReadOnly = false;
   readonly #server: FakeZooKeeper;
-  readonly #asker: Asker;
+  #asker: Asker;
   readonly #chroot: string;
   readonly #operationMs: number;
   readonly #watches = new Set<FakeWatch>();
@@ -267,6 +276,15 @@ class FakeSession implements port.ZooKeeperSession {
 
   get chroot(): string | null {
     return this.#chroot === '' ? null : this.#chroot;
+  }
+
+  get hasCredentials(): boolean {
+    return this.#asker.identities.length > 0;
+  }
+
+  async authenticate(_scheme: string, credential: string): Promise<void> {
+    await turn();
+    this.#asker = { ...this.#asker, identities: [...this.#asker.identities, digestId(credential)] };
   }
 
   get(path: string): Promise<port.NodeData> {

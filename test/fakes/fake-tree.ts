@@ -5,6 +5,7 @@
  */
 import type { SessionReason } from '../../src/reasons.js';
 import {
+  NULL_DATA,
   OPEN_ACL,
   parentPath,
   type AclEntry,
@@ -62,6 +63,8 @@ export const parentOf = (path: string): string => parentPath(path) ?? '/';
 /** As the protocol has them, in the order of their letters. */
 const PERMISSIONS: readonly Permission[] = OPEN_ACL[0]?.permissions ?? [];
 
+const copyOf = (data: Uint8Array): Buffer => (data === NULL_DATA ? NULL_DATA : Buffer.from(data));
+
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** As Java's `%010d` of a signed 32-bit number. */
@@ -104,7 +107,7 @@ export class FakeTree {
   }
 
   read(path: string, asker: Asker): Buffer {
-    return Buffer.from(this.#allowed(path, asker, 'read').data);
+    return copyOf(this.#allowed(path, asker, 'read').data);
   }
 
   /** Null where there is no such node. */
@@ -160,7 +163,7 @@ export class FakeTree {
     const node = this.#allowed(path, asker, 'write');
     if (version !== undefined && version !== node.version) throw treeFailure('bad-version', path);
     Object.assign(node, {
-      data: Buffer.from(data),
+      data: copyOf(data),
       version: node.version + 1,
       mzxid: this.#nextZxid(),
       mtime: Date.now(),
@@ -273,7 +276,7 @@ export class FakeTree {
     const zxids = { czxid: zxid, mzxid: zxid, pzxid: zxid, ctime: now, mtime: now };
     const versions = { version: 0, creations: 0, aversion: 0 };
     return {
-      data: Buffer.from(data),
+      data: copyOf(data),
       acl,
       ...zxids,
       ...versions,
@@ -361,7 +364,7 @@ function statOf(node: Znode): Stat {
     mtime: new Date(node.mtime).toISOString(),
     version: node.version,
     // As ZooKeeper reports it: creations and deletions of children, from the creations it keeps.
-    cversion: node.creations * 2 - node.children.size,
+    cversion: (node.creations * 2 - node.children.size) | 0,
     aversion: node.aversion,
     ephemeralOwner: node.owner,
     kind: node.kind,

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { newerFormat } from '../../runtime/stored-format.js';
-import { checkPath, type AclEntry, type NodeKind, type Stat } from '../../zookeeper/index.js';
+import { checkPath, NULL_DATA, type AclEntry, type NodeKind, type Stat } from '../../zookeeper/index.js';
 
 /** One node of a tree, from a session or an export. */
 export interface TreeRecord {
@@ -47,6 +47,9 @@ export type TreeLine =
   | { readonly type: 'node'; readonly record: TreeRecord }
   | ({ readonly type: 'end' } & TreeEnd);
 
+/** Empty data from an export that does not say whether it was null. It is recognized by its identity. */
+export const EMPTY_OR_NULL: Buffer = Buffer.alloc(0);
+
 const FORMAT = 'zkd-znodes';
 const VERSION = 1;
 
@@ -54,10 +57,14 @@ export function formatHeader({ root, exportedAt, firstZxid, ephemerals }: TreeHe
   return formatJson({ format: FORMAT, version: VERSION, root, exportedAt, firstZxid, ephemerals });
 }
 
-export function formatRecord({ path, data, acl, kind, ttlMs, stat }: TreeRecord): string {
-  const content =
-    data === null ? { data } : isUtf8(data) ? { data: data.toString() } : { base64: data.toString('base64') };
-  return formatJson({ path, ...content, acl, kind, ttlMs, stat: stat && recordStat(stat) });
+export function formatRecord({ path, data, acl, kind, ttlMs, stat, nextSequence }: TreeRecord): string {
+  return formatJson({ path, ...dataFields(data), acl, kind, ttlMs, nextSequence, stat: stat && recordStat(stat) });
+}
+
+function dataFields(data: Buffer | null): Fields {
+  if (data === null) return { data };
+  if (data.length === 0) return { data: '', isNull: data === NULL_DATA };
+  return isUtf8(data) ? { data: data.toString() } : { base64: data.toString('base64') };
 }
 
 function recordStat({ czxid, mzxid, version, aversion, mtime, ephemeralOwner }: RecordStat): RecordStat {
@@ -131,19 +138,21 @@ function parseEnd({ nodes, denied, newestZxid, lastZxid }: Fields, fail: Fail): 
 }
 
 function parseRecord(line: Fields, fail: Fail): TreeRecord {
-  const { path, data, base64, acl, kind, ttlMs, stat } = line;
+  const { path, data, acl, kind, ttlMs, stat, nextSequence = 0 } = line;
   if (typeof path !== 'string') return fail('has no path');
   const isUnseen = data === null && kind === null && stat === null;
   if (!isUnseen && !KINDS.includes(kind)) return fail(`has an invalid "kind": ${JSON.stringify(kind)}`);
   if ((kind === 'ttl') !== (typeof ttlMs === 'number') || (typeof ttlMs === 'number' && !isTtl(ttlMs)))
     return fail('has no valid "ttlMs"');
+  if (!isCount(nextSequence) || nextSequence >= 2 ** 31) return fail('has an invalid "nextSequence"');
   return {
     path: validPath(path, fail),
-    data: parseData(data, base64, fail),
+    data: parseData(line, fail),
     acl: acl === null ? null : parseAcl(acl, fail),
     kind: kind as NodeKind | null,
     ttlMs: typeof ttlMs === 'number' ? ttlMs : null,
     stat: isUnseen ? null : parseStat(stat, fail),
+    ...(nextSequence > 0 && { nextSequence }),
   };
 }
 
@@ -157,7 +166,9 @@ function validPath(path: string, fail: Fail): string {
   }
 }
 
-function parseData(data: unknown, base64: unknown, fail: Fail): Buffer | null {
+function parseData({ data, base64, isNull }: Fields, fail: Fail): Buffer | null {
+  if (isNull !== undefined && typeof isNull !== 'boolean') return fail('has an invalid "isNull"');
+  if (data === '' && base64 === undefined && isNull !== false) return isNull ? NULL_DATA : EMPTY_OR_NULL;
   if (data === null && base64 === undefined) return null;
   if (typeof data === 'string' && base64 === undefined) return Buffer.from(data);
   if (typeof base64 !== 'string' || data !== undefined) return fail('has to have either "data" or "base64"');

@@ -1,6 +1,6 @@
 /** Compares the properties of two nodes that users can set. Pure. */
-import type { AclEntry } from '../../zookeeper/index.js';
-import type { TreeRecord } from './record-format.js';
+import { NULL_DATA, type AclEntry } from '../../zookeeper/index.js';
+import { EMPTY_OR_NULL, type TreeRecord } from './record-format.js';
 
 export type Field = 'data' | 'acl' | 'kind';
 
@@ -13,10 +13,16 @@ export function differingFields(
   other: Pick<TreeRecord, 'data' | 'acl' | 'kind' | 'ttlMs'>,
 ): readonly Field[] {
   const fields: Field[] = [];
-  if (one.data && other.data && !one.data.equals(other.data)) fields.push('data');
+  if (one.data && other.data && !isSameData(one.data, other.data)) fields.push('data');
   if (one.acl && other.acl && !isSameAcl(one.acl, other.acl)) fields.push('acl');
   if (one.kind && other.kind && (one.kind !== other.kind || one.ttlMs !== other.ttlMs)) fields.push('kind');
   return fields;
+}
+
+function isSameData(one: Buffer, other: Buffer): boolean {
+  if (!one.equals(other)) return false;
+  if (one === EMPTY_OR_NULL || other === EMPTY_OR_NULL) return true;
+  return (one === NULL_DATA) === (other === NULL_DATA);
 }
 
 /** The order of entries and permissions does not matter. */

@@ -19,6 +19,7 @@ import type {
   SessionPass,
   WithStat,
 } from '../client.js';
+import { NULL_DATA } from '../null-data.js';
 import type { AclEntry, TransactionStep } from '../port.js';
 import { NOT_EXECUTED } from '../session/session-connection.js';
 import type { RawStat } from '../stat.js';
@@ -36,6 +37,7 @@ const CLOSING = -116;
 /** The type of session events. They say nothing about the node, and the watch stays set. */
 const SESSION_EVENT = -1;
 const DELETED_EVENT = 2;
+const EPHEMERAL_FLAGS: readonly number[] = [1, 3];
 
 export class NpmClient implements Client, ClientRequests {
   readonly requests: ClientRequests = this;
@@ -82,7 +84,7 @@ export class NpmClient implements Client, ClientRequests {
 
   get(path: string, isWatched: boolean, done: Done<RawNode>): void {
     const answered = (code: number, _text: string, stat: RawStat | null, data: Buffer | null): void =>
-      done(codeOf(code), stat ? { stat, data: data ?? Buffer.alloc(0) } : undefined);
+      done(codeOf(code), stat ? { stat, data: data ?? NULL_DATA } : undefined);
     this.#ask(done, (native) =>
       isWatched ? native.aw_get(path, this.#fired.node, answered) : native.a_get(path, false, answered),
     );
@@ -110,7 +112,13 @@ export class NpmClient implements Client, ClientRequests {
     this.#protocol.getAcl(path, done);
   }
 
-  create(path: string, data: Uint8Array, { flags, ttlMs }: Creation, done: Done<string>): void {
+  create(path: string, data: Uint8Array, creation: Creation, done: Done<string>): void {
+    const { flags, ttlMs } = creation;
+    // The library cannot send null. An ephemeral node has to belong to the library's session, so it gets empty data.
+    if (data === NULL_DATA && !EPHEMERAL_FLAGS.includes(flags)) {
+      this.#protocol.create(path, data, creation, (code, answer) => this.#awaitWrites(() => done(code, answer)));
+      return;
+    }
     const answered = (code: number, _text: string, made: string): void => done(codeOf(code), made);
     const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
     this.#ask(done, (native) =>
@@ -126,6 +134,10 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   set(path: string, data: Uint8Array, version: number, done: Done<WithStat>): void {
+    if (data === NULL_DATA) {
+      this.#protocol.set(path, data, version, (code, answer) => this.#awaitWrites(() => done(code, answer)));
+      return;
+    }
     const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
     this.#ask(done, (native) =>
       native.a_set(path, bytes, version, (code, _text, stat) => done(codeOf(code), stat ? { stat } : undefined)),

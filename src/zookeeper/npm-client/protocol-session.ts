@@ -1,8 +1,8 @@
 /**
- * A second session, with zkd's own client, for what the library cannot do: access control lists, transactions, and
- * returning the stat of a new node.
+ * A second session, with zkd's own client, for what the library cannot do: access control lists, transactions, null
+ * data, and returning the stat of a new node.
  */
-import type { Done, RawAcl, WithStat } from '../client.js';
+import type { Creation, Done, RawAcl, WithStat } from '../client.js';
 import { openConnection } from '../session/connect.js';
 import { openProtocolClient } from '../protocol/open-protocol-client.js';
 import type { AclEntry, SessionOptions, TransactionStep } from '../port.js';
@@ -34,34 +34,24 @@ export class ProtocolSession {
     });
   }
 
+  create(path: string, data: Uint8Array, creation: Creation, done: Done<string>): void {
+    this.#write(done, 'create', path, (client, answered) => client.create(path, data, creation, answered));
+  }
+
+  set(path: string, data: Uint8Array, version: number, done: Done<WithStat>): void {
+    this.#write(done, 'set', path, (client, answered) => client.set(path, data, version, answered));
+  }
+
   createWithStat(path: string, data: Uint8Array, done: Done<WithStat>): void {
-    this.#send(done, {
-      verb: 'create',
-      path,
-      isWrite: true,
-      send: (client, answered) => client.createWithStat(path, data, answered),
-      lookUp: () => Promise.resolve('unknown'),
-    });
+    this.#write(done, 'create', path, (client, answered) => client.createWithStat(path, data, answered));
   }
 
   transact(steps: readonly TransactionStep[], done: Done<{ readonly refused: TransactionStep | undefined }>): void {
-    this.#send(done, {
-      verb: 'write',
-      path: steps[0]?.path ?? '/',
-      isWrite: true,
-      send: (client, answered) => client.transact(steps, answered),
-      lookUp: () => Promise.resolve('unknown'),
-    });
+    this.#write(done, 'write', steps[0]?.path ?? '/', (client, answered) => client.transact(steps, answered));
   }
 
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Done<WithStat>): void {
-    this.#send(done, {
-      verb: 'set the ACL of',
-      path,
-      isWrite: true,
-      send: (client, answered) => client.setAcl(path, acl, version, answered),
-      lookUp: () => Promise.resolve('unknown'),
-    });
+    this.#write(done, 'set the ACL of', path, (client, answered) => client.setAcl(path, acl, version, answered));
   }
 
   /** Uses the same credentials as the library's session. */
@@ -77,6 +67,10 @@ export class ProtocolSession {
       (connection) => connection.close(),
       () => undefined,
     );
+  }
+
+  #write<Answer>(done: Done<Answer>, verb: string, path: string, send: Request<Answer>['send']): void {
+    this.#send(done, { verb, path, isWrite: true, send, lookUp: () => Promise.resolve('unknown') });
   }
 
   #send<Answer>(done: Done<Answer>, request: Omit<Request<Answer>, 'deadline'>): void {

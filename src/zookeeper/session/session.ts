@@ -74,6 +74,17 @@ export class Session implements ZooKeeperSession {
     return this.#connection.connectedAt;
   }
 
+  get hasCredentials(): boolean {
+    return this.#writes.hasCredentials;
+  }
+
+  authenticate(scheme: string, credential: string): Promise<void> {
+    return this.#operate('authenticate for', '/', async (asked, deadline) => {
+      await this.#writes.authenticate(asked, deadline, scheme, credential);
+      this.#writes.hasCredentials = true;
+    });
+  }
+
   get(path: string): Promise<NodeData> {
     return this.#read('read', path, dataBytes, (asked, deadline) => this.#reads.get(asked, deadline));
   }

@@ -62,6 +62,7 @@ export interface WriteOptions {
 }
 
 export class Writes {
+  hasCredentials: boolean;
   readonly #connection: SessionConnection;
   readonly #requests: SessionRequests;
   readonly #reads: Reads;
@@ -73,6 +74,17 @@ export class Writes {
     this.#requests = requests;
     this.#reads = reads;
     this.#options = options;
+    this.hasCredentials = options.hasCredentials;
+  }
+
+  async authenticate(asked: Asked, deadline: number, scheme: string, credential: string): Promise<void> {
+    this.#connection.remember(scheme, credential);
+    const { code } = await this.#requests.send({
+      ...asked,
+      deadline,
+      send: (client, done) => client.authenticate(scheme, credential, done),
+    });
+    if (code !== 0) throw codeError(code, asked);
   }
 
   async create(asked: Asked, deadline: number, data: Uint8Array, options: CreateOptions): Promise<string> {
@@ -80,28 +92,21 @@ export class Writes {
     const trial = this.#checkUnusual(asked, this.#sizeOf(asked, data));
     if (trial) await trial;
     const { acl } = options;
-    if (acl !== undefined) checkAcl(asked, acl, this.#options.hasCredentials);
+    if (acl !== undefined) checkAcl(asked, acl, this.hasCredentials);
     const { createInSteps } = this.#options;
     if (!createInSteps || acl === undefined || isOpenAcl(acl))
       return await this.#create(asked, deadline, data, options).catch((error: unknown) => {
         throw withSchemes(error, asked, acl);
       });
     const on = (made: string): Asked => ({ verb: asked.verb, path: made });
+    // Null data is empty, too, and is not written again.
+    const empty = data.byteLength === 0 ? data : new Uint8Array();
     const steps: CreationSteps = {
-      createEmpty: () =>
-        this.#create(asked, deadline, new Uint8Array(), { ...options, acl: undefined }, { isStrict: true }),
+      createEmpty: () => this.#create(asked, deadline, empty, { ...options, acl: undefined }, { isStrict: true }),
       setAcl: (made, entries, version) => this.#setAcl(on(made), deadline, entries, version),
       set: (made, version) => this.#set(on(made), deadline, data, version),
       remove: (made) => this.delete(on(made), this.#requests.deadline(), undefined),
-      authenticate: async (scheme, credential) => {
-        this.#connection.remember(scheme, credential);
-        const { code } = await this.#requests.send({
-          ...asked,
-          deadline,
-          send: (client, done) => client.authenticate(scheme, credential, done),
-        });
-        if (code !== 0) throw codeError(code, asked);
-      },
+      authenticate: (scheme, credential) => this.authenticate(asked, deadline, scheme, credential),
     };
     return await createInSteps(steps, acl, data.byteLength === 0);
   }
@@ -154,7 +159,7 @@ export class Writes {
   }
 
   async transact(first: TransactionStep, steps: readonly TransactionStep[], deadline: number): Promise<void> {
-    checkSteps(steps, this.#options.hasCredentials);
+    checkSteps(steps, this.hasCredentials);
     const asked = { verb: first.kind, path: first.path };
     const size = transactionSize(steps, this.#options.chroot ?? '');
     const trial = this.#checkUnusual(asked, size);
@@ -175,7 +180,7 @@ export class Writes {
   }
 
   async setAcl(asked: Asked, deadline: number, acl: readonly AclEntry[], version: number | undefined): Promise<Stat> {
-    checkAcl(asked, acl, this.#options.hasCredentials);
+    checkAcl(asked, acl, this.hasCredentials);
     return await this.#setAcl(asked, deadline, acl, version).catch((error: unknown) => {
       throw withSchemes(error, asked, acl);
     });
