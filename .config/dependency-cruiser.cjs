@@ -14,7 +14,7 @@ const FOLDERS = {
   balancer: ['haproxy', 'servers', 'model'],
   engine: ['swarm', 'docker'],
   runtime: ['watchdog', 'process', 'streams', 'async', 'text'],
-  znodes: ['transfer', 'watch', 'tree'],
+  znodes: ['transfer', 'watch', 'spool', 'tree'],
   zookeeper: ['npm-client', 'session', 'protocol'],
   cluster: ['drill', 'faults', 'logs', 'actions', 'apply', 'plan', 'placement', 'member', 'observe', 'model'],
   configuration: ['delivery', 'files', 'templates', 'formats', 'store'],

@@ -19,7 +19,8 @@ const loadedByName = [
   ...['runtime/watchdog/watchdog-client', 'configuration/templates/template-limits'],
   // By what makes and measures things here.
   'cli/flags/topic-variables',
-  ...['exit-codes', 'backup/formats/transaction-log', 'configuration/index', 'recipes/hold/acquire', 'zookeeper/index'],
+  ...['backup/formats/adler32', 'backup/formats/transaction-log'],
+  ...['exit-codes', 'configuration/index', 'recipes/hold/acquire', 'zookeeper/index'],
 ];
 
 /**

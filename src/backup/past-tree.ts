@@ -3,49 +3,65 @@
  * have a time to live, and would remove them meanwhile.
  */
 import { ZkdError } from '../errors.js';
-import { comparePaths, isReserved, isWithin, relativePath, type PastTree } from '../znodes/index.js';
-import { copyData, formatHex, parentPath } from '../zookeeper/index.js';
-import { toAcl } from '../zookeeper/jute/index.js';
-import type { LoggedChange, StoredNode } from './formats/changes.js';
+import {
+  isReserved,
+  isWithin,
+  PathSorter,
+  relativePath,
+  type PastTree,
+  type Scratch,
+  type TreeRecord,
+} from '../znodes/index.js';
+import { formatHex, parentPath } from '../zookeeper/index.js';
+import type { LoggedChange } from './formats/changes.js';
 import { loadData, type DataVisitor, type LoadRequest } from './load-data.js';
 import { formatStamp } from './log-point.js';
+import { counterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
 
-/** Collects a tree and the parents of its root. */
+/** Collects the changes of a tree and of the parents of its root. */
 class Subtree implements DataVisitor {
-  readonly nodes = new Map<string, StoredNode>();
+  readonly changes: PathSorter<NodeChange>;
 
-  constructor(private readonly root: string) {}
-
-  visit(change: LoggedChange): void {
-    const { path } = change;
-    if (change.type === 'created') this.#raiseCounter(parentPath(path), change.parentSequence ?? 0);
-    const isRelated = isWithin(this.root, path) || isWithin(path, this.root);
-    if (!isRelated || isReserved(path, null)) return;
-    // A znode that was deleted while the snapshot was written may be missing already.
-    const node = change.type === 'created' ? change : this.nodes.get(path);
-    if (change.type === 'deleted' || !node) this.nodes.delete(path);
-    else if (change.type === 'acl') this.nodes.set(path, { ...node, acl: change.acl });
-    else this.nodes.set(path, { ...node, data: copyData(change.data) });
+  constructor(
+    private readonly root: string,
+    scratch: Scratch,
+  ) {
+    this.changes = new PathSorter(scratch, REPLAY_RULES);
   }
 
-  /** The snapshot may have a later number already. */
-  #raiseCounter(path: string | null, nextSequence: number): void {
-    const node = path === null ? undefined : this.nodes.get(path);
-    if (node && nextSequence > node.nextSequence) this.nodes.set(node.path, { ...node, nextSequence });
+  visit(change: LoggedChange): void {
+    if (this.#isRelated(change.path)) this.changes.add(toNodeChange(change));
+    if (change.type !== 'created' || change.parentSequence === undefined) return;
+    const parent = parentPath(change.path);
+    if (parent !== null && this.#isRelated(parent)) this.changes.add(counterChange(parent, change.parentSequence));
+  }
+
+  #isRelated(path: string): boolean {
+    return (isWithin(this.root, path) || isWithin(path, this.root)) && !isReserved(path, null);
   }
 }
 
-/** In the order of a walk. Rejects with `not-found` if the znode did not exist, or was ephemeral. */
+/**
+ * Rejects with `not-found` if the znode did not exist, or was ephemeral. The records can be read while `scratch` is
+ * open, and no longer need the source.
+ */
 export async function readPastTree(
   source: DataSource,
   root: string,
   request: LoadRequest,
-  context: ReadContext,
+  context: ReadContext & { readonly scratch: Scratch },
 ): Promise<PastTree & { readonly zxid: string }> {
-  const state = await loadData(source, request, () => new Subtree(root), context);
-  const { nodes } = state.visitor;
-  const own = nodes.get(root);
+  const state = await loadData(source, request, () => new Subtree(root, context.scratch), context);
+  const readNodes = await state.visitor.changes.finish(context.signal);
+  const parents = new Map<string, TreeRecord>();
+  let own: TreeRecord | undefined;
+  // The parents sort before the root.
+  for await (const { path, record } of readNodes()) {
+    if (path === root) own = record;
+    if (isWithin(root, path)) break;
+    parents.set(path, record);
+  }
   if (!own || own.kind === 'ephemeral')
     throw new ZkdError(
       'not-found',
@@ -55,22 +71,9 @@ export async function readPastTree(
         details: { path: root },
       },
     );
-  const all = [...nodes.values()];
-  const parents = all.filter(({ path }) => !isWithin(root, path));
-  const records = all
-    .filter(({ path }) => isWithin(root, path))
-    .map(({ path, data, acl, kind, ttlMs, nextSequence }) => ({
-      path: relativePath(root, path),
-      data,
-      acl: toAcl(acl),
-      kind,
-      ttlMs,
-      stat: null,
-      ...(nextSequence > 0 && { nextSequence }),
-    }));
-  return {
-    records: records.sort((a, b) => comparePaths(a.path, b.path)),
-    parentAcls: new Map(parents.map(({ path, acl }) => [path, toAcl(acl)])),
-    zxid: formatHex(state.zxid),
-  };
+  async function* readRecords(): AsyncGenerator<TreeRecord, void, undefined> {
+    for await (const { path, record } of readNodes())
+      if (isWithin(root, path)) yield { ...record, path: relativePath(root, path) };
+  }
+  return { readRecords, parents, zxid: formatHex(state.zxid) };
 }

@@ -7,6 +7,8 @@ import { demandConsent, type Consent, type Question } from './consent.js';
 export interface ChangePlan<Result> {
   /** What will be done, one line each. A dry run shows these lines, and so does a question. */
   readonly steps?: readonly string[];
+  /** Shows the steps instead, if they may be too many for memory. */
+  showSteps?(): Promise<void>;
   /** Questions that the user has to confirm. All of them come before the first change. */
   readonly questions?: readonly Question[];
   /** Returns the result of a dry run. It may read, but changes nothing. */
@@ -24,7 +26,10 @@ export interface ChangeOptions extends Consent {
 
 export async function executeChange<Result>(plan: ChangePlan<Result>, options: ChangeOptions): Promise<Result> {
   const { steps = [], questions = [] } = plan;
-  if (options.dryRun || questions.length > 0) options.show?.(steps);
+  if (options.dryRun || questions.length > 0) {
+    if (plan.showSteps) await plan.showSteps();
+    else options.show?.(steps);
+  }
   if (options.dryRun) return plan.preview();
   for (const question of questions) await demandConsent(options, question);
   const result = await plan.apply();

@@ -14,6 +14,7 @@ import { registryBenches } from './registry.js';
 import { secureBenches } from './secure.js';
 import { swarmBenches } from './swarm.js';
 import { uiBenches } from './ui.js';
+import { undoBenches } from './undo.js';
 import { znodeBenches } from './znodes.js';
 
 const zkdScript = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
@@ -35,6 +36,7 @@ export function allBenches({ image, ...options }) {
     swarmBenches,
     backupBenches,
     historyBenches,
+    undoBenches,
     doctorBenches,
     drillBenches,
     znodeBenches,

@@ -98,8 +98,12 @@ export class TypeWriter {
     if (flags & ts.TypeFlags.BooleanLike) return ['boolean'];
     if (flags & ts.TypeFlags.Null) return ['null'];
     if (!(flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection))) return ['anything'];
-    if (this.checker.isArrayLikeType(type)) {
-      const element = this.checker.getIndexTypeOfType(type, ts.IndexKind.Number);
+    // `writeLongResult` writes these as arrays.
+    const isLongList = type.getSymbol()?.name === 'AsyncIterable';
+    if (isLongList || this.checker.isArrayLikeType(type)) {
+      const element = isLongList
+        ? this.checker.getTypeArguments(type as ts.TypeReference)[0]
+        : this.checker.getIndexTypeOfType(type, ts.IndexKind.Number);
       const parts = element ? this.#parts(element, hint) : [];
       if (parts.length === 0) return [];
       const text = this.union(parts, hint);

@@ -35,6 +35,7 @@ export abstract class OutputCommand extends Command {
   protected runsUntilInterrupted = false;
 
   #quiet = false;
+  #hasWrittenResult = false;
   readonly #readerGone = new AbortController();
   #interruption: Interruption | undefined;
   #progress: Progress | undefined;
@@ -80,7 +81,19 @@ export abstract class OutputCommand extends Command {
   }
 
   override toSuccessJson(result: unknown): unknown {
-    return this.isStream ? undefined : result;
+    return this.isStream || this.#hasWrittenResult ? undefined : result;
+  }
+
+  /**
+   * With `--json`, writes the result before `run()` returns it, as fast as the reader takes it. This is for lists that
+   * may be too long for memory: fields that are asynchronous iterables become arrays.
+   */
+  protected async writeLongResult(result: object): Promise<void> {
+    if (!this.jsonEnabled()) return;
+    this.closeProgress();
+    this.#hasWrittenResult = true;
+    const { jsonParts } = await import('../render/json-parts.js');
+    for await (const part of jsonParts(result)) if (!(await this.#write(part))) return;
   }
 
   /**

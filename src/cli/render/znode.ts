@@ -85,8 +85,8 @@ export function describeParent({ path, acl }: MissingParent): string {
 const LISTED_PATHS = 10;
 
 /** Names the first paths, and counts the others. */
-export function listPaths(paths: readonly string[]): string {
-  const more = paths.length > LISTED_PATHS ? `, and ${paths.length - LISTED_PATHS} more` : '';
+export function listPaths(paths: readonly string[], count: number = paths.length): string {
+  const more = count > LISTED_PATHS ? `, and ${count - LISTED_PATHS} more` : '';
   return `${paths.slice(0, LISTED_PATHS).join(', ')}${more}`;
 }
 

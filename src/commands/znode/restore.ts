@@ -5,19 +5,23 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { filesFlags, filesOfEnsemble, momentFlag, namedFiles } from '../../cli/flags/data-origin.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
-import { counted } from '../../cli/terminal/node-progress.js';
+import { counted, trackNodes } from '../../cli/terminal/node-progress.js';
 import { readSuperCredential } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
+import { inBatches } from '../../runtime/async/in-batches.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { absolutePath, isReserved, planPutBack, type Difference, type PutBack } from '../../znodes/index.js';
+import { absolutePath, isReserved, planPutBack, Scratch, type Difference, type PutBack } from '../../znodes/index.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 interface Restored extends WriteTreeCommandResult {
   /** The last change of the state that is restored. */
   readonly zxid: string;
-  readonly different: readonly Difference[];
+  readonly different: AsyncIterable<Difference>;
 }
+
+const LINES_AT_ONCE = 500;
 
 export default class ZnodeRestore extends WriteTreeCommand {
   static override exits: readonly ExitCodeName[] = [
@@ -80,49 +84,68 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const { session } = await this.connect(flags, credential === undefined ? [] : [{ scheme: 'digest', credential }]);
     if (isReserved(path, session.chroot))
       throw new ZkdError('refused', `Znode "${path}" is not restored: ZooKeeper keeps its own data there`);
-    const past = await withCleanUp(async (later) => {
-      const { source } = await openData(from, FOLDERS, { ...context, later });
-      return readPastTree(
-        source,
-        absolutePath(session.chroot ?? '/', path),
-        { before, acceptDataLoss: flags['accept-data-loss'] },
-        context,
-      );
+    return withCleanUp(async (closeAtEnd) => {
+      const scratch = new Scratch();
+      closeAtEnd(() => scratch.close());
+      const past = await withCleanUp(async (later) => {
+        const { source } = await openData(from, FOLDERS, { ...context, later });
+        return readPastTree(
+          source,
+          absolutePath(session.chroot ?? '/', path),
+          { before, acceptDataLoss: flags['accept-data-loss'] },
+          { ...context, scratch },
+        );
+      });
+      const { onProgress, done } = trackNodes(await this.progress(), `Compare ${path}`);
+      const plan = await planPutBack(session, path, past, { prune, scratch, signal, onProgress });
+      done();
+      const outcome = await this.#executePlan(session, path, plan, flags);
+      const result = { ...outcome, zxid: past.zxid, different: plan.different };
+      await this.writeLongResult(result);
+      return result;
     });
-    const plan = await planPutBack(session, path, past, { prune, signal });
-    const { different, changes, parents, write } = plan;
-    const count = changes.length + parents.length;
-    const steps = this.#describe(plan);
-    const newer = prune ? 0 : different.length - changes.length;
+  }
+
+  #executePlan(
+    session: ZooKeeperSession,
+    path: string,
+    plan: PutBack,
+    { prune, yes }: { readonly prune: boolean; readonly yes: boolean },
+  ): Promise<WriteTreeCommandResult> {
+    const { differentCount, changeCount, parents, write } = plan;
+    const count = changeCount + parents.length;
+    const newer = prune ? 0 : differentCount - changeCount;
     if (newer > 0) this.talk(`Newer, and kept without --prune: ${counted(newer)}`);
     const preview = async (): Promise<WriteTreeCommandResult> => {
-      const result = await write({ dryRun: true, signal });
+      const result = await write({ dryRun: true, signal: this.interruption() });
       this.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${counted(count)} would be changed`}`);
       this.reportKept(result);
       return { ...result, dryRun: this.isDryRun };
     };
-    const onDrift = (paths: readonly string[]): void =>
-      this.caution(`these znodes have changed since the question, and are left alone: ${listPaths(paths)}`);
+    const onDrift = (paths: readonly string[], total: number): void =>
+      this.caution(`these znodes have changed since the question, and are left alone: ${listPaths(paths, total)}`);
     // --yes confirms the planned paths, whatever they contain by then: a busy znode could never be restored otherwise.
-    const concurrency = flags.yes ? { ignoresRevisions: true } : { onDrift };
+    const concurrency = yes ? { ignoresRevisions: true } : { onDrift };
     const apply = (): Promise<WriteTreeCommandResult> =>
       this.applyWrite(`Restore ${path}`, session, (options) => write({ ...options, ...concurrency }));
-    const result = await this.execute({
-      steps,
+    return this.execute({
+      showSteps: () => this.#show(plan),
       questions: count === 0 ? [] : [{ text: `Change ${counted(count)} in "${path}"?` }],
       preview,
       apply: count === 0 ? preview : apply,
     });
-    return { ...result, zxid: past.zxid, different };
   }
 
-  /** Returns one line for each change of the plan. */
-  #describe({ changes, parents }: PutBack): string[] {
+  /** Prints one line for each change of the plan. */
+  async #show({ changes, parents }: PutBack): Promise<void> {
+    if (this.jsonEnabled()) return;
     const style = this.style.stdout;
     const undone = { missing: 'extra', extra: 'missing', changed: 'changed' } as const;
-    return [
-      ...parents.map((parent) => style.good(`+ ${describeParent(parent)}`)),
-      ...changes.map((one) => renderDifference({ ...one, kind: undone[one.kind] }, style)),
-    ];
+    this.closeProgress();
+    this.print(parents.map((parent) => style.good(`+ ${describeParent(parent)}`)));
+    for await (const batch of inBatches(changes, LINES_AT_ONCE)) {
+      const lines = batch.map((one) => renderDifference({ ...one, kind: undone[one.kind] }, style));
+      if (!(await this.writeLines(...lines))) return;
+    }
   }
 }

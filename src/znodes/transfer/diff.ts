@@ -24,22 +24,45 @@ export async function* diffTrees(
   first: AsyncGenerator<TreeRecord, void, undefined>,
   second: AsyncGenerator<TreeRecord, void, undefined>,
 ): AsyncGenerator<Difference, void, undefined> {
-  const failures = new Failures();
-  let [compared, different] = [0, 0];
-  /** The last unreadable node of each tree: what is below it is unknown. */
-  const unseen: (string | undefined)[] = [undefined, undefined];
-  const isUnknown = (side: 0 | 1, path: string): boolean => unseen[side] !== undefined && isWithin(unseen[side], path);
+  const comparison = new TreeComparison();
   for await (const { path, left, right } of pair(first, second)) {
-    if (left?.data === null) unseen[0] = path;
-    if (right?.data === null) unseen[1] = path;
-    if ((!left && isUnknown(0, path)) || (!right && isUnknown(1, path))) continue;
-    compared += 1;
-    if ((left && isDenied(left)) || (right && isDenied(right)))
-      failures.add(path, deniedFailure('reading data and ACL', path));
-    const fields = left && right ? differingFields(left, right) : [];
-    if (left && right && fields.length === 0) continue;
-    different += 1;
-    yield { path, kind: !right ? 'missing' : left ? 'changed' : 'extra', fields };
+    const difference = comparison.compare(path, left, right);
+    if (difference) yield difference;
   }
-  failures.throwIfAny('compared completely', compared, { compared, different });
+  comparison.finish();
+}
+
+/** The steps of {@link diffTrees}, for callers that also need the records. */
+export class TreeComparison {
+  readonly #failures = new Failures();
+  #compared = 0;
+  #different = 0;
+  /** The last unreadable node of each tree: what is below it is unknown. */
+  readonly #unseen: { left?: string; right?: string } = {};
+
+  /** Call it in the order of a walk. */
+  compare(path: string, left: TreeRecord | undefined, right: TreeRecord | undefined): Difference | undefined {
+    if (!left && !right) return undefined;
+    if (left?.data === null) this.#unseen.left = path;
+    if (right?.data === null) this.#unseen.right = path;
+    if ((!left && this.#isUnknown('left', path)) || (!right && this.#isUnknown('right', path))) return undefined;
+    this.#compared += 1;
+    if ((left && isDenied(left)) || (right && isDenied(right)))
+      this.#failures.add(path, deniedFailure('reading data and ACL', path));
+    const fields = left && right ? differingFields(left, right) : [];
+    if (left && right && fields.length === 0) return undefined;
+    this.#different += 1;
+    return { path, kind: !right ? 'missing' : left ? 'changed' : 'extra', fields };
+  }
+
+  /** Throws if nodes could not be read. */
+  finish(): void {
+    const compared = this.#compared;
+    this.#failures.throwIfAny('compared completely', compared, { compared, different: this.#different });
+  }
+
+  #isUnknown(side: 'left' | 'right', path: string): boolean {
+    const unseen = this.#unseen[side];
+    return unseen !== undefined && isWithin(unseen, path);
+  }
 }

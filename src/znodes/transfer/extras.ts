@@ -2,10 +2,16 @@
  * The znodes that only the target of a mirror or a restore has. Pruning them never removes an ephemeral znode or its
  * parents: if a held lock were removed, a second client could acquire it.
  */
+import { inBatches } from '../../runtime/async/in-batches.js';
 import { parentPath, type NodeKind, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { IndexedSpool } from '../spool/indexed-spool.js';
+import { readRevision, writeRevision } from '../spool/revision-codec.js';
+import { Scratch } from '../spool/scratch.js';
+import type { Codec } from '../spool/spool.js';
 import { deniedFailure, type Failures } from '../tree/failures.js';
 import { createRemovalGuard, type PlannedRemovals } from '../tree/removal-guard.js';
 import { removeTrees } from '../tree/removal.js';
+import type { Revision } from '../tree/revision.js';
 import { comparePaths, isWithin } from '../tree/tree-path.js';
 
 export interface KeptExtras {
@@ -17,77 +23,126 @@ export interface KeptExtras {
 
 interface PruneOptions {
   /** Without it, persistent znodes that appear or change meanwhile are removed, too. */
-  readonly planned: PlannedRemovals | undefined;
+  readonly checksRevisions: boolean;
   readonly signal: AbortSignal | undefined;
   readonly onRemoved: (path: string) => void;
 }
 
+interface Extra {
+  readonly path: string;
+  readonly revision: Revision | null;
+}
+
+const EXTRA_CODEC: Codec<Extra> = {
+  write: (writer, { path, revision }) => writeRevision(writer.string(path), revision),
+  read: (reader) => ({ path: reader.string(), revision: readRevision(reader) }),
+};
+
+const ROOTS_AT_ONCE = 1000;
+
 export class Extras {
-  /** The topmost persistent znodes. */
-  readonly #roots = new Set<string>();
+  readonly #persistent: IndexedSpool<Extra>;
+  #persistentCount = 0;
+  /** The last of the topmost persistent znodes. */
   #lastRoot: string | undefined;
-  /** All persistent znodes, if a preview needs them. */
-  readonly #persistent: string[] | undefined;
-  readonly #ephemerals = new Set<string>();
+  /** The ephemeral znodes whose parents are not extra, and the others. */
+  readonly #topEphemerals: string[] = [];
+  readonly #innerEphemerals = new Set<string>();
+  readonly #ephemeralParents = new Set<string>();
   /** Znodes below a root that may not be read. */
   readonly #unreadable: string[] = [];
+  /** The parents of ephemeral and unreadable znodes, as they were added. */
+  readonly #blocked = new Set<string>();
 
-  constructor({ hasPreview }: { readonly hasPreview: boolean }) {
-    this.#persistent = hasPreview ? [] : undefined;
+  constructor(scratch: Scratch = new Scratch(Infinity)) {
+    this.#persistent = new IndexedSpool(scratch, EXTRA_CODEC);
   }
 
   /** Adds a znode. Call it in the order of a walk. `kind` is null if the znode may not be read. */
-  add(path: string, kind: NodeKind | null): void {
-    const isBelowRoot = this.#lastRoot !== undefined && isWithin(this.#lastRoot, path);
-    if (kind === null && isBelowRoot) {
-      this.#unreadable.push(path);
-    } else if (kind === null || kind === 'ephemeral') {
-      this.#ephemerals.add(path);
+  add(path: string, kind: NodeKind | null, revision: Revision | null = null): void {
+    const root = this.#lastRoot !== undefined && isWithin(this.#lastRoot, path) ? this.#lastRoot : undefined;
+    if (kind !== null && kind !== 'ephemeral') {
+      this.#persistent.add({ path, revision });
+      this.#persistentCount += 1;
+      this.#lastRoot = root ?? path;
+    } else if (root === undefined) {
+      this.#topEphemerals.push(path);
     } else {
-      this.#persistent?.push(path);
-      if (isBelowRoot) return;
-      this.#roots.add(path);
-      this.#lastRoot = path;
+      for (const parent of parentsUpTo(root, path)) this.#blocked.add(parent);
+      if (kind === null) this.#unreadable.push(path);
+      else this.#keepEphemeral(root, path);
     }
   }
 
   get kept(): KeptExtras {
     return {
-      keptEphemerals: [...this.#ephemerals].sort(comparePaths),
-      keptParents: [...this.#parentsOf(this.#ephemerals)].sort(comparePaths),
+      keptEphemerals: [...this.#topEphemerals, ...this.#innerEphemerals].sort(comparePaths),
+      keptParents: [...this.#ephemeralParents].sort(comparePaths),
     };
   }
 
-  /** Returns the znodes that pruning would remove, and adds those for which it would fail to `failures`. */
-  preview(failures?: Failures): string[] {
-    for (const path of this.#unreadable) failures?.add(path, deniedFailure('the check before the removal', path));
-    const parents = this.#parentsOf([...this.#ephemerals, ...this.#unreadable]);
-    return (this.#persistent ?? []).filter((path) => !parents.has(path));
+  /** The number of znodes that pruning would remove. */
+  get removableCount(): number {
+    return this.#persistentCount - this.#blocked.size;
+  }
+
+  /** Whether pruning would leave this extra znode because of what is below it. */
+  isBlocked(path: string): boolean {
+    return this.#blocked.has(path);
+  }
+
+  /** The znodes that pruning would remove. */
+  readonly planned: PlannedRemovals = {
+    get: async (path) => (this.isBlocked(path) ? undefined : (await this.#persistent.find(path))?.revision),
+  };
+
+  /** Reports the znodes that pruning would remove, and adds those for which it would fail to `failures`. */
+  async preview(failures: Failures, { signal, onRemoved }: PruneOptions): Promise<void> {
+    for (const path of this.#unreadable) failures.add(path, deniedFailure('the check before the removal', path));
+    for await (const { path } of this.#persistent) {
+      signal?.throwIfAborted();
+      if (!this.isBlocked(path)) onRemoved(path);
+    }
   }
 
   async prune(session: ZooKeeperSession, failures: Failures, options: PruneOptions): Promise<void> {
-    const { planned, signal, onRemoved } = options;
-    const guard = createRemovalGuard(session, failures, { planned, onEphemeral: (path) => this.#ephemerals.add(path) });
-    if (planned) {
-      // The plan does not have the parents of ephemeral znodes. They stay, even if those have gone since.
-      const roots = [...planned.keys()].filter((path) => !planned.has(parentPath(path) ?? ''));
-      await removeTrees(session, roots, failures, { signal, onRemoved, guard });
-      return;
+    const { checksRevisions, signal, onRemoved } = options;
+    const planned = checksRevisions ? this.planned : undefined;
+    if (!planned) {
+      // The removal reports those again that still exist.
+      this.#innerEphemerals.clear();
+      this.#ephemeralParents.clear();
     }
-    // The removal reports those again that still exist.
-    for (const path of this.#ephemerals) if (this.#parentsOf([path]).size > 0) this.#ephemerals.delete(path);
-    await removeTrees(session, [...this.#roots], failures, { signal, onRemoved, guard });
+    // A plan does not have the parents of ephemeral znodes. They stay, even if those have gone since.
+    for await (const roots of inBatches(this.#readRoots({ skipsBlocked: checksRevisions }), ROOTS_AT_ONCE)) {
+      const onEphemeral = (path: string): void =>
+        this.#keepEphemeral(roots.find((root) => isWithin(root, path)) ?? path, path);
+      const guard = createRemovalGuard(session, failures, { planned, onEphemeral });
+      await removeTrees(session, roots, failures, { signal, onRemoved, guard });
+    }
   }
 
-  /** Returns the extra znodes above these. */
-  #parentsOf(paths: Iterable<string>): Set<string> {
-    const parents = new Set<string>();
-    for (const path of paths) {
-      const ancestors: string[] = [];
-      for (let parent = parentPath(path); parent !== null; parent = parentPath(parent)) ancestors.push(parent);
-      const rootIndex = ancestors.findIndex((ancestor) => this.#roots.has(ancestor));
-      for (const ancestor of ancestors.slice(0, rootIndex + 1)) parents.add(ancestor);
-    }
-    return parents;
+  #keepEphemeral(root: string, path: string): void {
+    this.#innerEphemerals.add(path);
+    for (const parent of parentsUpTo(root, path)) this.#ephemeralParents.add(parent);
   }
+
+  /** Yields the topmost persistent znodes. */
+  async *#readRoots({ skipsBlocked }: { readonly skipsBlocked: boolean }): AsyncGenerator<string, void, undefined> {
+    let lastRoot: string | undefined;
+    for await (const { path } of this.#persistent) {
+      if (skipsBlocked && this.isBlocked(path)) continue;
+      if (lastRoot !== undefined && isWithin(lastRoot, path)) continue;
+      lastRoot = path;
+      yield path;
+    }
+  }
+}
+
+/** Returns the parents of `path`, as far as they are within `root`. */
+function parentsUpTo(root: string, path: string): string[] {
+  const parents: string[] = [];
+  for (let parent = parentPath(path); parent !== null && isWithin(root, parent); parent = parentPath(parent))
+    parents.push(parent);
+  return parents;
 }

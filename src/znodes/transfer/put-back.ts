@@ -1,127 +1,150 @@
-/** Plans how to return a tree to an earlier state, and applies exactly that plan. */
+/** Plans how to return a tree to an earlier state, and applies exactly that plan. The plan is kept in spools. */
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { revisionOf, type Revision } from '../tree/revision.js';
-import { absolutePath, comparePaths } from '../tree/tree-path.js';
-import { diffTrees, type Difference } from './diff.js';
+import type { Scratch } from '../spool/scratch.js';
+import { Spool } from '../spool/spool.js';
+import { absolutePath } from '../tree/tree-path.js';
+import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
+import { compareWithPast, plain, type ComparedNode, type PastTree } from './compare-past.js';
+import type { Difference } from './diff.js';
 import { Extras } from './extras.js';
+import { pair } from './pair.js';
 import { findMissingParents, type MissingParent } from './parents.js';
-import { readTree } from './read-tree.js';
-import type { TreeRecord } from './record-format.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 
-export interface PastTree {
-  /** In the order of a walk. */
-  readonly records: readonly TreeRecord[];
-  /** The ACLs of the root's parents, by their paths including any chroot. */
-  readonly parentAcls: ReadonlyMap<string, readonly AclEntry[]>;
-}
-
 export interface PutBack {
   /** `missing` znodes come back, `extra` ones are newer. Paths are absolute. */
-  readonly different: readonly Difference[];
+  readonly different: AsyncIterable<Difference>;
+  readonly differentCount: number;
   /** The differences that the plan removes. */
-  readonly changes: readonly Difference[];
+  readonly changes: AsyncIterable<Difference>;
+  readonly changeCount: number;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are left alone, and listed at the end (`partial`, 9). */
   readonly write: (options: PutBackOptions) => Promise<WriteTreeResult>;
 }
 
+interface PlanOptions {
+  readonly prune: boolean;
+  /** Must stay open as long as the plan is used. */
+  readonly scratch: Scratch;
+  readonly signal: AbortSignal;
+  /** Called with the number of znodes that have been compared. */
+  readonly onProgress?: (nodes: number) => void;
+}
+
 interface PutBackOptions extends Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode'> {
   /** Also writes and removes the planned znodes if they have changed. Ephemeral ones stay in any case. */
   readonly ignoresRevisions?: boolean;
-  /** If given, the tree is read again, and this gets the other znodes that have changed since the plan was made. */
-  readonly onDrift?: (paths: readonly string[]) => void;
+  /**
+   * If given, the tree is read again, and this gets the other znodes that have changed since the plan was made: the
+   * first paths, and the number of all.
+   */
+  readonly onDrift?: (paths: readonly string[], count: number) => void;
 }
+
+const MAX_DRIFT_PATHS = 100;
 
 /** Compares `past` with the current tree. Ephemeral znodes are neither restored nor removed. */
 export async function planPutBack(
   session: ZooKeeperSession,
   root: string,
   past: PastTree,
-  { prune, signal }: { readonly prune: boolean; readonly signal: AbortSignal },
+  { prune, scratch, signal, onProgress }: PlanOptions,
 ): Promise<PutBack> {
-  const { different, revisions, ephemerals } = await compare(session, root, past.records, signal);
-  const writes = new Map<string, Revision | null>();
-  for (const { path, kind } of different) if (kind !== 'extra') writes.set(path, revisions.get(path) ?? null);
-
-  const extras = new Extras({ hasPreview: true });
-  const newer = different.filter(({ kind }) => kind === 'extra').map(({ path }) => path);
-  const extraPaths = prune ? [...newer, ...ephemerals].filter((path) => !writes.has(path)) : [];
-  for (const path of extraPaths.sort(comparePaths)) extras.add(path, ephemerals.has(path) ? 'ephemeral' : 'persistent');
-  const removals = new Map(extras.preview().map((path) => [path, revisions.get(path) ?? null]));
-
+  const compare = (): AsyncGenerator<ComparedNode, void, undefined> => compareWithPast(session, root, past, signal);
+  const plan = new Plan(scratch, prune);
+  let nodes = 0;
+  for await (const node of compare()) {
+    plan.add(node);
+    nodes += 1;
+    onProgress?.(nodes);
+  }
   const pastAcl = (path: string): readonly AclEntry[] =>
-    past.parentAcls.get(absolutePath(session.chroot ?? '/', path)) ?? OPEN_ACL;
+    past.parents.get(absolutePath(session.chroot ?? '/', path))?.acl ?? OPEN_ACL;
   const parents = await findMissingParents(session, root, pastAcl);
-  const isLeftOut = ({ kind }: TreeRecord): boolean => kind === 'ephemeral';
-  const records = past.records.flatMap((one): PlannedRecord[] => {
-    const planned = writes.get(absolutePath(root, one.path));
-    if (planned === undefined) return isLeftOut(one) ? [one] : [];
-    return [{ ...(planned === null ? one : plain(one)), planned }];
-  });
-  const pastPaths = new Set(past.records.map(({ path }) => absolutePath(root, path)));
-
-  const findDrift = async (): Promise<string[]> => {
-    const known = new Set(different.map(({ path }) => path));
-    // The removal itself reports the new children of its znodes.
-    const isReported = ({ path, kind }: Difference): boolean =>
-      kind !== 'extra' || (prune && !removals.has(parentPath(path) ?? ''));
-    const again = await compare(session, root, past.records, signal);
-    const drift = again.different.filter((one) => !known.has(one.path) && isReported(one));
-    return drift.map(({ path }) => path);
-  };
+  const { different, records, extras } = plan;
   return {
     different,
-    changes: different.filter(({ path }) => writes.has(path) || removals.has(path)),
+    differentCount: different.length,
+    changes: { [Symbol.asyncIterator]: () => plan.readChanges() },
+    changeCount: plan.writeCount + extras.removableCount,
     parents,
     write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
-      const drift = onDrift ? await findDrift() : [];
-      if (drift.length > 0) onDrift?.(drift);
-      const unchanged = past.records.length - records.length - drift.filter((path) => pastPaths.has(path)).length;
-      const plan = { parents, unchanged, extras, removals, checksRevisions: !ignoresRevisions };
-      return writeTree(session, root, each(records), { ...options, mode: 'overwrite', plan });
+      const drift = onDrift && (await plan.findDrift(compare()));
+      if (drift && drift.count > 0) onDrift(drift.paths, drift.count);
+      const unchanged = plan.unchangedCount - (drift?.pastCount ?? 0);
+      return writeTree(session, root, records[Symbol.asyncIterator](), {
+        ...options,
+        mode: 'overwrite',
+        plan: { parents, unchanged, extras, checksRevisions: !ignoresRevisions },
+      });
     },
   };
 }
 
-interface Comparison {
-  readonly different: readonly Difference[];
-  /** Of all current znodes. */
-  readonly revisions: ReadonlyMap<string, Revision>;
-  readonly ephemerals: ReadonlySet<string>;
+interface Drift {
+  readonly paths: string[];
+  count: number;
+  /** How many of them the past tree has. */
+  pastCount: number;
 }
 
-async function compare(
-  session: ZooKeeperSession,
-  root: string,
-  past: readonly TreeRecord[],
-  signal: AbortSignal,
-): Promise<Comparison> {
-  const revisions = new Map<string, Revision>();
-  const ephemerals = new Set<string>();
-  async function* current(): AsyncGenerator<TreeRecord, void, undefined> {
-    if (!(await session.exists(root))) return;
-    for await (const record of readTree(session, root, { ephemerals: true, signal })) {
-      const path = absolutePath(root, record.path);
-      if (record.stat) revisions.set(path, revisionOf(record.stat));
-      if (record.kind === 'ephemeral') ephemerals.add(path);
-      else yield record;
+class Plan {
+  readonly different: Spool<Difference>;
+  /** The znodes to write, and the past ephemeral ones, which the writer only counts. */
+  readonly records: Spool<PlannedRecord>;
+  readonly extras: Extras;
+  writeCount = 0;
+  unchangedCount = 0;
+
+  constructor(
+    scratch: Scratch,
+    private readonly prune: boolean,
+  ) {
+    this.different = new Spool(scratch, DIFFERENCE_CODEC);
+    this.records = new Spool(scratch, PLANNED_RECORD_CODEC);
+    this.extras = new Extras(scratch);
+  }
+
+  add({ path, past, current, difference }: ComparedNode): void {
+    if (difference) this.different.add(difference);
+    const revision = current?.stat ?? null;
+    if (past?.kind === 'ephemeral') {
+      this.records.add(past);
+    } else if (past && difference) {
+      this.records.add({ ...(revision ? plain(past) : past), planned: revision });
+      this.writeCount += 1;
+    } else if (past) {
+      this.unchangedCount += 1;
+    }
+    const isRestored = past !== undefined && past.kind !== 'ephemeral';
+    if (this.prune && current && !isRestored) this.extras.add(path, current.kind, revision);
+  }
+
+  async *readChanges(): AsyncGenerator<Difference, void, undefined> {
+    for await (const difference of this.different) {
+      const isKept = difference.kind === 'extra' && (!this.prune || this.extras.isBlocked(difference.path));
+      if (!isKept) yield difference;
     }
   }
-  await session.sync(root);
-  const lasting = past.filter(({ kind }) => kind !== 'ephemeral').map(plain);
-  const different: Difference[] = [];
-  for await (const difference of diffTrees(each(lasting), current()))
-    different.push({ ...difference, path: absolutePath(root, difference.path) });
-  return { different, revisions, ephemerals };
-}
 
-/** Servers show container and TTL znodes as persistent ones, so the kind counts only for those that are created. */
-function plain(record: TreeRecord): TreeRecord {
-  return record.kind === 'ephemeral' ? record : { ...record, kind: 'persistent', ttlMs: null };
-}
+  /** Finds the differences of a later comparison that the plan does not have. */
+  async findDrift(comparison: AsyncGenerator<ComparedNode, void, undefined>): Promise<Drift> {
+    const drift: Drift = { paths: [], count: 0, pastCount: 0 };
+    for await (const { path, left: known, right: node } of pair(this.different[Symbol.asyncIterator](), comparison)) {
+      const difference = known ? undefined : node.difference;
+      if (!difference || !(await this.#isDrift(difference))) continue;
+      if (drift.paths.length < MAX_DRIFT_PATHS) drift.paths.push(path);
+      drift.count += 1;
+      if (difference.kind !== 'extra') drift.pastCount += 1;
+    }
+    return drift;
+  }
 
-async function* each(records: readonly TreeRecord[]): AsyncGenerator<TreeRecord, void, undefined> {
-  yield* records;
+  async #isDrift({ path, kind }: Difference): Promise<boolean> {
+    if (kind !== 'extra') return true;
+    // The removal itself reports the new children of its znodes.
+    return this.prune && (await this.extras.planned.get(parentPath(path) ?? '/')) === undefined;
+  }
 }

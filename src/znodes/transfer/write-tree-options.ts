@@ -1,5 +1,4 @@
 /** What writing a tree takes and returns. */
-import type { PlannedRemovals } from '../tree/removal-guard.js';
 import type { Revision } from '../tree/revision.js';
 import type { Extras, KeptExtras } from './extras.js';
 import type { MissingParent, ParentAcl } from './parents.js';
@@ -23,7 +22,6 @@ export interface WritePlan {
   /** The number of nodes that need no change, and are therefore not among the records. */
   readonly unchanged: number;
   readonly extras: Extras;
-  readonly removals: PlannedRemovals;
   /** Whether nodes are left alone if they no longer have their revisions. */
   readonly checksRevisions: boolean;
 }

@@ -90,7 +90,7 @@ class TreeWriter {
     this.#options = options;
     this.#pool = new WorkPool(CONCURRENCY, options.signal);
     this.#done.unchanged = options.plan?.unchanged ?? 0;
-    this.#extras = options.plan?.extras ?? new Extras({ hasPreview: options.dryRun === true });
+    this.#extras = options.plan?.extras ?? new Extras();
   }
 
   readonly #isReserved = (path: string): boolean => isReserved(path, this.#session.chroot);
@@ -326,8 +326,8 @@ class TreeWriter {
   async #prune(): Promise<void> {
     const { dryRun = false, plan, signal } = this.#options;
     const onRemoved = (path: string): void => this.#count(path, 'removed');
-    const planned = plan?.checksRevisions ? plan.removals : undefined;
-    if (dryRun) this.#extras.preview(this.#failures).forEach(onRemoved);
-    else await this.#extras.prune(this.#session, this.#failures, { planned, signal, onRemoved });
+    const options = { checksRevisions: plan?.checksRevisions ?? false, signal, onRemoved };
+    if (dryRun) await this.#extras.preview(this.#failures, options);
+    else await this.#extras.prune(this.#session, this.#failures, options);
   }
 }

@@ -7,8 +7,13 @@ import type { Stat, ZooKeeperSession } from '../../zookeeper/index.js';
 import { deniedFailure, type Failures } from './failures.js';
 import { findChange, StalePlanError, type Revision } from './revision.js';
 
-/** The znodes that a plan removes, by path. The revision is null if the znode could not be read. */
-export type PlannedRemovals = ReadonlyMap<string, Revision | null>;
+/** The znodes that a plan removes. */
+export interface PlannedRemovals {
+  get(path: string): PlannedRevision | Promise<PlannedRevision>;
+}
+
+/** Null if the znode could not be read, and undefined if the plan does not have it. */
+type PlannedRevision = Revision | null | undefined;
 
 /** `keep`: the znode stays, with its children and its parents. Otherwise it is deleted, if it has this version. */
 export type Clearance = 'keep' | 'gone' | { readonly version?: number };
@@ -29,20 +34,21 @@ export function createRemovalGuard(
   { planned, onEphemeral }: RemovalRules,
 ): RemovalGuard {
   return async (path) => {
+    // The plan comes first, so that nothing delays the deletion after the check.
+    const revision = await planned?.get(path);
     const stat = await readStat(session, path);
     if (stat === null) return 'gone';
     if (stat === 'denied') {
-      if (!onEphemeral && planned?.get(path) === null) return {};
+      if (!onEphemeral && revision === null) return {};
       failures.add(path, deniedFailure('the check before the removal', path));
       return 'keep';
     }
     if (onEphemeral && stat.kind === 'ephemeral') {
       onEphemeral(path);
-      if (planned) failures.add(path, new StalePlanError(path, planned.has(path) ? 'replaced' : 'created'));
+      if (planned) failures.add(path, new StalePlanError(path, revision === undefined ? 'created' : 'replaced'));
       return 'keep';
     }
     if (!planned) return {};
-    const revision = planned.get(path);
     // A znode that could not be read and now can has got another ACL.
     const change = revision === null ? 'changed' : findChange(revision ?? null, stat);
     if (change === undefined) return { version: stat.version };

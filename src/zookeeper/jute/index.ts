@@ -1,5 +1,5 @@
 /** ZooKeeper's encoding, for the files of a server. Apart from `../index.ts`, which every command loads. */
-export { toAcl } from '../acl.js';
+export { permissionBits, toAcl } from '../acl.js';
 export type { RawAclEntry } from '../client.js';
 export { PacketWriter } from '../protocol/jute.js';
 export { OP } from '../protocol/operations.js';

@@ -14,6 +14,11 @@ export class PacketWriter {
   #bytes: Buffer = Buffer.allocUnsafe(256);
   #end = 4;
 
+  /** The length of the packet so far. */
+  get length(): number {
+    return this.#end;
+  }
+
   int(value: number): this {
     this.#room(4);
     this.#end = this.#bytes.writeInt32BE(value, this.#end);

@@ -8,6 +8,7 @@ import { loadData } from '../../../src/backup/load-data.js';
 import { DataNeeds } from '../../../src/backup/needed-settings.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';
 import { readSnapshot } from '../../../src/backup/formats/snapshot.js';
+import { Scratch } from '../../../src/znodes/index.js';
 import { PacketWriter } from '../../../src/zookeeper/jute/index.js';
 import {
   flipped,
@@ -31,8 +32,9 @@ function quiet() {
 async function load(files: Files, { before = '', acceptDataLoss = false, source = sourceWith(files) } = {}) {
   const context = quiet();
   const request = { acceptDataLoss, before: before ? parseLogPoint(before) : undefined };
-  const { records } = await readPastTree(source, '/app', request, context);
-  return { value: records[0]?.data?.toString(), warnings: context.warnings };
+  const { readRecords } = await readPastTree(source, '/app', request, { ...context, scratch: new Scratch(Infinity) });
+  const { value: root } = await readRecords().next();
+  return { value: root?.data?.toString(), warnings: context.warnings };
 }
 
 /** The second snapshot was begun after change 4, and has got change 6. */

@@ -1,7 +1,9 @@
 /** Removals, restores and mirrors while another client changes the tree. */
-import { beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { Scratch } from '../../../src/znodes/spool/scratch.js';
 import { copyTree } from '../../../src/znodes/transfer/copy.js';
-import { planPutBack, type PastTree } from '../../../src/znodes/transfer/put-back.js';
+import type { PastTree } from '../../../src/znodes/transfer/compare-past.js';
+import { planPutBack } from '../../../src/znodes/transfer/put-back.js';
 import { readTree } from '../../../src/znodes/transfer/read-tree.js';
 import type { TreeRecord } from '../../../src/znodes/transfer/record-format.js';
 import { planTreeRemoval } from '../../../src/znodes/tree/plan-removal.js';
@@ -89,11 +91,24 @@ describe('a confirmed removal', () => {
 });
 
 describe('a confirmed restore', () => {
-  const options = { prune: true, signal: new AbortController().signal };
+  const scratch = new Scratch(0);
+  afterAll(() => scratch.close());
+  const options = { prune: true, scratch, signal: new AbortController().signal };
   async function remember(root: string): Promise<PastTree> {
     const records: TreeRecord[] = [];
     for await (const record of readTree(session, root)) records.push(record);
-    return { records, parentAcls: new Map([['/app', NO_ADMIN]]) };
+    const parent: TreeRecord = {
+      path: '/app',
+      data: EMPTY,
+      acl: NO_ADMIN,
+      kind: 'persistent',
+      ttlMs: null,
+      stat: null,
+    };
+    async function* readRecords(): AsyncGenerator<TreeRecord, void, undefined> {
+      yield* records;
+    }
+    return { readRecords, parents: new Map([['/app', parent]]) };
   }
 
   it.each(CHANGES)('neither writes nor removes a znode that %s', async (_, change) => {

@@ -1,0 +1,77 @@
+/** Logged changes in a form in which those of one znode can be combined, in any grouping. Pure. */
+import { RECORD_CODEC, type SortRules, type TreeRecord } from '../znodes/index.js';
+import { copyData } from '../zookeeper/index.js';
+import { toAcl } from '../zookeeper/jute/index.js';
+import type { LoggedChange } from './formats/changes.js';
+
+const TYPES = ['created', 'updated', 'deleted'] as const;
+
+/**
+ * `created` replaces an earlier znode. `updated` sets the data and the ACL unless they are null, and never lowers the
+ * counter, because the snapshot may have a later number already. It has no effect on a missing znode: one that was
+ * deleted while the snapshot was written may be missing early.
+ */
+export interface NodeChange {
+  readonly type: (typeof TYPES)[number];
+  readonly path: string;
+  readonly record: TreeRecord;
+}
+
+export function toNodeChange(change: LoggedChange): NodeChange {
+  const { path } = change;
+  switch (change.type) {
+    case 'created': {
+      const { kind, ttlMs, nextSequence } = change;
+      const data = copyData(change.data);
+      const acl = toAcl(change.acl);
+      return { type: 'created', path, record: { path, data, acl, kind, ttlMs, stat: null, nextSequence } };
+    }
+    case 'changed':
+      return partialChange('updated', path, { data: copyData(change.data) });
+    case 'acl':
+      return partialChange('updated', path, { acl: toAcl(change.acl) });
+    case 'deleted':
+      return partialChange('deleted', path, {});
+  }
+}
+
+export function counterChange(path: string, nextSequence: number): NodeChange {
+  return partialChange('updated', path, { nextSequence });
+}
+
+function partialChange(
+  type: NodeChange['type'],
+  path: string,
+  { data = null, acl = null, nextSequence = 0 }: Partial<TreeRecord>,
+): NodeChange {
+  return { type, path, record: { path, data, acl, kind: null, ttlMs: null, stat: null, nextSequence } };
+}
+
+/** What the objects of one change take in the heap. */
+const OVERHEAD_BYTES = 600;
+
+/** Sorting by these rules leaves the znodes that exist after the last change. */
+export const REPLAY_RULES: SortRules<NodeChange> = {
+  write(writer, { type, record }) {
+    writer.int(TYPES.indexOf(type));
+    RECORD_CODEC.write(writer, record);
+  },
+  read(reader) {
+    const type = TYPES[reader.int()] ?? 'deleted';
+    const record = RECORD_CODEC.read(reader);
+    return { type, path: record.path, record };
+  },
+  combine(earlier, later) {
+    if (later.type !== 'updated') return later;
+    if (earlier.type === 'deleted') return earlier;
+    return { type: earlier.type, path: earlier.path, record: update(earlier.record, later.record) };
+  },
+  isVoid: ({ type }) => type !== 'created',
+  sizeOf: ({ path, record }) => OVERHEAD_BYTES + path.length + (record.data?.length ?? 0),
+};
+
+function update(record: TreeRecord, later: TreeRecord): TreeRecord {
+  const updated = { ...record, data: later.data ?? record.data, acl: later.acl ?? record.acl };
+  const { nextSequence = 0 } = later;
+  return nextSequence > (record.nextSequence ?? 0) ? { ...updated, nextSequence } : updated;
+}

@@ -1,0 +1,69 @@
+/** A spool of znodes in the order of a walk, in which single znodes can be looked up. */
+import { comparePaths } from '../tree/tree-path.js';
+import type { Scratch } from './scratch.js';
+import { Spool, type Codec } from './spool.js';
+
+interface Page<Item> {
+  readonly firstPath: string;
+  readonly items: Spool<Item>;
+}
+
+const PAGE_ITEMS = 256;
+/** Enough for each concurrent request of a removal to be at another page. */
+const CACHED_PAGES = 128;
+
+export class IndexedSpool<Item extends { readonly path: string }> implements AsyncIterable<Item> {
+  readonly #pages: Page<Item>[] = [];
+  /** The oldest entry comes first. */
+  readonly #cache = new Map<Page<Item>, Promise<ReadonlyMap<string, Item>>>();
+
+  constructor(
+    private readonly scratch: Scratch,
+    private readonly codec: Codec<Item>,
+  ) {}
+
+  add(item: Item): void {
+    let page = this.#pages.at(-1);
+    if (!page || page.items.length === PAGE_ITEMS) {
+      page?.items.flush();
+      page = { firstPath: item.path, items: new Spool(this.scratch, this.codec) };
+      this.#pages.push(page);
+    }
+    page.items.add(item);
+  }
+
+  /** Is fast if successive paths are near each other. Call it only after the last `add`. */
+  async find(path: string): Promise<Item | undefined> {
+    const page = this.#findPage(path);
+    if (!page) return undefined;
+    const items = this.#cache.get(page) ?? indexByPath(page.items);
+    this.#cache.set(page, items);
+    if (this.#cache.size > CACHED_PAGES) {
+      const [oldest = page] = this.#cache.keys();
+      this.#cache.delete(oldest);
+    }
+    return (await items).get(path);
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Item, void, undefined> {
+    for (const { items } of this.#pages) yield* items;
+  }
+
+  /** Returns the last page that does not start after the path. */
+  #findPage(path: string): Page<Item> | undefined {
+    let low = 0;
+    let high = this.#pages.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (comparePaths(this.#pages[middle]?.firstPath ?? '/', path) <= 0) low = middle + 1;
+      else high = middle;
+    }
+    return this.#pages[low - 1];
+  }
+}
+
+async function indexByPath<Item extends { readonly path: string }>(items: Spool<Item>): Promise<Map<string, Item>> {
+  const index = new Map<string, Item>();
+  for await (const item of items) index.set(item.path, item);
+  return index;
+}

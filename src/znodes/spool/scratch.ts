@@ -1,0 +1,76 @@
+/**
+ * Stores intermediate results of any size: the first megabytes in memory, and the rest in a temporary file. Only the
+ * user can read that file. It has no name, so that nothing stays if zkd is killed.
+ */
+import { randomUUID } from 'node:crypto';
+import { appendFileSync, closeSync, openSync, read, unlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { messageOf, ZkdError } from '../../errors.js';
+
+/** The bytes themselves, or their location in the file. */
+export type Block = Buffer | { readonly position: number; readonly length: number };
+
+const MEMORY_BYTES = 16 * 1024 ** 2;
+const readAt = promisify(read);
+
+export class Scratch {
+  #heldBytes = 0;
+  #descriptor: number | undefined;
+  #fileBytes = 0;
+
+  /** With `Infinity`, it never opens a file, and need not be closed. */
+  constructor(readonly memoryBytes: number = MEMORY_BYTES) {}
+
+  /** Is synchronous, so that a producer cannot run ahead of the disk. */
+  store(bytes: Buffer): Block {
+    if (this.#heldBytes + bytes.length <= this.memoryBytes) {
+      this.#heldBytes += bytes.length;
+      // The bytes may be a small part of a larger buffer.
+      return Buffer.from(bytes);
+    }
+    try {
+      this.#descriptor ??= openUnnamedFile();
+      appendFileSync(this.#descriptor, bytes);
+    } catch (error) {
+      throw fileFailure(error);
+    }
+    const position = this.#fileBytes;
+    this.#fileBytes += bytes.length;
+    return { position, length: bytes.length };
+  }
+
+  /** Is asynchronous, so that signals and the session's heartbeat are handled during a long read. */
+  async load(block: Block): Promise<Buffer> {
+    if (Buffer.isBuffer(block)) return block;
+    const bytes = Buffer.allocUnsafe(block.length);
+    try {
+      if (this.#descriptor === undefined) throw new Error('it is closed');
+      const { bytesRead } = await readAt(this.#descriptor, bytes, 0, block.length, block.position);
+      if (bytesRead < block.length) throw new Error('it is too short');
+    } catch (error) {
+      throw fileFailure(error);
+    }
+    return bytes;
+  }
+
+  close(): void {
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor);
+    this.#descriptor = undefined;
+  }
+}
+
+function openUnnamedFile(): number {
+  const path = join(tmpdir(), `zkd-scratch-${randomUUID()}`);
+  const descriptor = openSync(path, 'ax+', 0o600);
+  unlinkSync(path);
+  return descriptor;
+}
+
+function fileFailure(cause: unknown): ZkdError {
+  return new ZkdError('failure', `Cannot use a temporary file in ${tmpdir()}: ${messageOf(cause)}`, {
+    cause,
+    suggestions: ['Set TMPDIR to a writable folder that has more space'],
+  });
+}

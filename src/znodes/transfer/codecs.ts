@@ -1,0 +1,61 @@
+/** How records and differences are stored in spools. Pure. */
+import type { AclEntry, NodeKind } from '../../zookeeper/index.js';
+import { permissionBits, toAcl, type PacketWriter } from '../../zookeeper/jute/index.js';
+import { readRevision, writeRevision } from '../spool/revision-codec.js';
+import type { Codec } from '../spool/spool.js';
+import type { Difference } from './diff.js';
+import type { TreeRecord } from './record-format.js';
+import type { Field } from './same-node.js';
+import type { PlannedRecord } from './write-tree-options.js';
+
+const KINDS: readonly NodeKind[] = ['persistent', 'ephemeral', 'container', 'ttl'];
+
+/** Omits the stat. The data that it reads shares the memory of a whole block. */
+export const RECORD_CODEC: Codec<TreeRecord> = {
+  write(writer, { path, data, acl, kind, ttlMs, nextSequence = 0 }) {
+    writer.string(path).bool(data !== null);
+    if (data) writer.buffer(data);
+    writer.bool(acl !== null);
+    if (acl) writeAcl(writer, acl);
+    writer.int(kind === null ? -1 : KINDS.indexOf(kind));
+    if (kind === 'ttl') writer.long(BigInt(ttlMs ?? 0));
+    writer.int(nextSequence);
+  },
+  read(reader) {
+    const path = reader.string();
+    const data = reader.bool() ? reader.buffer() : null;
+    const acl = reader.bool() ? toAcl(reader.aclEntries()) : null;
+    const kind = KINDS[reader.int()] ?? null;
+    const ttlMs = kind === 'ttl' ? reader.number() : null;
+    const nextSequence = reader.int();
+    if (nextSequence > 0) return { path, data, acl, kind, ttlMs, stat: null, nextSequence };
+    return { path, data, acl, kind, ttlMs, stat: null };
+  },
+};
+
+function writeAcl(writer: PacketWriter, acl: readonly AclEntry[]): void {
+  writer.int(acl.length);
+  for (const entry of acl) writer.int(permissionBits(entry.permissions)).string(entry.scheme).string(entry.id);
+}
+
+export const PLANNED_RECORD_CODEC: Codec<PlannedRecord> = {
+  write(writer, record) {
+    RECORD_CODEC.write(writer, record);
+    writeRevision(writer, record.planned ?? null);
+  },
+  read: (reader) => ({ ...RECORD_CODEC.read(reader), planned: readRevision(reader) }),
+};
+
+export const DIFFERENCE_CODEC: Codec<Difference> = {
+  write(writer, { path, kind, fields }) {
+    writer.string(path).string(kind).int(fields.length);
+    for (const field of fields) writer.string(field);
+  },
+  read(reader) {
+    const path = reader.string();
+    const kind = reader.string() as Difference['kind'];
+    const fields: Field[] = [];
+    for (let left = reader.int(); left > 0; left -= 1) fields.push(reader.string() as Field);
+    return { path, kind, fields };
+  },
+};

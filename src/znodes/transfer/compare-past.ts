@@ -1,0 +1,60 @@
+/** Compares an earlier state of a tree with the current one, and holds neither in memory. */
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { absolutePath } from '../tree/tree-path.js';
+import { TreeComparison, type Difference } from './diff.js';
+import { pair } from './pair.js';
+import { readTree } from './read-tree.js';
+import type { TreeRecord } from './record-format.js';
+
+export interface PastTree {
+  /** Yields the records in the order of a walk, each time that it is called. */
+  readonly readRecords: () => AsyncGenerator<TreeRecord, void, undefined>;
+  /** The parents of the root, by their paths including any chroot. */
+  readonly parents: ReadonlyMap<string, TreeRecord>;
+}
+
+export interface ComparedNode {
+  /** Absolute, like the path of the difference. */
+  readonly path: string;
+  readonly past: TreeRecord | undefined;
+  readonly current: TreeRecord | undefined;
+  /** Ephemeral znodes count as absent. */
+  readonly difference: Difference | undefined;
+}
+
+/** Yields each znode of either tree. Znodes that cannot be read are listed at the end (`partial`, 9). */
+export async function* compareWithPast(
+  session: ZooKeeperSession,
+  root: string,
+  tree: PastTree,
+  signal: AbortSignal,
+): AsyncGenerator<ComparedNode, void, undefined> {
+  await session.sync(root);
+  const comparison = new TreeComparison();
+  const currentRecords = readCurrentTree(session, root, signal);
+  for await (const { path: relative, left: past, right: current } of pair(tree.readRecords(), currentRecords)) {
+    signal.throwIfAborted();
+    const path = absolutePath(root, relative);
+    const found = comparison.compare(relative, unlessEphemeral(past && plain(past)), unlessEphemeral(current));
+    yield { path, past, current, difference: found && { path, kind: found.kind, fields: found.fields } };
+  }
+  comparison.finish();
+}
+
+async function* readCurrentTree(
+  session: ZooKeeperSession,
+  root: string,
+  signal: AbortSignal,
+): AsyncGenerator<TreeRecord, void, undefined> {
+  if (await session.exists(root)) yield* readTree(session, root, { ephemerals: true, signal });
+}
+
+function unlessEphemeral(record: TreeRecord | undefined): TreeRecord | undefined {
+  return record?.kind === 'ephemeral' ? undefined : record;
+}
+
+/** Servers show container and TTL znodes as persistent ones, so the kind counts only for those that are created. */
+export function plain(record: TreeRecord): TreeRecord {
+  const isPlain = record.kind === 'ephemeral' || record.kind === 'persistent';
+  return isPlain ? record : { ...record, kind: 'persistent', ttlMs: null };
+}

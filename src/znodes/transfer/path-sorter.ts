@@ -1,0 +1,97 @@
+/**
+ * Sorts any number of items into the order of a walk, and combines those with the same path. It is an external merge
+ * sort: whenever the items in memory reach the limit, they are stored as a sorted run.
+ */
+import { pair } from './pair.js';
+import { comparePaths } from '../tree/tree-path.js';
+import type { Scratch } from '../spool/scratch.js';
+import { Spool, type Codec } from '../spool/spool.js';
+
+export interface SortRules<Item> extends Codec<Item> {
+  /** Must be associative, because the runs are combined separately. */
+  combine(earlier: Item, later: Item): Item;
+  /** Whether the item can be dropped if no earlier one has its path. */
+  isVoid(item: Item): boolean;
+  /** Estimates the memory that the item takes. */
+  sizeOf(item: Item): number;
+}
+
+type Items<Item> = AsyncGenerator<Item, void, undefined>;
+
+/** A merge holds one block of each run in memory, and a block can be as large as a znode. */
+const MAX_RUNS = 64;
+
+export class PathSorter<Item extends { readonly path: string }> {
+  readonly #held = new Map<string, Item>();
+  #heldBytes = 0;
+  /** The oldest run comes first. */
+  #runs: Spool<Item>[] = [];
+
+  constructor(
+    private readonly scratch: Scratch,
+    private readonly rules: SortRules<Item>,
+  ) {}
+
+  add(item: Item): void {
+    const earlier = this.#held.get(item.path);
+    const combined = earlier ? this.rules.combine(earlier, item) : item;
+    if (earlier) this.#heldBytes -= this.rules.sizeOf(earlier);
+    if (this.#runs.length === 0 && this.rules.isVoid(combined)) {
+      this.#held.delete(item.path);
+      return;
+    }
+    this.#held.set(item.path, combined);
+    this.#heldBytes += this.rules.sizeOf(combined);
+    if (this.#heldBytes > this.scratch.memoryBytes) this.#storeRun();
+  }
+
+  /** Returns a function that reads the result, which has no void items. */
+  async finish(signal: AbortSignal): Promise<() => Items<Item>> {
+    this.#storeRun();
+    while (this.#runs.length > MAX_RUNS) await this.#reduceRuns(signal);
+    return () => this.#read();
+  }
+
+  #storeRun(): void {
+    const items = [...this.#held.values()].sort((one, other) => comparePaths(one.path, other.path));
+    const run = new Spool(this.scratch, this.rules);
+    for (const item of items) run.add(item);
+    run.flush();
+    this.#runs.push(run);
+    this.#held.clear();
+    this.#heldBytes = 0;
+  }
+
+  async #reduceRuns(signal: AbortSignal): Promise<void> {
+    const groupSize = Math.min(MAX_RUNS, Math.ceil(this.#runs.length / MAX_RUNS));
+    const longerRuns: Spool<Item>[] = [];
+    while (this.#runs.length > 0) {
+      const run = new Spool(this.scratch, this.rules);
+      for await (const item of this.#merge(this.#runs.splice(0, groupSize))) {
+        signal.throwIfAborted();
+        run.add(item);
+      }
+      run.flush();
+      longerRuns.push(run);
+    }
+    this.#runs = longerRuns;
+  }
+
+  async *#read(): Items<Item> {
+    for await (const item of this.#merge(this.#runs)) if (!this.rules.isVoid(item)) yield item;
+  }
+
+  #merge(runs: readonly Spool<Item>[]): Items<Item> {
+    const [first] = runs;
+    if (first && runs.length === 1) return first[Symbol.asyncIterator]();
+    const half = runs.length >>> 1;
+    return this.#mergeTwo(this.#merge(runs.slice(0, half)), this.#merge(runs.slice(half)));
+  }
+
+  async *#mergeTwo(earlier: Items<Item>, later: Items<Item>): Items<Item> {
+    for await (const { left, right } of pair(earlier, later)) {
+      const item = left && right ? this.rules.combine(left, right) : (left ?? right);
+      if (item) yield item;
+    }
+  }
+}
