@@ -74,6 +74,8 @@ export class FakeMembers {
   readonly questions: string[] = [];
   /** How many writes were logged, by round trips too. */
   writes = 0;
+  /** A member that has missed this many writes gets the leader's whole tree. */
+  snapshotSyncAfter = Infinity;
   /** Whose sessions they tell of; without one they know none. */
   znodes: FakeZooKeeper | undefined;
 
@@ -161,7 +163,7 @@ export class FakeMembers {
     const led = dataOf(leader.container);
     for (const server of servers) {
       // A follower gets what came after its last write, and keeps a gap before that.
-      const own = dataOf(server.container);
+      const own = this.#syncedData(server, led);
       const znodes = [...own.znodes.filter(([at]) => at <= led.last), ...led.znodes.filter(([at]) => at > own.last)];
       if (znodes.join() !== led.znodes.join()) server.mismatches += 1;
       putData(server.container, {
@@ -170,6 +172,16 @@ export class FakeMembers {
       });
     }
     return true;
+  }
+
+  /** The member's data, or the leader's if it is so far behind that it gets a snapshot. */
+  #syncedData({ container, cluster }: Server, led: ReturnType<typeof dataOf>): ReturnType<typeof dataOf> {
+    const own = dataOf(container);
+    if (led.last - own.last < this.snapshotSyncAfter) return own;
+    const { epoch = 0, counter = 0 } = this.#quorumOf(cluster) ?? {};
+    const zxid = (BigInt(epoch) << 32n) + BigInt(counter);
+    this.#engine.log(container.id, `Getting a snapshot from leader 0x${zxid.toString(16)}`);
+    return led;
   }
 
   /** The servers that reach the leader; none if they are no quorum. */
@@ -276,6 +288,9 @@ export class FakeMembers {
       mismatches: 0,
     };
     this.#servers.set(container.id, server);
+    // A leader that comes back without data is not elected again.
+    const quorum = this.#quorums.get(server.cluster);
+    if (quorum?.leader === server.id && dataOf(container).last === 0) quorum.leader = 0;
     if (!standalone && dynamic === '') rewrite(container, zooCfg);
     const other = this.#running(server.cluster).find(({ id }) => id !== server.id);
     const isJoining = other !== undefined && !other.servers.has(server.id);

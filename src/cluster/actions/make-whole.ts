@@ -8,6 +8,7 @@ import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
 import type { Cluster } from '../observe/describe.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { suggestUndo } from '../plan/change.js';
+import { disputedSync } from '../plan/dispute-guard.js';
 import type { MembersStage } from '../plan/up-plan.js';
 import { suggestContinuation, withoutPort, type UpContext, type UpRequest } from '../plan/up-request.js';
 import { awaitAnswer, awaitMembers, currentCluster, readyCluster } from './up-waits.js';
@@ -25,8 +26,8 @@ export async function makeWhole(
   const rollingSteps = rollingStepsOf({ name, timeoutMs, verb: 'replaced', order, ways, isForced: false }, context);
   const made: Made = { containers: [], networks: [] };
   // Without the containers nothing would show a fault in the data, and it could not be cured.
-  const keepForCure = ({ readiness: { hasDifferences, verdicts } }: AwaitResult): void => {
-    const isOfData = hasDifferences || verdicts.some(({ problem }) => problem?.cure.by === 'rebuild');
+  const keepForCure = ({ readiness: { dispute, verdicts } }: AwaitResult): void => {
+    const isOfData = dispute !== undefined || verdicts.some(({ problem }) => problem?.cure.by === 'rebuild');
     if (isOfData && !plan.isCreation && !context.data) made.isKept = true;
   };
   try {
@@ -45,6 +46,8 @@ export async function makeWhole(
             step: `wait until members ${ids.join(', ')} are in sync`,
           });
           keepForCure(result);
+          const waiting = plan.members.map(({ id }) => id).filter((id) => !ids.includes(id));
+          if (result.ended !== 'ready' && result.readiness.dispute) throw disputedSync(result.ensemble, waiting);
           if (result.ended !== 'ready') throw noQuorumBeforeRecreation(name, ids, result);
         },
       },

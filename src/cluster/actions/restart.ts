@@ -9,6 +9,7 @@ import { chooseMembers } from '../observe/choose-members.js';
 import type { ActionContext, ActionResult } from './member-actions.js';
 import { networkName } from '../model/names.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
+import { refuseDisputedSync } from '../plan/dispute-guard.js';
 import type { Operation, OperationPlan } from '../plan/operations.js';
 import { restartOperations, type ClusterHealth } from '../plan/plan-roll.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
@@ -69,6 +70,7 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
     if (loss) throw loss;
   }
   const plan = planRestart(observed, observed.record, chosen, seen, force);
+  refuseDisputedSync(view, plan.operations);
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],
   );

@@ -4,6 +4,7 @@ import { awaitReady } from '../observe/await-ready.js';
 import { actOnMembers, type ActionContext, type ActionResult } from './member-actions.js';
 import { quorumOf, type WantedMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
+import { checkDisputedSync } from '../plan/dispute-guard.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planStart, type StartPlan } from '../plan/start-plan.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
@@ -50,6 +51,7 @@ export async function checkStart(
   refuseUnfinishedRestore(observed);
   const planned = planStart(observed, observed.record, members);
   if (planned.plan.operations.length > 0) await refuseEmptied(observed, context);
+  await checkDisputedSync(observed, planned.plan.operations, context);
   return planned;
 }
 

@@ -9,6 +9,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { withCleanup, withRollback, type Rollback } from '../../runtime/rollback.js';
 import type { AwaitResult } from '../observe/await-ready.js';
+import type { EnsembleView } from '../observe/view.js';
 import type { Placement } from '../placement/placement.js';
 import { anotherIsChanging, createContainer } from './name-reservation.js';
 import { rollName } from '../model/names.js';
@@ -28,6 +29,8 @@ export interface RollContext {
   readonly signal: AbortSignal;
   /** Waits until all members are in sync or the time is up. */
   awaitAll(): Promise<AwaitResult>;
+  /** Rejects if the member may copy disputed data when it starts. Uses `seen` if that is given. */
+  refuseDispute(member: number, seen?: EnsembleView): Promise<void>;
   /** Whether a member is in sync now, or a quorum that works may depend on it. */
   serves(member: number): Promise<boolean>;
   /** Creates the error for a wait that failed. */
@@ -37,7 +40,7 @@ export interface RollContext {
 }
 
 /** How a plan that restarts or replaces members waits for them. */
-export type RollingSteps = Pick<RollContext, 'awaitAll' | 'serves' | 'notReady' | 'notStarted'> & {
+export type RollingSteps = Pick<RollContext, 'awaitAll' | 'refuseDispute' | 'serves' | 'notReady' | 'notStarted'> & {
   readonly outages: Outage[];
 };
 
@@ -156,7 +159,9 @@ async function beginStep(request: RollRequest, context: RollContext): Promise<Ro
   await withRollback(async () => {
     // The member may have recovered since the plan was made.
     isCareful ||= await context.serves(id);
-    await Promise.all([request.lookAhead(), isCareful && inSync('before', id, context)]);
+    const [, seen] = await Promise.all([request.lookAhead(), isCareful ? inSync('before', id, context) : undefined]);
+    // A member that was restarted in an earlier step may have come back with other data.
+    await context.refuseDispute(id, seen);
     if (isCareful) await request.prepare();
     signal.throwIfAborted();
     const [own, its] = await Promise.all([engine.findContainer(step), engine.findContainer(old.container.id)]);
@@ -190,7 +195,8 @@ async function startAndWait(
   return { member: request.id, ms: Math.round(performance.now() - stoppedAt) };
 }
 
-async function inSync(when: 'before' | 'after', member: number, context: RollContext): Promise<void> {
+async function inSync(when: 'before' | 'after', member: number, context: RollContext): Promise<EnsembleView> {
   const result = await context.awaitAll();
   if (result.ended !== 'ready') throw context.notReady(when, member, result);
+  return result.ensemble;
 }

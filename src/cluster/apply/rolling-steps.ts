@@ -8,12 +8,13 @@ import { isVoter } from '../observe/member-view.js';
 import { proveMembers } from '../observe/prove.js';
 import { judge } from '../observe/readiness.js';
 import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
+import { mayCopyDisputedData } from '../plan/dispute-guard.js';
 import { takenAway } from './apply.js';
 import type { RollingSteps } from './roll.js';
 import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
 import { observe } from '../observe/observe.js';
 import { notReady } from './up-failure.js';
-import { membersOf, PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { membersOf, PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
 
 export interface RollingStepsRequest {
   readonly name: string;
@@ -40,6 +41,9 @@ export function rollingStepsOf(
 ): RollingSteps {
   const { name, timeoutMs, isForced } = request;
   const look = () => observe(engine, name, { details: true });
+  const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const examine = async (): Promise<EnsembleView> =>
+    proveMembers(engine, await viewMembers(engine, await look(), probe), probe);
   return {
     outages: [],
     async awaitAll() {
@@ -47,10 +51,16 @@ export function rollingStepsOf(
       const only = membersOf(observed).map(({ id }) => id);
       return awaitReady(engine, observed, { timeoutMs, signal, ask, only, level: 'in-sync' });
     },
+    async refuseDispute(id, seen) {
+      if (isForced) return;
+      const ensemble = seen ?? (await examine());
+      if (!mayCopyDisputedData(ensemble.members, [id])) return;
+      const readiness = judge(ensemble.members, { level: 'same-data' });
+      throw rollStopped(request, 'before', id, { ensemble, readiness, ended: 'hopeless' });
+    },
     async serves(id) {
       if (isForced) return false;
-      const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
-      const { members } = await proveMembers(engine, await viewMembers(engine, await look(), probe), probe);
+      const { members } = await examine();
       const { verdicts } = judge(members);
       const others = verdicts.filter(({ id: other, inSync }) => other !== id && inSync);
       const voters = members.filter(isVoter);

@@ -5,8 +5,9 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { withRollback, type Rollback } from '../../runtime/rollback.js';
 import { awaitReady } from '../observe/await-ready.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
+import { requireSources } from '../plan/plan-rebuild.js';
 import type { Preparation } from '../plan/preparation.js';
-import { checkEmptied, requireSources } from '../plan/unfit-data.js';
+import { checkEmptied } from '../plan/unfit-data.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
 import { saveRecord } from './save-record.js';
 import { setAside } from './set-aside.js';
@@ -28,9 +29,9 @@ export async function setAsideUnfit(
     run: () => engine.startContainer(container.id),
   }));
   await withRollback(async () => {
-    if (rebuild) {
-      // One at a time, so that no stop is in flight when the rollback begins.
-      for (const { container } of running) await endContainer(engine, container, signal);
+    // One at a time, so that no stop is in flight when the rollback begins.
+    for (const { container } of running) await endContainer(engine, container, signal);
+    if (rebuild?.sources) {
       // If one of them led, this is the first time that the others compare their digests with each other.
       const stopped = await observe(engine, name, { details: true });
       const { ensemble } = await awaitReady(engine, stopped, { timeoutMs, signal, ask, only: rebuild.sources });

@@ -20,8 +20,8 @@ import type { Settings } from '../model/settings.js';
 export const CHEAP_WORDS = ['srvr', 'mntr', 'conf', 'cons', 'dump'] as const;
 /** Other tools need these: health checks and Solr send `ruok` or `stat`, and kazoo reads the version with `envi`. */
 const COMMON_WORDS = ['ruok', 'stat', 'envi'];
-/** `wchc` lists watches, and zkd uses it only on request. */
-const WHITELISTED_WORDS = [...CHEAP_WORDS, 'wchc', ...COMMON_WORDS];
+/** `wchc` lists watches, and zkd uses it only on request. `hash` lists digests, for members whose data differs. */
+const WHITELISTED_WORDS = [...CHEAP_WORDS, 'wchc', ...COMMON_WORDS, 'hash'];
 const DIGEST_KEY = 'DigestAuthenticationProvider.superDigest';
 const PORT_KEY = 'clientPort';
 const WORDS_KEY = '4lw.commands.whitelist';

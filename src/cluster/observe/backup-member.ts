@@ -46,9 +46,9 @@ export async function findBackupMembers(
     !record.hosts || record.hosts[id]?.id === here?.id;
   if (!membersOf(observed).some(isWithinReach)) throw notHere(name, record.hosts);
   const { members } = await viewAfterElection(engine, observed, { ...probe, observer });
-  const { verdicts, leader, causes, hasDifferences } = judge(members, { level: 'same-data' });
+  const { verdicts, leader, causes, dispute } = judge(members, { level: 'same-data' });
   const inSync = verdicts.filter((verdict) => verdict.inSync);
-  const fit = inSync.filter(({ sameData }) => sameData ?? !hasDifferences).map(({ id }) => id);
+  const fit = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
   const [first, ...others] = members
     .filter((member) => fit.includes(member.id) && isWithinReach(member))
     .sort((a, b) => Number(a.id === leader) - Number(b.id === leader))

@@ -4,6 +4,7 @@ import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '..
 import { quorumOf } from '../model/members.js';
 import { containerName } from '../model/names.js';
 import { DEFAULT_SETTINGS, MEMORY_BESIDE_HEAP } from '../model/settings.js';
+import { suggestChoice } from './dispute-cures.js';
 import { lostVoters } from './examine.js';
 import { activeCut } from './faults.js';
 import { howToGiveUp, howToReplace, lostHosts } from './lost-hosts.js';
@@ -26,9 +27,12 @@ export function curesFor(view: EnsembleView, readiness: ReadinessResult): Sugges
   const away = lostHosts(observed).filter(({ member }) => readiness.causes.some((cause) => cause.member === member.id));
   const down = away.filter(({ member, isGone }) => !isGone && member.role === 'participant');
   if (left - down.length < quorumOf(voters)) return [...howToGiveUp(observed), cmd`zkd cluster rescue ${name}`];
+  // Other fixes start members, which has to wait until the members agree.
+  const disputed = readiness.dispute?.groups.flat();
   const ofMembers = readiness.verdicts
     .filter(({ id }) => away.every(({ member }) => member.id !== id))
     .flatMap(({ id, problem }) => (problem ? [{ id, cure: problem.cure }] : []))
+    .filter(({ id }) => disputed?.includes(id) ?? true)
     // These need the other members.
     .sort((a, b) => LATE.indexOf(a.cure.by) - LATE.indexOf(b.cure.by))
     .flatMap(({ id, cure }) => commandsFor(cure, id, view, readiness));
@@ -41,10 +45,10 @@ const LATE: readonly Cure['by'][] = ['restart', 'other-leader', 'rebuild', 'logs
 function commandsFor(
   cure: Cure,
   id: number,
-  { observed }: EnsembleView,
-  { leader, verdicts }: ReadinessResult,
+  view: EnsembleView,
+  { leader, verdicts, dispute }: ReadinessResult,
 ): Suggestion[] {
-  const { name, record } = observed;
+  const { name, record } = view.observed;
   const { size, heapBytes, memoryBytes } = record?.settings ?? DEFAULT_SETTINGS;
   const up = (...flags: string[]): Advice => cmd`zkd cluster up ${name} ${flags}`;
   // With one or two voters, a change is a short outage.
@@ -58,7 +62,9 @@ function commandsFor(
     case 'restart':
       return [cmd`zkd cluster restart ${name} --member ${id} ${size > 2 ? [] : ['--force']}`];
     case 'other-leader':
-      return leader === null ? [] : [cmd`zkd cluster restart ${name} --member ${leader}`];
+      return leader === null ? [] : [cmd`zkd cluster stop ${name} --member ${leader}`];
+    case 'choice':
+      return dispute ? suggestChoice(view, dispute) : [];
     case 'rebuild':
       return [up(...rebuilds)];
     case 'room':

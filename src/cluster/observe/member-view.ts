@@ -19,6 +19,12 @@ export interface Evidence {
   readonly isEmptied?: boolean;
 }
 
+/** The checksum of a server's whole tree after a transaction. */
+export interface Digest {
+  readonly zxid: bigint;
+  readonly value: string;
+}
+
 export interface MemberView {
   readonly id: number;
   readonly health: MemberHealth;
@@ -37,13 +43,31 @@ export interface MemberView {
   readonly isMismatching?: boolean;
   /** Its number of znodes, if that certainly belongs to the zxid in its status. */
   readonly znodes?: number;
+  /** Read only while members differ. */
+  readonly digest?: Digest;
+  /** While members differ: it has received a leader's whole tree since they last agreed. */
+  readonly isFreshCopy?: boolean;
+  /** Where the round trip has reached it, as `host:port`. */
+  readonly address?: string;
   readonly evidence?: Evidence;
   /** Set if it is known by its address only. `unnamed`: how many members of its ensemble were not asked. */
   readonly foreign?: { readonly unnamed: number };
 }
 
 export type Cure =
-  | { readonly by: 'up' | 'restart' | 'rebuild' | 'other-leader' | 'room' | 'heap' | 'memory' | 'logs' | 'nothing' }
+  | {
+      readonly by:
+        | 'up'
+        | 'restart'
+        | 'rebuild'
+        | 'other-leader'
+        | 'choice'
+        | 'room'
+        | 'heap'
+        | 'memory'
+        | 'logs'
+        | 'nothing';
+    }
   | { readonly by: 'maxbuffer'; readonly bytes: number }
   | { readonly by: 'disconnect'; readonly networks: readonly string[] };
 

@@ -1,11 +1,14 @@
 /** Checks what the servers say of themselves: with a write through each, and by comparing their data afterwards. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../engine/index.js';
-import type { Address } from '../../zookeeper/index.js';
+import { formatServer, type Address } from '../../zookeeper/index.js';
 import { wantedMember } from '../model/members.js';
+import { withDigests } from './common-digest.js';
 import { gatherEvidence, mayBeAtLimit } from './evidence.js';
+import { markFreshCopies } from './fresh-copies.js';
 import { probeMember } from './health.js';
 import { hasRoundTrip, type MemberView } from './member-view.js';
+import { judge } from './readiness.js';
 import { addressOf, type EnsembleView, type ViewOptions } from './view.js';
 
 export interface ProofOptions extends ViewOptions {
@@ -31,7 +34,8 @@ export async function proveMembers(
   );
   const reach = async ({ health }: MemberView) => record && addressOf(engine, observed, wantedMember(record, health));
   const proven = await proveServers(members, reach, { ...options, comparesDigests });
-  return gatherEvidence(engine, { observed, members: proven }, (member) => mayBeAtLimit(observed, member));
+  const view = await gatherEvidence(engine, { observed, members: proven }, (member) => mayBeAtLimit(observed, member));
+  return judge(proven).dispute ? markFreshCopies(engine, view) : view;
 }
 
 export async function proveServers(
@@ -41,6 +45,7 @@ export async function proveServers(
 ): Promise<readonly MemberView[]> {
   const { ask, signal, after, comparesDigests } = options;
   const how = { timeoutMs: options.timeoutMs * WRITE_FACTOR, signal };
+  const probe = { ask, timeoutMs: how.timeoutMs, ...(signal && { signal }) };
   const earlier = ({ id }: MemberView): MemberView | undefined => after?.members.find((one) => one.id === id);
   let members = asked;
   const forEach = async (isMeant: (member: MemberView) => boolean, step: Step): Promise<void> => {
@@ -61,6 +66,7 @@ export async function proveServers(
     ({ health }) => Boolean(health.status?.mode) || health.silence === 'not-whitelisted',
     async (member, address) => ({
       ...member,
+      address: formatServer(address),
       roundTrip: await ask.roundTrip(address, { ...how, after: earlier(member)?.roundTrip?.session }),
     }),
   );
@@ -76,6 +82,7 @@ export async function proveServers(
       return { ...again, isMismatching: (again.health.mismatches ?? 0) > mismatches };
     },
   );
+  members = await withDigests(members, reach, after?.members, probe);
 
   // A server reads its zxid and its number of znodes one after the other. So a difference counts only if it lasts.
   const countOf = ({ health }: MemberView): number | undefined => health.status?.nodeCount ?? undefined;

@@ -1,6 +1,6 @@
 /** The one judgement of an ensemble's health, from which all commands and guards take their answers. Pure. */
 import { crashProblem } from './container-problems.js';
-import { compareData } from './data-agreement.js';
+import { compareData, type Dispute } from './data-agreement.js';
 import { epochUnder, hasBadCertificate } from './health.js';
 import { findLeader } from './leader.js';
 import { hasRoundTrip, isAtLimit, isVoter, type MemberView, type Problem } from './member-view.js';
@@ -27,8 +27,7 @@ export interface ReadinessResult {
   readonly ready: boolean;
   readonly causes: readonly MemberCause[];
   readonly leader: number | null;
-  /** Members that are in sync do not all have the same data. */
-  readonly hasDifferences: boolean;
+  readonly dispute: Dispute | undefined;
   readonly verdicts: readonly MemberVerdict[];
 }
 
@@ -43,11 +42,10 @@ export function judge(members: readonly MemberView[], { level = 'stable', only }
   const leader = findLeader(members);
   const inSync = members.filter((member) => isInSync(member, leader, members));
   const voters = members.filter((member) => isVoter(member) && !member.change).length;
-  const agreements = new Map(leader && inSync.map((member) => [member, compareData(member, leader, inSync, voters)]));
-  const hasDifferences = [...agreements.values()].some(({ problem }) => problem);
+  const comparison = leader && compareData(leader, inSync, voters);
   const verdicts = members.map((member): MemberVerdict => {
     const isProven = inSync.includes(member);
-    const data = agreements.get(member) ?? { sameData: null };
+    const data = comparison?.agreements.get(member) ?? { sameData: null };
     const serves = servesClients(member);
     const isUnknown = serves !== false && (!member.roundTrip || isAtLimit(member));
     const problem =
@@ -63,7 +61,7 @@ export function judge(members: readonly MemberView[], { level = 'stable', only }
     ready: causes.length === 0 && members.length > 0,
     causes,
     leader: leader?.id ?? null,
-    hasDifferences,
+    dispute: comparison?.dispute,
     verdicts,
   };
 }

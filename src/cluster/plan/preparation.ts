@@ -6,16 +6,16 @@ import { nameCut, type Cut } from '../model/fault.js';
 import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
 import { activeCut } from '../observe/faults.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
+import { planRebuild, type Rebuild } from './plan-rebuild.js';
 import { formatRemoval, planRemoval, type Removal } from './plan-removal.js';
 import { reinstalledHost } from './replace-host.js';
-import { checkEmptied, checkRebuild } from './unfit-data.js';
+import { checkEmptied } from './unfit-data.js';
 import type { UpContext, UpRequest } from './up-request.js';
 
 export interface Preparation {
   /** The fault that is ended. */
   readonly cut?: Cut | undefined;
-  /** The members that are rebuilt, and those that pass their data on. */
-  readonly rebuild?: { readonly ids: readonly number[]; readonly sources: readonly number[] } | undefined;
+  readonly rebuild?: Rebuild | undefined;
   readonly removals: readonly Removal[];
   /** The member whose host was installed again, and the record that places it there. */
   readonly moved?: ReturnType<typeof reinstalledHost>;
@@ -28,11 +28,11 @@ export async function planPreparation(
   context: UpContext,
 ): Promise<Preparation> {
   if (request.mode === 'run') return { removals: [] };
-  const { rebuild: ids = [], dryRun, acceptDataLoss } = request;
-  const rebuild = ids.length > 0 ? { ids, sources: await checkRebuild(ids, observed, context) } : undefined;
+  const { dryRun, acceptDataLoss } = request;
+  const rebuild = await planRebuild(request, observed, context);
   const cut = activeCut(observed);
   if (!observed.record) return { cut, removals: [] };
-  const unfit = rebuild ? ids : await checkEmptied(observed, context, { acceptDataLoss, mayCreate: !dryRun });
+  const unfit = rebuild ? rebuild.ids : await checkEmptied(observed, context, { acceptDataLoss, mayCreate: !dryRun });
   const moved = reinstalledHost(request, observed);
   const affected = new Set(moved ? [...unfit, moved.id] : unfit);
   return { cut, rebuild, removals: [...affected].flatMap((id) => planRemoval(observed, id) ?? []), moved };

@@ -4,6 +4,7 @@ import { memberIds, membershipOf } from '../model/members.js';
 import { lostHosts } from '../observe/lost-hosts.js';
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
 import { mayMove } from '../placement/one-engine.js';
+import { checkDisputedSync } from './dispute-guard.js';
 import { makePlan } from './make-plan.js';
 import type { Operation } from './operations.js';
 import { checkAliasConflicts } from './plan-alias.js';
@@ -88,6 +89,7 @@ async function planMembers(request: UpRequest, observed: ObservedEnsemble, conte
   const plan = without(away, await makePlan(request, observed, context));
   await checkAliasConflicts(plan, observed, context);
   const resize = record && (await prepareResize(request, observed, plan.record, context));
+  await checkDisputedSync(observed, [...plan.operations, ...(resize?.operations ?? [])], context);
   const isMovable = mayMove(observed) && typeof request.given.clientPort !== 'number';
   const awaited = request.wait ? except(skipped, memberIds(plan.record)) : undefined;
   const first = { kind: 'members', plan, awaited, isMovable } as const;

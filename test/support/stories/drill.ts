@@ -85,10 +85,10 @@ class Round {
   async #cure(everywhere: ReadonlySet<string>): Promise<void> {
     const { acknowledged } = this.ground;
     for (let tries = 0; ; tries += 1) {
-      const { healthy, suggestions } = await this.#status();
+      const { healthy, suggestions, cluster } = await this.#status();
       if (healthy) return;
       expect(tries, 'suggestions that did not help').toBeLessThan(MOST_CURES);
-      for (const suggestion of suggestions) {
+      for (const suggestion of await this.#choose(suggestions, cluster.members)) {
         const advice = await this.#follow(suggestion);
         if (![suggestion, ...advice].includes(`zkd cluster rescue ${this.ground.name}`)) continue;
         const recent = [...acknowledged].filter((znode) => !everywhere.has(znode));
@@ -99,9 +99,24 @@ class Round {
     }
   }
 
+  /** If zkd leaves it to the user whose data to keep, returns the command that keeps a member with all writes. */
+  async #choose(suggestions: readonly string[], members: readonly Member[]): Promise<readonly string[]> {
+    const choices = suggestions.flatMap((text) => {
+      const [, id, command = ''] = /^To keep the data of members? (\d+).*?: (.*)$/.exec(text) ?? [];
+      return members.filter((member) => member.id === Number(id)).map((member) => ({ member, command }));
+    });
+    if (choices.length === 0) return suggestions;
+    const earlier = [...this.ground.acknowledged];
+    for (const { member, command } of choices) {
+      const found = new Set(await this.ground.writeAndRead(member));
+      if (earlier.every((znode) => found.has(znode))) return [command];
+    }
+    throw new Error('No member that zkd offers to keep has all writes');
+  }
+
   async #follow(suggestion: string): Promise<readonly string[]> {
     const [, , verb = '', ...args] = suggestion.split(' ');
-    expect(suggestion).toMatch(/^zkd cluster (up|restart|rescue|logs) /);
+    expect(suggestion).toMatch(/^zkd cluster (up|stop|restart|rescue|logs) /);
     return verb === 'logs' || verb === 'rescue' ? [] : this.#run(verb, ...args);
   }
 

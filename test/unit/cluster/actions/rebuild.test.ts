@@ -52,12 +52,10 @@ it('files that cannot be copied stay where they are', async () => {
   expect(world.engine.container('zkd-zk-1').files.get(LOG)).toBeDefined();
 });
 
-it('other data does not block a larger heap, but no member joins', async () => {
+it('no member joins while one has other data', async () => {
   const world = await diverged();
-  const { suggestions } = await failureOf(world.up({ given: { heapBytes: 512 * 1024 ** 2, size: 5 } }));
+  const { suggestions } = await failureOf(world.up({ given: { size: 5 } }));
   expect(suggestions).toEqual(['zkd cluster up zk --rebuild 1']);
-  for (const id of [1, 2, 3])
-    expect(world.engine.container(`zkd-zk-${id}`).spec.labels?.['zkd.settings']).toContain(String(512 * 1024 ** 2));
   expect((await statusOf(world)).cluster.members).toHaveLength(3);
 });
 

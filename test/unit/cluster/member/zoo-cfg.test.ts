@@ -35,7 +35,7 @@ standaloneEnabled=false
 db.autocreate=false
 reconfigEnabled=true
 admin.enableServer=false
-4lw.commands.whitelist=srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi
+4lw.commands.whitelist=srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi,hash
 DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=
 maxSessionTimeout=60000
 server.1=zkd-zk-1:2888:3888:participant;zkd-zk-1:2181

@@ -63,8 +63,8 @@ describe('Java options', () => {
 
 it('further four-letter words are added to those that zkd needs', () => {
   const key = '4lw.commands.whitelist';
-  expect(zooCfg({}).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi');
-  expect(zooCfg({ [key]: 'isro, mntr' }).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi,isro');
+  expect(zooCfg({}).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi,hash');
+  expect(zooCfg({ [key]: 'isro, mntr' }).get(key)).toBe('srvr,mntr,conf,cons,dump,wchc,ruok,stat,envi,hash,isro');
   expect(zooCfg({ [key]: '*' }).get(key)).toBe('*');
 });
 

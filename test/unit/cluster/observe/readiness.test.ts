@@ -251,6 +251,7 @@ describe('it is not, and the servers tell why', () => {
 
 describe('members with other data', () => {
   const having = (znodes: number, isMismatching = false): Differing => ({ view: { znodes, isMismatching } });
+  const withDigest = (value: string): Differing => ({ view: { isMismatching: true, digest: { zxid: 128n, value } } });
   const curesOf = (...members: Differing[]) =>
     judge(ensemble(Object.fromEntries(members.map((one, at) => [at + 1, one]))))
       .verdicts.slice(0, 3)
@@ -273,7 +274,18 @@ describe('members with other data', () => {
     [
       'unknown, with one against one',
       [having(4, true), { health: silent('port-closed') }, having(5)],
-      ['nothing', 'restart', null],
+      ['choice', 'restart', null],
+    ],
+    [
+      'the leader, if the others have the same digest',
+      [withDigest('7'), withDigest('7'), having(5)],
+      [true, true, 'rebuild'],
+    ],
+    ['unknown, with three digests', [withDigest('7'), withDigest('8'), having(5)], ['choice', 'choice', null]],
+    [
+      'unknown, if the majority includes a fresh copy',
+      [having(5, true), { view: { znodes: 4, isMismatching: false, isFreshCopy: true } }, having(4)],
+      ['choice', null, null],
     ],
     [
       'none, if the counts are of different moments',

@@ -1,0 +1,75 @@
+/**
+ * Keeps members from syncing with a leader whose data may be wrong. A member that starts may get the leader's whole
+ * tree in place of its own, and nobody can tell in advance whether it will.
+ */
+import { ZkdError } from '../../errors.js';
+import { nameMembers, quorumOf } from '../model/members.js';
+import { viewAfterElection } from '../observe/await-election.js';
+import { curesFor } from '../observe/cures.js';
+import { isVoter, type MemberView } from '../observe/member-view.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { judge } from '../observe/readiness.js';
+import { PROBE_TIMEOUT_MS, type EnsembleView } from '../observe/view.js';
+import type { Operation } from './operations.js';
+import type { UpContext } from './up-request.js';
+
+/** The operations after which a member syncs with the leader. */
+const SYNCING: readonly Operation['kind'][] = [
+  'start-member',
+  'unpause-member',
+  'reconnect-member',
+  'join-member',
+  'roll-member',
+  'restart-member',
+];
+
+/**
+ * Returns whether these members may copy disputed data if they are started, or stopped together and started again.
+ * That is so if a voter outside the trusted majority leads, or may be elected while they are down. Pure.
+ */
+export function mayCopyDisputedData(members: readonly MemberView[], ids: readonly number[]): boolean {
+  const { dispute, leader, verdicts } = judge(members);
+  if (!dispute || leader === null) return false;
+  const voters = members.filter(isVoter).map(({ id }) => id);
+  const staying = verdicts.filter(({ id, inSync }) => inSync && voters.includes(id) && !ids.includes(id));
+  const keepsLeader = !ids.includes(leader) && staying.length >= quorumOf(voters.length);
+  const candidates = keepsLeader ? [leader] : staying.map(({ id }) => id);
+  return candidates.some((id) => !dispute.trusted.includes(id));
+}
+
+const syncingMembers = (operations: readonly Operation[]): number[] =>
+  operations.flatMap((operation) =>
+    'member' in operation && SYNCING.includes(operation.kind) ? [operation.member.id] : [],
+  );
+
+/** Throws `refused` if one of the operations may let its member copy disputed data. */
+export function refuseDisputedSync(view: EnsembleView, operations: readonly Operation[]): void {
+  const endangered = syncingMembers(operations).filter((id) => mayCopyDisputedData(view.members, [id]));
+  if (endangered.length > 0) throw disputedSync(view, endangered);
+}
+
+/** Compares the running members if the operations start any, and then checks like {@link refuseDisputedSync}. */
+export async function checkDisputedSync(
+  observed: ObservedEnsemble,
+  operations: readonly Operation[],
+  { engine, ask, observer, signal }: Pick<UpContext, 'engine' | 'ask' | 'observer' | 'signal'>,
+): Promise<void> {
+  const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
+  if (running.length < 2 || syncingMembers(operations).length === 0) return;
+  const view = await viewAfterElection(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
+  refuseDisputedSync(view, operations);
+}
+
+/** Exit 12, with the differences and their fix. */
+export function disputedSync(view: EnsembleView, ids: readonly number[]): ZkdError {
+  const { name } = view.observed;
+  const readiness = judge(view.members, { level: 'same-data' });
+  const causes = readiness.causes.filter(({ member }) => readiness.dispute?.groups.flat().includes(member));
+  const members = [...new Set(ids)].sort((a, b) => a - b);
+  const risk = `${nameMembers(members)} could copy wrong data from the leader when starting`;
+  const lines = causes.map(({ member, cause }) => `\n  member ${member}: ${cause}`);
+  return new ZkdError('refused', `The members of ensemble "${name}" have different data, so ${risk}${lines.join('')}`, {
+    suggestions: curesFor(view, readiness),
+    details: { cluster: name, members, causes },
+  });
+}
