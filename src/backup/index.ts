@@ -3,6 +3,7 @@ export { backUp, previewManifest, type BackupContext, type BackupRequest, type B
 export { backupName, checkBackupFile, findOldest, writeBackupFile } from './backup-file.js';
 export type { BackupManifest } from './formats/manifest.js';
 export { History, type HistoryEntry } from './history.js';
+export { rescue } from './rescue.js';
 export { restore } from './restore.js';
 export type { RestoreResult } from './restore-request.js';
 export { readBackup } from './sources/read-backup.js';

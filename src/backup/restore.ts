@@ -17,7 +17,7 @@ import { epochOf } from '../zookeeper/index.js';
 import { folderArchive } from './archive.js';
 import { type BackupContext } from './backup.js';
 import { FOLDERS, zxidIn } from './formats/data-files.js';
-import { restoreLog } from './formats/restore-log.js';
+import { epochAfter, restoreLog } from './formats/restore-log.js';
 import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
 import { isPullSkipped, planRestore, refuseOlder, upRequest, type RestorePlan } from './plan-restore.js';
 import type { RestoreRequest, RestoreResult } from './restore-request.js';
@@ -27,17 +27,6 @@ import { openData, type DataOrigin } from './sources/open-data.js';
 import { executeChange, type ChangePlan } from '../runtime/change.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { warnOnce } from '../runtime/step-observer.js';
-
-/**
- * The epoch of restored data is so much higher than the last known one. Clients are refused by servers with an older
- * zxid than they have seen, and the ensemble may have had more elections since the backup.
- */
-const EPOCHS_AHEAD = 1000;
-/**
- * It grows with the time since the last change in the backup, too. Else clients of an ensemble that was restored,
- * removed and restored again would be refused by the second one. No restore takes less time than this.
- */
-const EPOCH_MS = 5000;
 
 /**
  * Restores a backup. Rejects with `usage` if the backup is damaged, with `conflict` if the ensemble exists, and with
@@ -146,8 +135,8 @@ async function write(
   const saved = (isSavedInUse ? earlier.saved : present?.file) ?? earlier?.saved ?? null;
   const known = [state.zxid, source.wholeUntil?.zxid ?? 0n, ...[...source.files.datalog.keys()].map(zxidIn)];
   const epoch = Math.max(
-    Math.max(...known.map(epochOf)) + EPOCHS_AHEAD + epochsSince(backup.lastChangeAt ?? backup.createdAt),
-    present ? epochOf(BigInt(present.zxid)) + EPOCHS_AHEAD : 0,
+    epochAfter(Math.max(...known.map(epochOf)), Date.now() - Date.parse(backup.lastChangeAt ?? backup.createdAt)),
+    present ? epochAfter(epochOf(BigInt(present.zxid)), 0) : 0,
     earlier?.epoch ?? 0,
   );
   const last = restoreLog(epoch, state.sessions, Date.now());
@@ -168,8 +157,6 @@ async function write(
   const result = await restoreEnsemble(up, target, { backup: id, epoch, saved, kept, before, write: fill }, context);
   return { ...result, backup, saved };
 }
-
-const epochsSince = (time: string): number => Math.max(Math.floor((Date.now() - Date.parse(time)) / EPOCH_MS), 0);
 
 function existsAlready(name: string): ZkdError {
   return new ZkdError('conflict', `Ensemble "${name}" exists already`, {

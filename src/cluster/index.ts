@@ -28,7 +28,8 @@ export {
   type MembersPlan,
   type RestoreTarget,
 } from './actions/restore.js';
-export { rescue, type RescueResult } from './actions/rescue.js';
+export { rescueEnsemble, type RescueRequest, type RescueResult } from './actions/rescue.js';
+export type { PlanEpoch } from './actions/start-epoch.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
 export { noSuchEnsemble } from './observe/observe.js';
 export { findMemberByContainer, selectCluster, saidName } from './observe/select.js';

@@ -4,7 +4,7 @@
  * added.
  */
 
-import type { ContainerCalls, ContainerSpec, LabelFilter, Labels } from './containers.js';
+import type { ContainerCalls, ContainerSpec, LabelFilter, Labels, VolumeMount } from './containers.js';
 import type { ExecOptions, ExecResult, InsideCalls } from './inside.js';
 import type { SwarmHost } from './swarm/places.js';
 
@@ -151,9 +151,21 @@ export interface SwarmCalls {
   changeContainer(id: string, spec: ContainerSpec, signal?: AbortSignal): Promise<void>;
   /**
    * Runs a command to its end, in a new container beside one on a swarm: with the same image, host, network, files and
-   * volumes, which it can only read. The engine keeps the output for a moment, so it must not contain secrets.
+   * volumes. The engine keeps the output for a moment, so it must not contain secrets.
    */
-  execBeside(id: string, options: Pick<ExecOptions, 'command'>): Promise<ExecResult>;
+  execBeside(id: string, options: BesideOptions): Promise<ExecResult>;
+  /**
+   * Returns the mounts that give a container of this engine the volumes of one on a swarm, running or not. Rejects with
+   * `on-another-host` if they are not on this engine's host.
+   */
+  findMountsHere(id: string): Promise<readonly VolumeMount[]>;
+}
+
+export interface BesideOptions extends Pick<ExecOptions, 'command'> {
+  /** Without it, the command can only read the volumes. */
+  readonly isWriting?: boolean;
+  /** Default: enough for a command that ends at once. */
+  readonly timeoutMs?: number;
 }
 
 export interface PullProgress {

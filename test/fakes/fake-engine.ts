@@ -307,6 +307,12 @@ export class FakeEngine implements port.Engine {
     });
   }
 
+  findMountsHere(id: string): Promise<readonly port.VolumeMount[]> {
+    return this.#call('findMountsHere', [id], `find the volumes of container "${id}"`, () =>
+      (this.#get(id).spec.mounts ?? []).map(({ volume = '', target }) => ({ volume, target })),
+    );
+  }
+
   execBeside(id: string, { command }: Pick<port.ExecOptions, 'command'>): Promise<port.ExecResult> {
     return this.#call(
       'execBeside',

@@ -12,6 +12,7 @@ import type { Silence } from '../../src/reasons.js';
 import type { Address, FourLetterProbe, ServerProbe } from '../../src/zookeeper/index.js';
 import { dataOf, LOG, putData, SNAPSHOT } from './fake-data.js';
 import type { FakeContainer, FakeEngine } from './fake-engine.js';
+import { runEpochScript } from './fake-epoch.js';
 import type { FakeZooKeeper } from './fake-session.js';
 import { isSessionWord, tellOfSessions } from './session-words.js';
 
@@ -300,6 +301,8 @@ export class FakeMembers {
 
   /** What `zkCli.sh` does with a `reconfig`. */
   #exec(container: FakeContainer, { command, stdin = '' }: ExecOptions): Partial<ExecResult> {
+    const ofRescue = runEpochScript(container, command);
+    if (ofRescue) return ofRescue;
     const words = [...command, String(stdin)].join('\n');
     const [, action, what = ''] = /^reconfig (?:-v \S+ )?-(add|remove|members) (\S+)$/m.exec(words) ?? [];
     const version = /^reconfig -v (\S+)/m.exec(words)?.[1];

@@ -1,16 +1,17 @@
 /** Finds out whether an ensemble can be rescued, and with whose data. Changes nothing. */
 import { ZkdError } from '../../errors.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { membershipOf, nameMembers, quorumOf, wantedMembers, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { explainTrouble, lostVoters } from '../observe/examine.js';
+import { explainTrouble, isUnloadable, lostMembers, lostVoters } from '../observe/examine.js';
+import { suggestRestore } from '../observe/last-resort.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, refuseBlind, viewMembers } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, refuseBlind, viewMembers, type EnsembleView } from '../observe/view.js';
 import { demandHosts } from '../placement/regroup.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import type { UpContext } from '../plan/up-request.js';
 import { lookWhenQuiet } from './await-quiet.js';
-import { mostRecent, readSurvivor, type Survivor } from './survivors.js';
+import { mostRecent, readSurvivor, unknownSurvivor, type Survivor } from './survivors.js';
 
 export interface RescuePlan {
   readonly observed: ObservedEnsemble;
@@ -18,7 +19,7 @@ export interface RescuePlan {
   /** An earlier rescue has chosen its member, so only `up` is left to do. */
   readonly isResumed: boolean;
   readonly lost: readonly number[];
-  /** The voting members that have data. */
+  /** The members that may have data, voters first. */
   readonly alive: readonly WantedMember[];
   readonly survivors: readonly Survivor[];
   /** The member to continue with; undefined if members have to be started before their data can be compared. */
@@ -37,25 +38,28 @@ export async function planRescue(
   refuseUnfinishedRestore(observed);
   const voters = wantedMembers(record).filter(({ role }) => role === 'participant');
   const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const lost = lostVoters(await explainTrouble(engine, view, true));
-  const alive = voters.filter(({ id }) => !lost.includes(id));
+  const explained = await explainTrouble(engine, view, true);
+  const lost = lostVoters(explained);
+  const withoutData = lostMembers(explained);
+  const observers = wantedMembers(record).filter(({ role }) => role === 'observer');
+  const alive = [...voters, ...observers].filter(({ id }) => !withoutData.includes(id));
   const serving = view.members.filter(({ health }) => health.status?.mode).map(({ id }) => id);
   // An earlier rescue was interrupted before its member ran again, or while new members joined.
   const isAlone = record.hosts && record.membership && voters.length === 1 && serving.length === 0;
   if (lost.length === 0 && (isAlone || membershipOf(record).joining.length > 0))
     return { observed, record, isResumed: true, lost, alive, survivors: [], best: undefined };
   if (observed.hosts && serving.length === 0) demandHosts(record, observed.hosts);
-  if (alive.length >= quorumOf(voters.length)) throw quorumCanReturn(name, voters, lost);
-  if (alive.length === 0) throw nothingLeft(name);
+  if (voters.length - lost.length >= quorumOf(voters.length)) throw quorumCanReturn(name, voters, lost);
+  if (alive.length === 0) throw nothingLeft(explained);
   refuseBlind(engine, observed);
   const survivors = await Promise.all(
     alive.map(async (member): Promise<Survivor> => {
-      const { id } = member;
-      if (observed.members.get(id)?.container.state !== 'running')
-        return { member: id, zxid: null, lastChangeAt: null };
+      const { id, role } = member;
+      if (observed.members.get(id)?.container.state !== 'running') return unknownSurvivor(id);
       const survivor = await readSurvivor(engine, member, { timeoutMs: 0, signal });
-      // One that has not noticed the loss yet has logged only the zxid of an earlier election.
-      return serving.includes(id) ? { ...survivor, zxid: null } : survivor;
+      // One that has not noticed the loss yet has logged only the zxid of an earlier election, and an observer only
+      // that of its start.
+      return serving.includes(id) || role === 'observer' ? { ...survivor, zxid: null } : survivor;
     }),
   );
   return { observed, record, isResumed: false, lost, alive, survivors, best: chooseSurvivor(survivors) };
@@ -75,7 +79,8 @@ export function describeLoss({ alive, best, lost }: RescuePlan): string {
   }
   const when = best.lastChangeAt === null ? '' : ` of ${best.lastChangeAt}`;
   const data = `the data of member ${best.member}, whose last change is ${best.zxid ?? 'unknown'}${when}`;
-  return `that it continues with ${data}: later changes, which only ${nameMembers(lost)} had, are lost`;
+  const damage = best.damaged ? ', and whose tree does not match its digests' : '';
+  return `that it continues with ${data}${damage}: later changes, which only ${nameMembers(lost)} had, are lost`;
 }
 
 /** Whether a later plan does what the user has confirmed for an earlier one. */
@@ -93,8 +98,14 @@ function quorumCanReturn(name: string, voters: readonly WantedMember[], lost: re
   );
 }
 
-const nothingLeft = (name: string): ZkdError =>
-  new ZkdError('refused', `No voting member of ensemble "${name}" has data: there is nothing to rescue`, {
-    suggestions: ['Restore the data volumes, or start without data:', cmd`zkd cluster up ${name} --accept-data-loss`],
+function nothingLeft(view: EnsembleView): ZkdError {
+  const { name } = view.observed;
+  // `up` does not remove files that a server cannot load.
+  const startEmpty: Suggestion[] = view.members.some(isUnloadable)
+    ? []
+    : ['Restore the data volumes, or start without data:', cmd`zkd cluster up ${name} --accept-data-loss`];
+  return new ZkdError('refused', `No member of ensemble "${name}" has usable data: there is nothing to rescue`, {
+    suggestions: [...suggestRestore(view), ...startEmpty],
     details: { cluster: name, override: '--accept-data-loss' },
   });
+}

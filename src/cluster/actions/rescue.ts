@@ -1,12 +1,12 @@
 /**
  * `rescue`: continues an ensemble whose majority has lost its data for good. The member with the most recent data
- * becomes the only one, and the ensemble grows again to its former size with new members.
+ * becomes the only one, starts a new epoch, and the ensemble grows again to its former size with new members.
  */
 import { ZkdError } from '../../errors.js';
-import { nameMembers, wantedMembers, type WantedMember } from '../model/members.js';
+import { membershipOf, nameMembers, wantedMembers, type WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
+import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { placementOf } from '../placement/placement-of.js';
 import { aroundOne, shrinkWarnings } from '../placement/regroup.js';
 import { planOperations } from '../plan/plan-operations.js';
@@ -15,9 +15,10 @@ import { applyPlan } from '../apply/apply.js';
 import { membersQuestions } from './agree.js';
 import { saveRecord } from '../apply/save-record.js';
 import { endContainer } from '../apply/stop-container.js';
+import { startEpoch, type PlanEpoch } from './start-epoch.js';
 import { mostRecent, readSurvivor, type Survivor } from './survivors.js';
 import { AS_STORED, bringUp, type UpResult } from './up.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { describeLoss, isAsConfirmed, planRescue, type RescuePlan } from './plan-rescue.js';
 import { unfinishedError } from './unfinished.js';
@@ -38,6 +39,10 @@ export interface RescueResult extends Pick<UpResult, 'cluster' | 'changed' | 'to
   readonly dryRun: boolean;
 }
 
+export interface RescueContext extends UpContext {
+  readonly planEpoch: PlanEpoch;
+}
+
 type Outcome = Pick<RescueResult, 'cluster' | 'lost' | 'survivors' | 'from'>;
 
 /** How long a server may need to load its data before it names its last transaction. */
@@ -48,13 +53,16 @@ const STOP_MS = 10_000;
  * Refuses while a quorum can still return. Safe to repeat: if it was interrupted, the same command, or `up` later on,
  * finishes the work.
  */
-export async function rescue(request: RescueRequest, context: UpContext): Promise<RescueResult> {
+export async function rescueEnsemble(request: RescueRequest, context: RescueContext): Promise<RescueResult> {
   const startedAt = performance.now();
   const { name, timeoutMs, yes, dryRun } = request;
   const plan = await planRescue(request, context);
   const { lost, survivors, best } = plan;
   const found = { lost, survivors, from: best?.member ?? null };
-  const finish = (): Promise<UpResult> => bringUp({ ...AS_STORED, name, timeoutMs, dryRun }, context);
+  const finish = async (): Promise<UpResult> => {
+    if (!dryRun) await removeFormerMembers(name, context);
+    return bringUp({ ...AS_STORED, name, timeoutMs, dryRun }, context);
+  };
   const resume = async (): Promise<Outcome> => ({ cluster: (await finish()).cluster, ...found });
   const change: ChangePlan<Outcome> = plan.isResumed
     ? { preview: resume, apply: resume }
@@ -75,7 +83,7 @@ export async function rescue(request: RescueRequest, context: UpContext): Promis
 async function keepOneMember(
   request: RescueRequest,
   confirmed: RescuePlan,
-  context: UpContext,
+  context: RescueContext,
 ): Promise<Pick<Outcome, 'survivors' | 'from'>> {
   const { engine, signal } = context;
   const { name, yes } = request;
@@ -89,7 +97,9 @@ async function keepOneMember(
   const chosen = alive.find(({ id }) => id === best?.member);
   if (!best || !chosen) throw noneStarts(name, alive);
   if (!yes && confirmed.best && confirmed.best.member !== best.member) throw otherMember(name, confirmed.best, best);
-  await continueWith(chosen, record, context).catch((error: unknown) => Promise.reject(notFinished(error, name)));
+  if (best.damaged) context.observer.caution(`the tree of member ${best.member} does not match its digests`);
+  const choice = { ...plan, chosen, lastChangeAt: best.lastChangeAt, timeoutMs: request.timeoutMs };
+  await continueWith(choice, context).catch((error: unknown) => Promise.reject(notFinished(error, name)));
   return { survivors, from: best.member };
 }
 
@@ -122,34 +132,59 @@ async function startSurvivors(
   ]);
 }
 
+interface Choice extends Pick<RescuePlan, 'record' | 'alive'>, Pick<Survivor, 'lastChangeAt'> {
+  readonly chosen: WantedMember;
+  readonly timeoutMs: number;
+}
+
 /** Makes one member the only one of the ensemble, and plans new members in place of the others. */
 async function continueWith(
-  chosen: WantedMember,
-  record: EnsembleRecord,
-  { engine, observer, signal }: UpContext,
+  { chosen, record, alive, lastChangeAt, timeoutMs }: Choice,
+  context: RescueContext,
 ): Promise<void> {
+  const { engine, observer, signal } = context;
   const step = `continue with the data of member ${chosen.id}`;
   observer.start(step);
   const { members, hosts } = await observe(engine, record.cluster, { details: true });
-  const own = members.get(chosen.id)?.container;
+  const own = members.get(chosen.id);
   if (!own) throw noSuchEnsemble(record.cluster);
   const next = aroundOne(record, chosen.id, { hosts, renumber: true });
   for (const warning of shrinkWarnings(record, next)) observer.caution(warning);
   const placement = placementOf(engine, record.settings);
-  const secrets = placement.secrets(record, () => [own.id]);
-  const others = [...members.values()].filter(({ id }) => id !== chosen.id);
-  // The others must not start again: with their old configuration two of them could be a quorum.
+  const containerId = own.container.id;
+  const secrets = placement.secrets(record, () => [containerId]);
+  // The others must not start again: with their old configuration two of them could be a quorum. Lost members stay
+  // until the record is saved, because only their logs show a repeated command that their data cannot be loaded.
+  const others = alive.filter(({ id }) => id !== chosen.id).flatMap(({ id }) => members.get(id) ?? []);
+  await removeMembers(others, context);
+  await endContainer(engine, own.container, signal);
+  // First its data, then its configuration, then the record: without the last step the same command does all again.
+  await startEpoch({ record, member: own, lastChangeAt, timeoutMs }, context);
+  const voter = { ...chosen, role: 'participant' } as const;
+  await placement.forgetServers({ containerId, member: voter, members: [voter], record: next, secrets });
+  // A label of its container still names it an observer.
+  if (chosen.role === 'observer' && !record.settings.ephemeral) await engine.removeContainer(containerId);
+  await saveRecord(engine, next);
+  observer.end(step, 'done');
+}
+
+/** Removes the containers of members that the record no longer has. New members take their ports. */
+async function removeFormerMembers(name: string, context: UpContext): Promise<void> {
+  const { record, members } = await observe(context.engine, name);
+  if (!record) throw noSuchEnsemble(name);
+  const membership = membershipOf(record);
+  const current = [...membership.members, ...membership.joining, ...membership.leaving].map(({ id }) => id);
+  const former = [...members.values()].filter(({ id }) => !current.includes(id));
+  await removeMembers(former, context);
+}
+
+async function removeMembers(members: readonly ObservedMember[], { engine, signal }: UpContext): Promise<void> {
   await Promise.all(
-    others.map(async ({ container }) => {
+    members.map(async ({ container }) => {
       await endContainer(engine, container, signal);
       await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
     }),
   );
-  await endContainer(engine, own, signal);
-  // First its own configuration, then the record: without the second step the same command does both again.
-  await placement.forgetServers({ containerId: own.id, member: chosen, members: [chosen], record: next, secrets });
-  await saveRecord(engine, next);
-  observer.end(step, 'done');
 }
 
 const changedMeanwhile = (name: string): ZkdError =>
@@ -169,7 +204,11 @@ function otherMember(name: string, confirmed: Survivor, best: Survivor): ZkdErro
 function noneStarts(name: string, alive: readonly WantedMember[]): ZkdError {
   const ids = alive.map(({ id }) => id);
   return new ZkdError('timeout', `No server of ensemble "${name}" tells how recent its data is: ${nameMembers(ids)}`, {
-    suggestions: [cmd`zkd cluster logs ${name}`, cmd`zkd cluster status ${name}`],
+    suggestions: [
+      cmd`zkd cluster logs ${name}`,
+      cmd`zkd cluster status ${name}`,
+      advice`If they have no data: ${cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`}`,
+    ],
     details: { cluster: name, members: ids },
   });
 }

@@ -6,16 +6,50 @@ import type { WantedMember } from '../model/members.js';
 
 export interface Survivor {
   readonly member: number;
-  /** The last transaction that the member has; null if its server does not tell. */
+  /** The last transaction that the member has; null if it has none, or its server does not tell. */
   readonly zxid: string | null;
   /** When it was written. */
   readonly lastChangeAt: string | null;
+  /** Its server has reported that its tree does not match the digests in its files. */
+  readonly damaged: boolean;
 }
 
 const LOG_LINES_READ = 20_000;
-/** A server that looks for a leader names the last transaction that it has. */
+/** A server that looks for a leader names the last transaction that it has. An observer names a negative number. */
 const PROPOSED = /New election\. My id = \d+, proposed zxid=(0x[0-9a-f]+)/;
+const LOADED = /Snapshot loaded in \d+ ms, highest zxid is (0x[0-9a-f]+)/;
+/** The tree is not the one that its files describe. The server starts nevertheless. */
+const MISMATCH = /Digests are not matching|First digest mismatch|is not covering the snapshot digest/;
 const LOG_TIME = 'stat -c %Y /datalog/version-2/log.* 2>/dev/null | sort -n | tail -n 1';
+
+type Report = Pick<Survivor, 'zxid' | 'damaged'>;
+
+export const unknownSurvivor = (member: number): Survivor => ({
+  member,
+  zxid: null,
+  lastChangeAt: null,
+  damaged: false,
+});
+
+const signed = (zxid: string): bigint => BigInt.asIntN(64, BigInt(zxid));
+
+/** Reads what a server has logged about its data since its last start; undefined until it looks for a leader. */
+async function readReport(engine: Engine, container: string): Promise<Report | undefined> {
+  const since = (await engine.findContainer(container))?.startedAt;
+  if (!since) return undefined;
+  let proposed: string | undefined;
+  let loaded: string | undefined;
+  let damaged = false;
+  for await (const { line } of engine.logs(container, { tail: LOG_LINES_READ, since })) {
+    proposed = PROPOSED.exec(line)?.[1] ?? proposed;
+    loaded = LOADED.exec(line)?.[1] ?? loaded;
+    damaged ||= MISMATCH.test(line);
+  }
+  if (proposed === undefined) return undefined;
+  if (signed(proposed) >= 0n) return { zxid: proposed, damaged };
+  // A server without any data has loaded -1, or 0 at its first start.
+  return { zxid: loaded !== undefined && signed(loaded) > 0n ? loaded : null, damaged };
+}
 
 /**
  * Reads how recent the data of a running member is. Waits up to `timeoutMs` for a server that has just been started.
@@ -27,15 +61,7 @@ export async function readSurvivor(
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): Promise<Survivor> {
   const container = (await engine.findContainer(name))?.id ?? name;
-  const findZxid = async (): Promise<string | undefined> => {
-    let found: string | undefined;
-    const since = (await engine.findContainer(container))?.startedAt;
-    if (!since) return undefined;
-    for await (const { line } of engine.logs(container, { tail: LOG_LINES_READ, since }))
-      found = PROPOSED.exec(line)?.[1] ?? found;
-    return found;
-  };
-  const zxid = await retryUntil(findZxid, { timeoutMs, intervalMs: 500, signal });
+  const report = await retryUntil(() => readReport(engine, container), { timeoutMs, intervalMs: 500, signal });
   const command = ['sh', '-c', LOG_TIME];
   const beside = (error: unknown) => {
     if (!hasReason(error, 'on-another-host')) throw error;
@@ -52,18 +78,22 @@ export async function readSurvivor(
       },
     );
   // A server that cannot run with its data is no survivor, and the others continue.
-  if (stdout === undefined) return { member: id, zxid: null, lastChangeAt: null };
+  if (stdout === undefined) return unknownSurvivor(id);
   const seconds = Number(stdout.trim() || Number.NaN);
   return {
-    member: id,
-    zxid: zxid ?? null,
+    ...unknownSurvivor(id),
+    ...report,
     lastChangeAt: Number.isFinite(seconds) ? new Date(seconds * 1000).toISOString() : null,
   };
 }
 
-/** Returns the survivor with the most recent data; undefined if no server tells. */
+/**
+ * Returns the survivor with the most recent data; undefined if no server tells. Of several, it returns the first that
+ * is not known to be damaged.
+ */
 export function mostRecent(survivors: readonly Survivor[]): Survivor | undefined {
-  const age = ({ zxid }: Survivor): bigint => BigInt(zxid ?? 0);
+  const zxidOf = ({ zxid }: Survivor): bigint => BigInt(zxid ?? 0);
   const telling = survivors.filter(({ zxid }) => zxid !== null);
-  return telling.reduce<Survivor | undefined>((best, one) => (best && age(best) >= age(one) ? best : one), undefined);
+  const newest = telling.filter((one) => telling.every((other) => zxidOf(one) >= zxidOf(other)));
+  return newest.find(({ damaged }) => !damaged) ?? newest[0];
 }

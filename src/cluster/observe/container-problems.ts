@@ -1,4 +1,5 @@
 /** What is wrong with a member as far as the engine can tell. Pure. */
+import { isLoading } from './load-crash.js';
 import { logProblem } from './log-problems.js';
 import { problem, type MemberView, type Problem } from './member-view.js';
 
@@ -56,7 +57,8 @@ export function evidentProblem(member: MemberView): Problem | undefined {
   const { myid, logTail, lastCrash = [], isEmptied } = evidence;
   if (myid !== null && myid !== String(id)) return problem(`wrong myid: its data says it is member ${myid}`, 'rebuild');
   // A server that has answered since has got past what ended it.
-  const isStarting = hasCrashedLately(member) && (health.silence === 'closed' || health.silence === 'port-closed');
+  const isClosed = health.silence === 'closed' || health.silence === 'port-closed';
+  const isStarting = hasCrashedLately(member) && (isClosed || isLoading(logTail));
   const known = logProblem(logTail, id) ?? (isStarting ? logProblem(lastCrash, id) : undefined);
   return known ?? (isEmptied ? problem('its data is gone', 'up') : undefined);
 }

@@ -7,6 +7,7 @@ import { DEFAULT_SETTINGS, MEMORY_BESIDE_HEAP } from '../model/settings.js';
 import { suggestChoice } from './dispute-cures.js';
 import { lostVoters } from './examine.js';
 import { activeCut } from './faults.js';
+import { suggestLastResort } from './last-resort.js';
 import { howToGiveUp, howToReplace, lostHosts } from './lost-hosts.js';
 import { isVoter, type Cure } from './member-view.js';
 import { isNeverStarted } from './observe.js';
@@ -22,7 +23,7 @@ export function curesFor(view: EnsembleView, readiness: ReadinessResult): Sugges
   if (observed.restore && !observed.restore.isFilled) return ['Run the same "zkd cluster restore" again'];
   const voters = members.filter((member) => isVoter(member) && !member.change).length;
   const left = voters - (isNeverStarted(observed) ? 0 : lostVoters(view).length);
-  if (left === 0) return [cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`];
+  if (left === 0) return suggestLastResort(view);
   if (left < quorumOf(voters)) return [cmd`zkd cluster rescue ${name}`];
   const away = lostHosts(observed).filter(({ member }) => readiness.causes.some((cause) => cause.member === member.id));
   const down = away.filter(({ member, isGone }) => !isGone && member.role === 'participant');

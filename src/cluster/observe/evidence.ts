@@ -2,6 +2,7 @@
 import type { Engine, LogLine } from '../../engine/index.js';
 import { MYID } from '../model/names.js';
 import { hasCrashedLately } from './container-problems.js';
+import { LOADING_FRAME } from './load-crash.js';
 import { NO_SPACE } from './log-problems.js';
 import { hasRoundTrip, type Evidence, type MemberView } from './member-view.js';
 import type { ObservedEnsemble, ObservedMember } from './observe.js';
@@ -58,7 +59,7 @@ async function readLog(engine: Engine, { container, details }: ObservedMember): 
   const since =
     details?.startedAt && !details.restarts ? { since: Math.floor(Date.parse(details.startedAt) / 1000) } : {};
   for await (const line of engine.logs(container.id, { tail: LOG_LINES_READ, ...since }))
-    if (!NOISE.test(line.line)) lines.push(line);
+    if (!NOISE.test(line.line) || LOADING_FRAME.test(line.line)) lines.push(line);
   return lines;
 }
 

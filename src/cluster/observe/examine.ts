@@ -4,7 +4,7 @@ import { evidentProblem } from './container-problems.js';
 import { gatherEvidence } from './evidence.js';
 import { isHostGone } from './lost-hosts.js';
 import { findEmptied, hasVolumes } from './member-files.js';
-import { isVoter } from './member-view.js';
+import { isVoter, type MemberView } from './member-view.js';
 import type { EnsembleView } from './view.js';
 
 /** Adds what logs and files say of members in trouble. `mayCreate`: see {@link findEmptied}. */
@@ -21,14 +21,21 @@ export async function explainTrouble(engine: Engine, view: EnsembleView, mayCrea
   return { ...view, members: marked };
 }
 
-/** Voting members whose data is gone, emptied, or cannot be loaded. Pure. */
-export function lostVoters({ observed, members }: EnsembleView): number[] {
+/** Whether a member has files with which its server does not start. Pure. */
+export const isUnloadable = (member: MemberView): boolean => evidentProblem(member)?.cure.by === 'rebuild';
+
+/** Returns the voting members among {@link lostMembers}. Pure. */
+export const lostVoters = (view: EnsembleView): number[] =>
+  lostMembers({ ...view, members: view.members.filter(isVoter) });
+
+/** Returns the members whose data is gone, emptied, or cannot be loaded. Pure. */
+export function lostMembers({ observed, members }: EnsembleView): number[] {
   const lost = members.filter((member) => {
-    if (!isVoter(member) || member.change || member.health.status?.mode) return false;
+    if (member.change || member.health.status?.mode) return false;
     if (isHostGone(observed, member.id)) return true;
     const hasRun = (member.observed?.container.state ?? 'created') !== 'created';
     if (!hasRun && !hasVolumes(observed, member.id)) return true;
-    return member.evidence?.isEmptied === true || evidentProblem(member)?.cure.by === 'rebuild';
+    return member.evidence?.isEmptied === true || isUnloadable(member);
   });
   return lost.map(({ id }) => id);
 }

@@ -1,7 +1,8 @@
 /** Finds a cause in a server's log that the user can act on. Pure. */
+import { hasCrashedWhileLoading } from './load-crash.js';
 import { problem, type Problem } from './member-view.js';
 
-export const NO_SPACE = /No space left on device/;
+export const NO_SPACE = /No space left on device|Disk quota exceeded/;
 /** Beyond this, a length in a file is damage and no real transaction. */
 const LARGEST_TRANSACTION = 256 * 1024 ** 2;
 
@@ -10,6 +11,10 @@ const SHORTAGES: readonly (readonly [RegExp, Problem])[] = [
   [/OutOfMemoryError/, problem('out of memory: the Java heap is too small (OutOfMemoryError)', 'heap')],
   [NO_SPACE, problem('no space left on its data volume', 'room')],
   [/Permission denied|AccessDeniedException/, problem('it may not write its data: permission denied', 'logs')],
+  [/version-2.*Operation not permitted/, problem('it may not write its data: operation not permitted', 'logs')],
+  [/Read-only file system/, problem('it may not write its data: the file system is read-only', 'logs')],
+  [/Too many open files/, problem('it may not open any more files', 'logs')],
+  [/Cannot allocate memory|insufficient memory for the Java/, problem('out of memory outside the Java heap', 'memory')],
 ];
 
 const DAMAGES: readonly (readonly [RegExp, string])[] = [
@@ -28,10 +33,11 @@ export function logProblem(lines: readonly string[], id: number): Problem | unde
   // Of a member on a swarm, before its server starts.
   const [, own] = /^zkd: (.*)$/m.exec(text) ?? [];
   if (own !== undefined) return problem(own, 'logs');
-  return SHORTAGES.find(([pattern]) => pattern.test(text))?.[1] ?? dataProblem(text) ?? configurationProblem(text);
+  return SHORTAGES.find(([pattern]) => pattern.test(text))?.[1] ?? dataProblem(lines) ?? configurationProblem(text);
 }
 
-function dataProblem(text: string): Problem | undefined {
+function dataProblem(lines: readonly string[]): Problem | undefined {
+  const text = lines.join('\n');
   const bytes = Number(/Unreasonable length = (\d+)/.exec(text)?.[1]);
   if (bytes <= LARGEST_TRANSACTION)
     return {
@@ -39,8 +45,9 @@ function dataProblem(text: string): Problem | undefined {
       cure: { by: 'maxbuffer', bytes },
     };
   // A server also complains of files that it can do without, such as a damaged snapshot with a whole one before it.
-  if (!/Unable to load database on disk|exiting abnormally/.test(text)) return undefined;
-  const [, what] = DAMAGES.find(([pattern]) => pattern.test(text)) ?? [];
+  const hasGivenUp = /Unable to load database on disk|exiting abnormally/.test(text);
+  const known = hasGivenUp ? DAMAGES.find(([pattern]) => pattern.test(text))?.[1] : undefined;
+  const what = known ?? (hasCrashedWhileLoading(lines) ? 'its server crashes while it reads the files' : undefined);
   return what === undefined ? undefined : problem(`it cannot load its data: ${what}`, 'rebuild');
 }
 

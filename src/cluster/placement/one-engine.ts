@@ -1,5 +1,5 @@
 /** Members as containers of one engine, each with a port of its own. zkd writes their files itself. */
-import type { Engine } from '../../engine/index.js';
+import type { ContainerSummary, Engine, VolumeMount } from '../../engine/index.js';
 import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
 import { memberContainer } from '../member/container-spec.js';
 import { CREDENTIAL_FILE, credentialFrom, keysFrom } from '../member/secrets.js';
@@ -7,6 +7,7 @@ import { firstPort, memberIds, serversKnownTo } from '../model/members.js';
 import { volumeTarget } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { recordInUse } from '../observe/view.js';
+import { withFilesContainer } from './files-container.js';
 import type { Placement } from './placement.js';
 import { checkBindAddress, choosePorts, portsFrom, portsOfUnstarted, withFurtherPorts } from './port-choice.js';
 import { explainPortTaken } from './port-owner.js';
@@ -15,6 +16,9 @@ import { TUNE_ZKCLI } from './zkcli-options.js';
 /** Whether zkd may choose the ports again: the user has given none, and no member has run with them. */
 export const mayMove = (observed: ObservedEnsemble): boolean =>
   observed.record === undefined || (observed.record.settings.clientPort === 'auto' && isNeverStarted(observed));
+
+const mountsOf = ({ volumes }: ContainerSummary): VolumeMount[] =>
+  Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
 
 export const onOneEngine = (engine: Engine): Placement => ({
   spansHosts: false,
@@ -57,6 +61,11 @@ export const onOneEngine = (engine: Engine): Placement => ({
     const present = await engine.readFiles(request.containerId, volumeTarget('conf'));
     await writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }, present);
   },
+  mountsOf: async (container) => mountsOf(container),
+  runOnFiles: ({ record, member, command }) =>
+    withFilesContainer(engine, { record, id: member.id, mounts: mountsOf(member.container) }, (containerId) =>
+      engine.exec(containerId, { command }),
+    ),
   runAdmin: ({ container, args, credential, line }) =>
     engine.exec(container, {
       command: ['/bin/bash', '-c', `${TUNE_ZKCLI}; exec zkCli.sh "$@"`, 'zkd', ...args],

@@ -2,13 +2,13 @@
  * Everything that depends on where the members of an ensemble run: on one engine, or on the hosts of a swarm. Planning
  * and applying call this, and do not ask which it is.
  */
-import type { ContainerSpec, ExecResult, NetworkSummary } from '../../engine/index.js';
+import type { ContainerSpec, ContainerSummary, ExecResult, NetworkSummary, VolumeMount } from '../../engine/index.js';
 import type { ConfigureRequest } from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
 import type { Places, Ports, WantedMember } from '../model/members.js';
 import type { EnsembleRecord, ImageChoice } from '../model/record.js';
 import type { GivenSettings, Settings } from '../model/settings.js';
-import type { ObservedEnsemble } from '../observe/observe.js';
+import type { ObservedEnsemble, ObservedMember } from '../observe/observe.js';
 import type { RefusedPorts } from './port-choice.js';
 import type { explainPortTaken } from './port-owner.js';
 
@@ -41,6 +41,14 @@ export interface AdminCommand {
   readonly args: readonly string[];
   readonly credential: string;
   readonly line: string;
+}
+
+/** A command that reads or changes the data of a stopped member. It finds them in /data and /datalog. */
+export interface FilesCommand {
+  readonly record: EnsembleRecord;
+  readonly member: ObservedMember;
+  readonly command: readonly string[];
+  readonly timeoutMs: number;
 }
 
 export interface Placement {
@@ -97,6 +105,10 @@ export interface Placement {
   writeFiles(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;
   /** Makes a stopped member forget the list of servers that ZooKeeper has stored. It may lose its container. */
   forgetServers(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;
+  /** The mounts that give a container of this engine a member's volumes. Rejects if they are on another host. */
+  mountsOf(container: ContainerSummary): Promise<readonly VolumeMount[]>;
+  /** Runs the command on the member's host, as ZooKeeper's user. Its output must not contain secrets. */
+  runOnFiles(command: FilesCommand): Promise<ExecResult>;
   /** The credential appears in no argument and in nothing that the engine keeps. */
   runAdmin(command: AdminCommand): Promise<ExecResult>;
 }

@@ -14,7 +14,7 @@ const allOf = (record: EnsembleRecord): MemberEntry[] => [
 
 /**
  * `renumber`: the others get new ids, so that their old data cannot take part. They keep their ports and hosts. One
- * whose host has left the swarm gets a free one, or is left out.
+ * whose host has left the swarm gets a free one, or is left out. If `first` is an observer, it swaps roles with a voter.
  */
 export function aroundOne(
   record: EnsembleRecord,
@@ -32,7 +32,7 @@ export function aroundOne(
       return host ? [{ ...member, host: memberHost(host) }] : [];
     })
     .map((member) => (renumber && member.id !== first ? { ...member, id: nextId++ } : member));
-  const entries = placed.map(({ id, role }) => ({ id, role }));
+  const entries = withVoter(placed, first);
   return {
     ...record,
     settings: { ...record.settings, size: 1, observers: 0 },
@@ -46,6 +46,16 @@ export function aroundOne(
     },
     revision: record.revision + 1,
   };
+}
+
+/** Gives a member a vote, and keeps the number of voters if there are any. */
+function withVoter(members: readonly MemberEntry[], voter: number): MemberEntry[] {
+  const isObserver = members.some(({ id, role }) => id === voter && role === 'observer');
+  const replaced = isObserver ? members.findLast(({ role }) => role === 'participant') : undefined;
+  return members.map(({ id, role }) => {
+    if (id === voter) return { id, role: 'participant' };
+    return { id, role: id === replaced?.id ? 'observer' : role };
+  });
 }
 
 /** Warns if members were left out. */

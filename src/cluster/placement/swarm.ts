@@ -69,6 +69,9 @@ export const onSwarm = (engine: Engine): Placement => ({
     await engine.removeContainer(containerId, { force: true });
     await engine.removeVolume(volumeName(record.cluster, member.id, 'conf'));
   },
+  mountsOf: ({ id }) => engine.swarm.findMountsHere(id),
+  runOnFiles: ({ member, command, timeoutMs }) =>
+    engine.swarm.execBeside(member.container.id, { command, timeoutMs, isWriting: true }),
   runAdmin: ({ container, args, line }) =>
     engine.swarm.execBeside(container, { command: ['/bin/bash', '-c', BESIDE, 'zkd', line, ...args] }),
 });

@@ -7,7 +7,7 @@ import { Lazy } from '../../runtime/async/lazy.js';
 import { retryUntil, retryWhile } from '../../runtime/async/retry-until.js';
 import type { ContainerSpec } from '../containers.js';
 import type { FindCredentials } from '../docker/images.js';
-import type { ContainerDetails, ExecResult, LabelFilter, LogLine, LogOptions } from '../engine.js';
+import type { BesideOptions, ContainerDetails, ExecResult, LabelFilter, LogLine, LogOptions } from '../engine.js';
 import { Jobs } from './jobs.js';
 import { compareText } from '../../runtime/text/compare-text.js';
 import { KeptVolumes } from './kept-volumes.js';
@@ -208,15 +208,21 @@ export class Services {
   }
 
   /** See `SwarmCalls.execBeside`. */
-  async execBeside(id: string, command: readonly string[]): Promise<ExecResult> {
+  async execBeside(
+    id: string,
+    { command, isWriting = false, timeoutMs = TASK_MS }: BesideOptions,
+  ): Promise<ExecResult> {
     const { Spec } = await this.#get(id);
     const { ContainerSpec, ...rest } = Spec.TaskTemplate;
     // With its volumes, so that the image makes none.
-    const Mounts = (ContainerSpec.Mounts ?? []).map((mount) => ({ ...mount, ReadOnly: mount.Type === 'volume' }));
+    const Mounts = (ContainerSpec.Mounts ?? []).map((mount) => ({
+      ...mount,
+      ReadOnly: mount.Type === 'volume' && !isWriting,
+    }));
     const container = { ...ContainerSpec, Mounts, Hostname: '', Command: command, Args: [] };
     const networks = (rest.Networks ?? []).map((network) => ({ ...(network as object), Aliases: [] }));
     const template = { ...rest, Networks: networks, ContainerSpec: container };
-    return this.jobs.run({ name: `${Spec.Name}-job`, template, timeoutMs: TASK_MS });
+    return this.jobs.run({ name: `${Spec.Name}-job`, template, timeoutMs });
   }
 
   /** Recreates a running container, and waits for the new one. */

@@ -32,7 +32,8 @@ export function swarmEngine(connection: EngineConnection, findCredentials: FindC
       ...secretCalls(services, local),
       listHosts: () => services.hosts(),
       renameVolume: (name, to, labels) => services.volumes.rename(name, to, labels),
-      execBeside: (id, { command }) => services.execBeside(id, command),
+      execBeside: (id, options) => services.execBeside(id, options),
+      findMountsHere: async (id) => (await services.twinHere(id)).mounts ?? [],
       async changeContainer(id, spec, signal) {
         if (!isPlaced(spec)) throw new TypeError(`Container "${spec.name}" has no place on a swarm`);
         await services.change(id, spec, signal);

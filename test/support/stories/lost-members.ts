@@ -5,18 +5,34 @@ import type { World } from '../worlds/ensemble-world.js';
 export const electionLine = (id: number, zxid: string): string =>
   `[QuorumPeer] - INFO - New election. My id = ${id}, proposed zxid=${zxid}`;
 
-/** The member writes this line now, and some time after each start. */
-export function haveLastZxid({ engine }: World, id: number, zxid: string): void {
+/** The member writes these lines now, and some time after each start. */
+export function writeAtStart({ engine }: World, id: number, lines: readonly string[]): void {
   const container = `zkd-zk-${id}`;
   const { onStart } = engine;
-  engine.log(container, electionLine(id, zxid));
+  for (const line of lines) engine.log(container, line);
   engine.onStart = async (started) => {
     await onStart?.(started);
     if (started.name === container)
       setTimeout(() => {
-        if (started.state === 'running') engine.log(started.id, electionLine(id, zxid));
+        if (started.state === 'running') for (const line of lines) engine.log(started.id, line);
       }, 100);
   };
+}
+
+export const haveLastZxid = (world: World, id: number, zxid: string): void =>
+  writeAtStart(world, id, [electionLine(id, zxid)]);
+
+/** From now on, these members crash as ZooKeeper 3.9.3 does with a snapshot that lacks an ACL. */
+export async function makeUnloadable({ engine, zooKeeper }: World, ids: readonly number[]): Promise<void> {
+  const words = [
+    'ERROR - Unexpected exception, exiting abnormally',
+    'java.lang.RuntimeException: Failed to fetch acls for 7',
+    '\tat org.apache.zookeeper.server.ZKDatabase.loadDataBase(ZKDatabase.java:287)',
+  ];
+  for (const container of ids.map((id) => `zkd-zk-${id}`)) {
+    zooKeeper.tell(container, { crash: { exitCode: 1, words } });
+    await engine.restartContainer(container, { timeoutMs: 1 });
+  }
 }
 
 export async function loseData({ engine }: World, ids: readonly number[]): Promise<void> {

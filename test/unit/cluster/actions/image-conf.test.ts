@@ -1,6 +1,6 @@
 /** Files that an image has in /conf, on fakes. On a real server: test/e2e/cluster/alias.test.ts. */
 import { describe, expect, it } from 'vitest';
-import { rescue } from '../../../../src/cluster/index.js';
+import { rescue } from '../../../../src/backup/index.js';
 import { findHiddenLogging } from '../../../../src/cluster/member/logging.js';
 import { imageReaderName } from '../../../../src/cluster/model/names.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';

@@ -2,12 +2,22 @@
  * An ensemble of which most voting members have lost their data. On real servers: test/soak/lost-majority.test.ts.
  */
 import { describe, expect, it } from 'vitest';
-import { rescue, type RescueRequest, type RescueResult } from '../../../../src/cluster/actions/rescue.js';
+import { LogReader } from '../../../../src/backup/formats/transaction-log.js';
+import { rescue } from '../../../../src/backup/index.js';
+import { readStatus, type RescueRequest, type RescueResult } from '../../../../src/cluster/index.js';
+import { OP } from '../../../../src/zookeeper/jute/index.js';
+import { OPEN_SESSION } from '../../../fakes/fake-epoch.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
-import { electionLine, haveLastZxid, loseData } from '../../../support/stories/lost-members.js';
+import {
+  electionLine,
+  haveLastZxid,
+  loseData,
+  makeUnloadable,
+  writeAtStart,
+} from '../../../support/stories/lost-members.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 
 useFakeHostPorts();
@@ -46,7 +56,94 @@ const rescueIn = (
 
 const idsOf = ({ cluster }: Pick<RescueResult, 'cluster'>): number[] => cluster?.members.map(({ id }) => id) ?? [];
 
+const suggestionsOf = async ({ engine, zooKeeper }: World): Promise<string[]> =>
+  (await readStatus(engine, 'zk', zooKeeper.ask)).suggestions.map(String);
+
+/** Three voters and an observer that has loaded this zxid. */
+async function createObserved(zxid: string): Promise<World> {
+  const world = createWorld();
+  await world.up({ ...TIMEOUT, given: { size: 3, observers: 1 } });
+  writeAtStart(world, 4, [`Snapshot loaded in 5 ms, highest zxid is ${zxid}, digest is 1`]);
+  haveLastZxid(world, 4, '0x8000000000000000');
+  return world;
+}
+
+describe('a rescue with an observer', () => {
+  it('continues with its data if that is the most recent, and keeps the numbers of both roles', async () => {
+    const world = await createObserved('0x10000000a');
+    await loseData(world, [1, 3]);
+    haveLastZxid(world, 2, '0x100000009');
+    const { from, cluster } = await rescueIn(world);
+    expect(from).toBe(4);
+    const roles = cluster?.members.map(({ id, role }) => `${id} ${role}`);
+    expect(roles?.sort()).toEqual(['4 participant', '5 participant', '6 participant', '7 observer']);
+    expect(world.engine.container('zkd-zk-4').spec.labels).toMatchObject({ 'zkd.role': 'participant' });
+  });
+
+  it('is what status suggests if only the observer has data', async () => {
+    const world = await createObserved('0x10000000a');
+    await loseData(world, [1, 2, 3]);
+    expect(await suggestionsOf(world)).toEqual(['zkd cluster rescue zk']);
+    expect(await rescueIn(world)).toMatchObject({ from: 4, lost: [1, 2, 3] });
+  });
+
+  it.each(['0x0', '0xffffffffffffffff'])('does not continue with one that has loaded %s', async (zxid) => {
+    const world = await createObserved(zxid);
+    await loseData(world, [1, 2, 3]);
+    expect((await failureOf(rescueIn(world))).suggestions.join()).toContain('zkd cluster restore FILE zk');
+  });
+});
+
+describe('members whose servers crash while they load their data', () => {
+  it('count as lost', async () => {
+    const world = await createLossy({ 1: '0x1', 2: '0x1', 3: '0x1', 4: '0x100000009', 5: '0x100000008' });
+    await makeUnloadable(world, [1, 2, 3]);
+    expect(await suggestionsOf(world)).toEqual(['zkd cluster rescue zk']);
+    expect(await rescueIn(world)).toMatchObject({ from: 4, lost: [1, 2, 3] });
+    expect(await world.inventory()).not.toContainEqual(expect.stringContaining('container zkd-zk-1'));
+  });
+
+  it('leave only a restore if they are all, and every command says so', async () => {
+    const world = createWorld();
+    await world.up({ ...TIMEOUT, given: { size: 1 } });
+    await makeUnloadable(world, [1]);
+    const suggestions = await suggestionsOf(world);
+    expect(suggestions).toEqual([
+      'zkd cluster restore FILE zk --replace --accept-data-loss',
+      expect.stringContaining('zkd cluster restore zk-copy --from-container zkd-zk-1:/data'),
+      expect.stringContaining('zkd cluster restore zk --from-cluster zk-copy --replace'),
+    ]);
+    expect((await failureOf(rescueIn(world))).suggestions).toEqual(suggestions);
+    expect((await failureOf(world.up({ ...TIMEOUT, rebuild: [1] }))).suggestions).toEqual(suggestions);
+  });
+});
+
 describe('a rescue', () => {
+  it('starts a much higher epoch, in which all sessions end', async () => {
+    const world = await createLossy({ 2: '0x100000009' });
+    await rescueIn(world);
+    const { files } = world.engine.container('zkd-zk-2');
+    const epoch = BigInt(String(files.get('/data/version-2/currentEpoch')?.content));
+    expect(epoch).toBeGreaterThan(1000n);
+    const first = (epoch << 32n) + 1n;
+    const log = files.get(`/datalog/version-2/log.${first.toString(16)}`)?.content ?? Buffer.alloc(0);
+    expect(new LogReader('log').push(log)).toMatchObject([
+      { zxid: first, session: 0n, type: OP.set },
+      { zxid: first + 1n, session: OPEN_SESSION, type: OP.close },
+    ]);
+  });
+
+  it('takes a member that is not known to be damaged, of two with the same zxid', async () => {
+    const world = await createLossy({ 2: '0x100000009', 4: '0x100000009' });
+    writeAtStart(world, 2, ['ERROR - First digest mismatch on txn: 1']);
+    expect(await rescueIn(world)).toMatchObject({ from: 4, survivors: [{ damaged: true }, { damaged: false }] });
+  });
+
+  it('does not take a server without data for the most recent one', async () => {
+    const world = await createLossy({ 2: '0xffffffffffffffff', 4: '0x100000009' });
+    expect(await rescueIn(world)).toMatchObject({ from: 4 });
+  });
+
   it('continues with the most recent data, and with new members at the ports of the others', async () => {
     const world = await createLossy({ 2: '0x100000009', 4: '0x10000000a' });
     const result = await rescueIn(world);
@@ -134,13 +231,17 @@ describe('a rescue', () => {
   });
 
   it('is finished by the same command, wherever it was killed', { timeout: 120_000 }, async () => {
-    const last = { 2: '0x100000009', 4: '0x10000000a' };
+    const createDamaged = async (): Promise<World> => {
+      const world = await createLossy({ 1: '0x1', 2: '0x100000009', 4: '0x10000000a' });
+      await makeUnloadable(world, [1]);
+      return world;
+    };
     let changes = 0;
-    await rescueIn(await createLossy(last), {}, ({ method }) => void (changes += isLook(method) ? 0 : 1));
+    await rescueIn(await createDamaged(), {}, ({ method }) => void (changes += isLook(method) ? 0 : 1));
     expect(changes).toBeGreaterThan(10);
     // The last one removes what was saved before, when all else is done.
     for (let point = 1; point < changes; point += 1) {
-      const world = await createLossy(last);
+      const world = await createDamaged();
       let seen = 0;
       let die = (): void => undefined;
       const dead = new Promise<void>((resolve) => (die = resolve));

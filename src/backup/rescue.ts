@@ -1,0 +1,19 @@
+/** Rescues an ensemble. Its data continues as restored data does: in a much higher epoch, and without sessions. */
+import {
+  rescueEnsemble,
+  type PlanEpoch,
+  type RescueRequest,
+  type RescueResult,
+  type UpContext,
+} from '../cluster/index.js';
+import { epochAfter, restoreLog } from './formats/restore-log.js';
+
+const planEpoch: PlanEpoch = ({ epoch: last, sessions, lastChangeAt }) => {
+  const now = Date.now();
+  const epoch = epochAfter(last, lastChangeAt === null ? 0 : now - Date.parse(lastChangeAt));
+  return { epoch, log: restoreLog(epoch, sessions, now) };
+};
+
+/** See {@link rescueEnsemble}. */
+export const rescue = (request: RescueRequest, context: UpContext): Promise<RescueResult> =>
+  rescueEnsemble(request, { ...context, planEpoch });

@@ -1,0 +1,37 @@
+#!/bin/bash
+# Prints the epochs and the open sessions of a stopped member, see `start-epoch.ts`. Arguments: heap in MB, seconds to
+# wait. A temporary server loads the data, because only ZooKeeper reads every kind of snapshot on every host.
+set -e
+shopt -s nullglob
+home=$(mktemp -d)
+mkdir -p "$home"/{data,datalog}/version-2
+# The server writes a snapshot, which may have the name of an existing one. It never writes into an existing log.
+cp /data/version-2/snapshot.* "$home/data/version-2"
+for log in /datalog/version-2/log.*; do ln -s "$log" "$home/datalog/version-2"; done
+# No session expires within the first tick.
+cat >"$home/zoo.cfg" <<END
+dataDir=$home/data
+dataLogDir=$home/datalog
+clientPortAddress=127.0.0.1
+clientPort=2181
+tickTime=36000000
+extendedTypesEnabled=true
+admin.enableServer=false
+4lw.commands.whitelist=srvr,dump
+END
+flags='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Djute.maxbuffer=268435456'
+ZK_SERVER_HEAP=$1 SERVER_JVMFLAGS=$flags JMXDISABLE=true ZOO_LOG_DIR=$home \
+  zkServer.sh start-foreground "$home/zoo.cfg" >"$home/output" 2>&1 &
+server=$!
+trap 'kill -9 $server 2>/dev/null' EXIT
+query() { timeout "$2" bash -c "exec 3<>/dev/tcp/127.0.0.1/2181 && printf $1 >&3 && cat <&3" 2>/dev/null; }
+until query srvr 5 | grep '^Zxid: '; do
+  if ! kill -0 $server 2>/dev/null; then grep -E 'Exception|Error' "$home/output" | tail -n 1 >&2; exit 1; fi
+  if ((SECONDS > $2)); then echo "its data was not loaded within $2 seconds" >&2; exit 1; fi
+  sleep 0.2
+done
+query dump 60 >"$home/dump"
+grep -q '^ephemeral nodes dump' "$home/dump"
+sed -n '/^ephemeral nodes dump/q; s/^\t\(0x[0-9a-f]*\)$/Session: \1/p' "$home/dump" | tee "$home/sessions"
+echo "Sessions: $(wc -l <"$home/sessions")"
+echo "Epoch: $(cat /data/version-2/acceptedEpoch 2>/dev/null || echo 0)"

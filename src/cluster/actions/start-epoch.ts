@@ -1,0 +1,72 @@
+/**
+ * Moves the data of a stopped member into a new epoch, and ends its sessions. The member may be on another host, so
+ * scripts do the work there.
+ */
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { epochOf } from '../../zookeeper/index.js';
+import type { FilesCommand } from '../placement/placement.js';
+import { placementOf } from '../placement/placement-of.js';
+import READ_SESSIONS from './read-sessions.sh';
+import WRITE_EPOCH from './write-epoch.sh';
+
+interface MemberState {
+  /** The highest one that the member knows. */
+  readonly epoch: number;
+  readonly sessions: readonly bigint[];
+}
+
+/** Chooses the new epoch, and formats the log that starts it. The format of logs belongs to the module `backup`. */
+export type PlanEpoch = (state: MemberState & { readonly lastChangeAt: string | null }) => {
+  readonly epoch: number;
+  readonly log: { readonly name: string; readonly content: Buffer };
+};
+
+type Target = Omit<FilesCommand, 'command'>;
+
+/** Linux limits the length of each argument to 128 KB. */
+const ARGUMENT = /.{1,65536}/g;
+/** The time that a host of a swarm gets to start a script, in addition to the time for the work. */
+const START_MS = 30_000;
+
+/** Safe to repeat: the member then gets a higher epoch again. */
+export async function startEpoch(
+  { lastChangeAt, ...target }: Target & { readonly lastChangeAt: string | null },
+  { engine, planEpoch }: { readonly engine: Engine; readonly planEpoch: PlanEpoch },
+): Promise<void> {
+  const { epoch, log } = planEpoch({ ...(await readState(engine, target)), lastChangeAt });
+  const parts = log.content.toString('base64').match(ARGUMENT) ?? [];
+  await runScript(engine, target, 'start a new epoch', [WRITE_EPOCH, 'write-epoch', String(epoch), log.name, ...parts]);
+}
+
+async function readState(engine: Engine, target: Target): Promise<MemberState> {
+  const action = 'read the sessions';
+  const heapMib = Math.floor(target.record.settings.heapBytes / 1024 ** 2);
+  const limits = [heapMib, Math.ceil(target.timeoutMs / 1000)].map(String);
+  const output = await runScript(engine, target, action, [READ_SESSIONS, 'read-sessions', ...limits]);
+  const valuesOf = (key: string): bigint[] =>
+    Array.from(output.matchAll(new RegExp(`^${key}: (0x[0-9a-f]+|\\d+)$`, 'gm')), ([, value = '']) => BigInt(value));
+  const [zxid] = valuesOf('Zxid');
+  const [accepted] = valuesOf('Epoch');
+  const [count] = valuesOf('Sessions');
+  const sessions = valuesOf('Session');
+  // The output of a swarm's job is not always complete.
+  if (zxid === undefined || accepted === undefined || count !== BigInt(sessions.length))
+    throw failed(action, target, 'the answer is incomplete');
+  return { epoch: Math.max(epochOf(zxid), Number(accepted)), sessions };
+}
+
+async function runScript(engine: Engine, target: Target, action: string, script: readonly string[]): Promise<string> {
+  const { exitCode, stdout, stderr } = await placementOf(engine, target.record.settings).runOnFiles({
+    ...target,
+    command: ['/bin/bash', '-c', ...script],
+    timeoutMs: target.timeoutMs + START_MS,
+  });
+  if (exitCode === 0) return stdout.toString();
+  throw failed(action, target, stderr.toString().trim() || `exit code ${exitCode}`);
+}
+
+const failed = (action: string, { record, member }: Target, reason: string): ZkdError =>
+  new ZkdError('failure', `Cannot ${action} in the data of member ${member.id}: ${reason}`, {
+    details: { cluster: record.cluster, member: member.id },
+  });

@@ -1,0 +1,15 @@
+#!/bin/bash
+# Gives a stopped member a new epoch and its first log, see `start-epoch.ts`. Arguments: epoch, name of the log, its
+# content in base64, in any number of parts. The member can start after each step, so the order matters.
+set -e -o pipefail
+replace() {
+  local part=${1%/*}/zkd.part
+  cat >"$part"
+  sync -f "$part"
+  mv "$part" "$1"
+  sync -f "$1"
+}
+replace /data/version-2/acceptedEpoch <<<"$1"
+replace /data/version-2/currentEpoch <<<"$1"
+mkdir -p /datalog/version-2
+printf %s "${@:3}" | base64 -d | replace "/datalog/version-2/$2"

@@ -1,0 +1,49 @@
+/** A temporary container of this engine through which zkd reaches the data of a member that does not run. */
+import type { Engine, VolumeMount } from '../../engine/index.js';
+import { withCleanup } from '../../runtime/rollback.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { ZOOKEEPER_UID } from '../member/files.js';
+import { DATA_KINDS, filesName, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
+import type { EnsembleRecord } from '../model/record.js';
+import { removeFilesContainer } from '../observe/member-files.js';
+
+/** The container ends by itself after this time, if zkd is killed. */
+const LIFETIME_SECONDS = 3600;
+
+export interface MemberVolumes {
+  readonly record: EnsembleRecord;
+  readonly id: number;
+  readonly mounts: readonly VolumeMount[];
+}
+
+/** Calls `work` with the id of a running container that has no network, and the member's /data and /datalog. */
+export async function withFilesContainer<T>(
+  engine: Engine,
+  { record, id, mounts }: MemberVolumes,
+  work: (containerId: string) => Promise<T>,
+): Promise<T> {
+  const name = filesName(record.cluster);
+  await removeFilesContainer(engine, record.cluster);
+  const containerId = await engine.createContainer({
+    name,
+    image: record.image.id,
+    command: ['sleep', String(LIFETIME_SECONDS)],
+    user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
+    // The image's entrypoint writes it into /data if it is missing there.
+    env: { ZOO_MY_ID: String(id) },
+    network: 'none',
+    dropAllCapabilities: true,
+    noNewPrivileges: true,
+    labels: { [TEMPORARY_LABEL]: record.cluster },
+    mounts: mounts.filter(({ target }) => DATA_KINDS.map(volumeTarget).includes(target)),
+  });
+  const run = async (): Promise<T> => {
+    await engine.startContainer(containerId);
+    return work(containerId);
+  };
+  return withCleanup(run, {
+    description: `remove container ${name}`,
+    run: () => engine.removeContainer(containerId, { force: true, anonymousVolumes: true }),
+    suggestions: [cmd`docker rm --force --volumes ${name}`],
+  });
+}
