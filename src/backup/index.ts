@@ -7,7 +7,7 @@ export { rescue } from './rescue.js';
 export { restore } from './restore.js';
 export type { RestoreResult } from './restore-request.js';
 export { readBackup } from './sources/read-backup.js';
-export { formatStamp, parseLogPoint, type LogPoint } from './log-point.js';
+export { formatPoint, formatStamp, parseLogPoint, type LogPoint } from './log-point.js';
 export type { NamedPlace } from './sources/find-data.js';
 export { openData, type DataOrigin } from './sources/open-data.js';
 export { watchedSource, type DataSource } from './sources/data-source.js';

@@ -20,6 +20,7 @@ import { returnAccountVariables } from '../account-variables.js';
 import { ChildReport } from '../child-report.js';
 import { formatFailure, toFailure, unknownFlagsOf, type Failure } from '../failure.js';
 import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import { explainFlags } from '../flags/explained.js';
 import { settleBooleanVariables } from '../flags/boolean.js';
 import { ownExitBase } from '../flags/child.js';
 import { engineChoice, type EngineFlagValues } from '../flags/engine.js';
@@ -111,6 +112,10 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     this.#input = { ...parsed.args, ...parsed.flags };
     this.#sharedVariables = findSharedVariables({ ...own }, parsed, this.context.env);
     if (this.isChanging) await this.#checkVariables();
+    for (const { text, isWarning } of explainFlags({ ...own }, parsed.flags)) {
+      if (isWarning) this.caution(text);
+      else this.talk(text);
+    }
     return parsed;
   }
 

@@ -1,11 +1,8 @@
-/** Flags that say where ZooKeeper's files are, and which moment is meant. */
-import { custom, string } from '@oclif/core/flags';
-import { parseLogPoint, type DataOrigin, type LogPoint, type NamedPlace } from '../../backup/index.js';
+/** Flags that say where ZooKeeper's files are. */
+import { string } from '@oclif/core/flags';
+import type { DataOrigin, NamedPlace } from '../../backup/index.js';
 import { ZkdError } from '../../errors.js';
 import { repeated } from './repeated.js';
-
-/** Such a flag has no variable, because a moment is meant for one call. */
-export const momentFlag = custom<LogPoint>({ helpValue: 'ZXID|TIME', parse: async (input) => parseLogPoint(input) });
 
 const several = { multiple: true, multipleNonGreedy: true } as const;
 

@@ -9,7 +9,8 @@ import {
   type LogFault,
 } from '../../backup/index.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { filesFlags, filesOfEnsemble, momentFlag, namedFiles } from '../../cli/flags/data-origin.js';
+import { filesFlags, filesOfEnsemble, namedFiles } from '../../cli/flags/data-origin.js';
+import { momentFlag } from '../../cli/flags/moment.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
 import type { ExitCodeName } from '../../exit-codes.js';

@@ -1,0 +1,37 @@
+/** The flag for a point in the history of an ensemble. */
+import { custom } from '@oclif/core/flags';
+import type { OptionFlag } from '@oclif/core/interfaces';
+import { formatPoint, parseLogPoint, type LogPoint } from '../../backup/index.js';
+import type { Explained, Explanation } from './explained.js';
+
+const COMPACT_DATE = /^(20\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?)?$/;
+/** Seconds, milliseconds, microseconds or nanoseconds from 2001 on. Decimal zxids of an ensemble start at 4294967296. */
+const UNIX_TIME = /^([12]\d{9})(?:\d{3}){0,3}$/;
+
+const pointFlag = custom<LogPoint>({ helpValue: 'ZXID|TIME', parse: async (input) => parseLogPoint(input) });
+
+/** Such a flag has no variable, because a moment is meant for one call. */
+export function momentFlag(options: {
+  readonly summary: string;
+}): OptionFlag<LogPoint | undefined> & Explained<LogPoint> {
+  return { ...pointFlag(options), explain: explainMoment };
+}
+
+/** A bare date is UTC and a time without a zone is local, so every time is shown in UTC. */
+function explainMoment(point: LogPoint): Explanation | undefined {
+  if ('timeMs' in point) return { text: `${point.text} is ${formatPoint(point)} (UTC)`, isWarning: false };
+  const time = asTime(point.text);
+  if (time === undefined) return undefined;
+  const text = `${point.text} looks like a time, but counts as the zxid ${formatPoint(point)}. For the time, use ${time}`;
+  return { text, isWarning: true };
+}
+
+/** Returns the time that a number spells, in a form that the flag reads as a time. */
+function asTime(number: string): string | undefined {
+  const [, year, month, day, hour, minute, second = '00'] = COMPACT_DATE.exec(number) ?? [];
+  const date = `${year}-${month}-${day}`;
+  const spelled = hour === undefined ? date : `${date}T${hour}:${minute}:${second}`;
+  if (year !== undefined && !Number.isNaN(Date.parse(spelled))) return spelled;
+  const [, seconds] = UNIX_TIME.exec(number) ?? [];
+  return seconds === undefined ? undefined : new Date(Number(seconds) * 1000).toISOString();
+}
