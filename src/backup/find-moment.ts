@@ -3,6 +3,7 @@ import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
 import { Damage, onlyDamage } from './formats/compressed.js';
 import { snapshotsIn, zxidIn } from './formats/data-files.js';
+import type { LogFault } from './formats/log-chain.js';
 import { readSnapshot } from './formats/snapshot.js';
 import { comparePoint, formatPoint, formatStamp, type LogPoint, type Stamp } from './log-point.js';
 import { readLogs } from './read-logs.js';
@@ -16,11 +17,14 @@ export interface Cut {
   readonly latest: bigint;
 }
 
+/** Nothing is known about the time in a gap, whether its changes are missing or a restore has discarded them. */
+const isGap = (fault: LogFault | undefined): fault is LogFault => fault !== undefined && fault.kind !== 'torn';
+
 /** Undefined if the logs do not have the moment. */
 export async function findCut(source: DataSource, point: LogPoint): Promise<Cut | undefined> {
   let last: bigint | undefined;
   for await (const { fault, transactions } of readLogs(source)) {
-    if (fault?.kind === 'loss') last = undefined;
+    if (isGap(fault)) last = undefined;
     for (const transaction of transactions) {
       const { zxid } = transaction;
       if (comparePoint(transaction, point) < 0) last = zxid;
@@ -33,25 +37,48 @@ export async function findCut(source: DataSource, point: LogPoint): Promise<Cut 
   return isCovered ? { zxid: last + 1n, latest: last } : undefined;
 }
 
-/** The refusal of a moment, with the ranges that are possible: from the end of a snapshot to the end of its logs. */
-export async function notCovered(source: DataSource, point: LogPoint): Promise<ZkdError> {
-  const ranges: { from: Stamp; to: Stamp }[] = [];
+interface Range {
+  readonly from: Stamp;
+  to: Stamp;
+}
+
+/** Returns the ranges that can be restored, each from the end of a snapshot to a gap, and the gaps. */
+async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps: string[] }> {
+  const ranges: Range[] = [];
+  const gaps = new Set<string>();
   for (const name of snapshotsIn([...source.files.data.keys()]).reverse()) {
     if (zxidIn(name) <= (ranges.at(-1)?.to.zxid ?? -1n)) continue;
     const snapshot = await readSnapshot(source.read('data', name)).catch(onlyDamage);
     if (snapshot instanceof Damage) continue;
-    let [from, to]: (Stamp | undefined)[] = [];
+    let range: Range | undefined;
     for await (const { fault, transactions } of readLogs(source, zxidIn(name))) {
-      if (fault?.kind === 'loss') break;
-      from ??= transactions.find(({ zxid }) => zxid > snapshot.reach);
-      to = transactions.at(-1) ?? to;
+      if (isGap(fault)) {
+        // A snapshot that is older than the logs starts no range, and so leaves no gap between two.
+        if (range) gaps.add(fault.message);
+        if (fault.kind === 'loss') break;
+        range = undefined;
+      }
+      const from = transactions.find(({ zxid }) => zxid > snapshot.reach);
+      const to = transactions.at(-1);
+      if (!from || !to) continue;
+      if (range) range.to = to;
+      else ranges.push((range = { from, to }));
     }
-    if (from && to) ranges.push({ from, to });
   }
+  return { ranges, gaps: [...gaps] };
+}
+
+/** Returns the error for a point that cannot be restored, with the ranges that can. */
+export async function notCovered(source: DataSource, point: LogPoint): Promise<ZkdError> {
+  const { ranges, gaps } = await findCoverage(source);
   const words = ranges.map(({ from, to }) => `from ${formatStamp(from)} to ${formatStamp(to)}`).join(', and ');
   const covered =
     words === '' ? 'They have no change that follows a whole snapshot' : `They cover the changes ${words}`;
-  return new ZkdError('refused', `The files do not cover the moment before ${formatPoint(point)}. ${covered}`, {
+  const lines = [
+    `The files do not cover the moment before ${formatPoint(point)}. ${covered}`,
+    ...gaps.map((gap) => `  gap: ${gap}`),
+  ];
+  return new ZkdError('refused', lines.join('\n'), {
     suggestions: ['Give a zxid or a time of "zkd znode history", or another backup'],
     details: { covered: ranges.map(({ from, to }) => ({ from: formatHex(from.zxid), to: formatHex(to.zxid) })) },
   });

@@ -11,7 +11,8 @@ import type { Transaction } from './formats/transaction-log.js';
 import { OP } from '../zookeeper/jute/index.js';
 import { formatStamp, type LogPoint } from './log-point.js';
 import { readLogs } from './read-logs.js';
-import { beginningOf, watchedSource, type DataSource, type ReadContext } from './sources/data-source.js';
+import { watchedSource, type DataSource, type ReadContext } from './sources/data-source.js';
+import { LogExcerpts } from './sources/log-excerpts.js';
 
 /** Gets the znodes of a snapshot, and then the changes after its beginning. Some of those are in the snapshot too. */
 export interface DataVisitor {
@@ -43,6 +44,10 @@ interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor> {
   readonly isBlurred: boolean;
 }
 
+const MAY_BE_FUZZY =
+  'this snapshot may not be exact: if the server took writes meanwhile, it mixes older and newer znodes. ' +
+  'zkd can check that only if the file is named snapshot.ZXID, with the zxid at which the server started it';
+
 /**
  * Takes the newest snapshot that fits, each with a new visitor. Rejects with `refused` if data is damaged or missing,
  * or does not cover the moment.
@@ -70,6 +75,7 @@ export async function loadData<Visitor extends DataVisitor>(
   const torn = best.faults.filter(({ kind }) => kind === 'torn').map(({ message }) => message);
   for (const text of [...damaged.map((one) => `${one}; taking an older snapshot`), ...torn, ...(loss ? [loss] : [])])
     observer.caution(text);
+  if (source.isStartUnknown) observer.caution(MAY_BE_FUZZY);
   observer.end(step, 'done', `up to ${formatStamp(best)}`);
   return best;
 }
@@ -103,6 +109,8 @@ async function tryEach<Visitor extends DataVisitor>(
       damaged.push(`${name} is damaged or unfinished: ${snapshot.message}`);
       continue;
     }
+    // A member may have written it after the ensemble was queried, or while it had proposals that were discarded.
+    if (source.ensemble && !source.ensemble.committed.has(snapshot.reach)) continue;
     known.push(snapshot.reach);
     if (cut && snapshot.reach > cut.latest) continue;
     const attempt = await replay(source, { ...snapshot, name }, visitor, { cutAt: cut?.zxid, known });
@@ -119,11 +127,13 @@ async function replay<Visitor extends DataVisitor>(
   visitor: Visitor,
   { cutAt, known }: { readonly cutAt: bigint | undefined; readonly known: readonly bigint[] },
 ): Promise<Attempt<Visitor>> {
-  const [start, sessions, logs] = [zxidIn(snapshot.name), new Set(snapshot.sessions), new Map<string, number>()];
+  const start = zxidIn(snapshot.name);
+  const sessions = new Set(snapshot.sessions);
+  const logs = new LogExcerpts({ isCombined: source.ensemble !== undefined });
   const faults: LogFault[] = [];
   let last: Transaction | undefined;
   let largestBytes = 0;
-  for await (const { fault, transactions } of readLogs(source, start, known)) {
+  for await (const { fault, transactions, server } of readLogs(source, start, known)) {
     if (fault) faults.push(fault);
     if (fault?.kind === 'loss') break;
     const wanted = transactions.filter(({ zxid }) => cutAt === undefined || zxid < cutAt);
@@ -131,18 +141,15 @@ async function replay<Visitor extends DataVisitor>(
       if (last.type === OP.open) sessions.add(last.session);
       if (last.type === OP.close) sessions.delete(last.session);
       largestBytes = Math.max(largestBytes, last.largestBytes);
-      logs.set(last.file, last.end);
+      logs.add(last, server);
       for (const change of changesOf(last)) visitor.visit(change);
     }
     if (wanted.length < transactions.length) break;
   }
   const zxid = last?.zxid ?? start;
   const used: DataSource = {
-    files: { data: new Map([[`snapshot.${start.toString(16)}`, snapshot.sizeBytes]]), datalog: logs },
-    read: (folder, name) =>
-      folder === 'data'
-        ? unpacked(source.read(folder, snapshot.name))
-        : beginningOf(source.read(folder, name), logs.get(name) ?? 0),
+    files: { data: new Map([[`snapshot.${start.toString(16)}`, snapshot.sizeBytes]]), datalog: logs.listing },
+    read: (folder, name) => (folder === 'data' ? unpacked(source.read(folder, snapshot.name)) : logs.read(name)),
   };
   return {
     source: used,

@@ -1,14 +1,18 @@
-/** Reads the logs of a server as one sequence of transactions. */
-import { logsSince, zxidIn } from './formats/data-files.js';
+/** Reads the logs of a server or an ensemble as one sequence of transactions. */
+import type { CommittedRange } from './formats/committed-range.js';
+import { snapshotZxids } from './formats/data-files.js';
 import { LogChain, type LogFault } from './formats/log-chain.js';
-import { LogReader, type Transaction } from './formats/transaction-log.js';
+import type { Transaction } from './formats/transaction-log.js';
 import type { DataSource } from './sources/data-source.js';
+import { readLogFiles, type LogEvent } from './sources/log-files.js';
 
 /** Transactions come in batches, which is several times faster than one by one. */
 export interface LogPart {
   /** What is wrong between the last part and this one. */
   readonly fault?: LogFault | undefined;
   readonly transactions: readonly Transaction[];
+  /** Whose files have the transactions. */
+  readonly server: DataSource;
 }
 
 /** Begins after the zxid `after`, or with the oldest log. `known`: see {@link LogChain}. */
@@ -17,46 +21,75 @@ export async function* readLogs(
   after?: bigint,
   known: readonly bigint[] = [],
 ): AsyncGenerator<LogPart, void, undefined> {
-  const { files, wholeUntil } = source;
-  const chain = new LogChain(after, [...known, ...[...files.data.keys()].map(zxidIn), wholeUntil?.zxid ?? 0n]);
-  const names = logsSince([...files.datalog.keys()], (after ?? -1n) + 1n);
+  const { files, wholeUntil, ensemble } = source;
+  const snapshots = snapshotZxids(files.data);
+  const reached = [...known, ...snapshots, wholeUntil?.zxid ?? 0n];
+  const chain = new LogChain(after, reached, ensemble?.committed);
+  const explain = (fault: LogFault | undefined): LogFault | undefined =>
+    fault?.kind === 'loss' && ensemble?.unread ? { ...fault, message: `${fault.message} (${ensemble.unread})` } : fault;
+  const events = ensemble
+    ? readMembers(ensemble.members, ensemble.committed, { after, before: ensemble.committed.last + 1n })
+    : readLogFiles(source, (after ?? -1n) + 1n);
   let doubt: LogFault | undefined;
-  for (const name of names) {
-    const reader = new LogReader(name);
-    for await (const chunk of source.read('datalog', name)) {
-      yield* inParts(reader.push(chunk), chain);
-      // Where the last zxid is known, it shows a log that ends too early, and its 64 MB of zeros need not be read.
-      if (reader.end && (wholeUntil || reader.end.kind === 'damaged')) break;
+  for await (const event of events) {
+    if ('transactions' in event) {
+      for (const part of inParts(event.transactions, event.server, chain))
+        yield { ...part, fault: explain(part.fault) };
+      continue;
     }
-    const [end, isLast] = [reader.finish(), name === names.at(-1)];
-    if (isLast && (end.kind === 'torn' || end.kind === 'damaged') && (await hasGrown(source, reader))) break;
+    const { reader, end, isLast } = event;
     chain.endLog(reader, end);
     if (isLast && end.kind === 'bare' && !wholeUntil)
       doubt = {
         kind: 'torn',
-        message: `${name} may be cut off: it ends at byte ${reader.usedBytes}, without the zeros that ZooKeeper reserves`,
+        message: `${reader.file} may be cut off: it ends at byte ${reader.usedBytes}, without the zeros that ZooKeeper reserves`,
       };
   }
-  yield { fault: chain.finish() ?? doubt, transactions: [] };
+  yield { fault: explain(chain.finish(snapshots)) ?? doubt, transactions: [], server: source };
 }
 
-function inParts(transactions: readonly Transaction[], chain: LogChain): LogPart[] {
-  const parts: { fault: LogFault | undefined; transactions: Transaction[] }[] = [];
+function inParts(transactions: readonly Transaction[], server: DataSource, chain: LogChain): LogPart[] {
+  if (transactions.length === 0) return [];
+  const snapshots = snapshotZxids(server.files.data);
+  const parts: (LogPart & { readonly transactions: Transaction[] })[] = [];
   for (const transaction of transactions) {
     if (!chain.isNew(transaction)) continue;
-    const fault = chain.add(transaction);
-    if (fault || parts.length === 0) parts.push({ fault, transactions: [] });
+    const fault = chain.add(transaction, snapshots);
+    if (fault || parts.length === 0) parts.push({ fault, transactions: [], server });
     parts.at(-1)?.transactions.push(transaction);
   }
   return parts;
 }
 
-/** A log looks torn or damaged if its server has written to it while it was read. */
-async function hasGrown(source: DataSource, { file, usedBytes }: LogReader): Promise<boolean> {
-  const again = new LogReader(file);
-  for await (const chunk of source.read('datalog', file)) {
-    again.push(chunk);
-    if (again.end || again.usedBytes > usedBytes) break;
+/** Yields the committed transactions between two zxids from the first member, and fills its gaps from the others. */
+async function* readMembers(
+  [server, ...others]: readonly DataSource[],
+  committed: CommittedRange,
+  { after, before }: { readonly after: bigint | undefined; readonly before: bigint },
+): AsyncGenerator<LogEvent, void, undefined> {
+  let last = after;
+  const isComplete = (): boolean => last !== undefined && committed.follows(last, before);
+  if (!server || isComplete()) return;
+  for await (const event of readLogFiles(server, (after ?? -1n) + 1n)) {
+    if ('end' in event) {
+      yield event;
+      continue;
+    }
+    let transactions: Transaction[] = [];
+    for (const transaction of event.transactions) {
+      const { zxid } = transaction;
+      if (zxid >= before) break;
+      if ((last !== undefined && zxid <= last) || !committed.has(zxid)) continue;
+      if (last !== undefined && !committed.follows(last, zxid)) {
+        yield { server, transactions };
+        yield* readMembers(others, committed, { after: last, before: zxid });
+        transactions = [];
+      }
+      transactions.push(transaction);
+      last = zxid;
+    }
+    yield { server, transactions };
+    if (isComplete() || (event.transactions.at(-1)?.zxid ?? 0n) >= before) break;
   }
-  return again.usedBytes > usedBytes;
+  yield* readMembers(others, committed, { after: last, before });
 }

@@ -18,7 +18,7 @@ export { previewImage } from './plan/preview-image.js';
 export { listClusters, listMembers, listMemberStates, type ClusterSummary } from './observe/list.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
-export { firstPort, nameMembers } from './model/members.js';
+export { firstPort, memberIds, nameMembers } from './model/members.js';
 export { DEFAULT_CLUSTER, parseContainerName, TEMPORARY_LABEL, type NamedMember } from './model/names.js';
 export {
   findRestoreTarget,

@@ -32,6 +32,10 @@ export const snapshotsIn = (names: readonly string[]): string[] =>
     .sort(byZxid)
     .reverse();
 
+/** Returns the zxids of the snapshots in a listing. */
+export const snapshotZxids = (listing: ReadonlyMap<string, number>): bigint[] =>
+  snapshotsIn([...listing.keys()]).map(zxidIn);
+
 /** The logs with the transactions after a zxid: the last one that starts at or before it, and all later ones. */
 export function logsSince(names: readonly string[], zxid: bigint): string[] {
   const logs = names.filter((name) => isDataFile('datalog', name)).sort(byZxid);

@@ -1,15 +1,17 @@
 /** Follows the transactions of several logs, and finds where some are missing. Pure. */
-import { formatHex } from '../../zookeeper/index.js';
-import type { LogReader } from './transaction-log.js';
-import { type LogEnd, type Transaction } from './transaction-log.js';
+import { epochOf, formatHex } from '../../zookeeper/index.js';
+import type { CommittedRange } from './committed-range.js';
+import { CONFIDENCE, counterOf, isRestoreStart, rateEpochChange } from './epoch-change.js';
+import type { LogEnd, LogReader, Transaction } from './transaction-log.js';
 
 export interface LogFault {
-  /** `torn`: as a crash leaves a log. Nothing that was acknowledged is known to be missing. */
-  readonly kind: 'torn' | 'loss';
+  /**
+   * `torn`: as a crash leaves a log. Nothing that was acknowledged is known to be missing.
+   * `restore`: the data continues from an earlier state. It is complete, but the time in between is unknown.
+   */
+  readonly kind: 'torn' | 'restore' | 'loss';
   readonly message: string;
 }
-
-const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
 
 /** The first zxid of an epoch is no transaction. */
 export const isChange = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
@@ -17,30 +19,60 @@ export const isChange = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
 export class LogChain {
   /** Of the last log. It does not count if the next one goes on with the very next zxid. */
   #suspected: LogFault | undefined;
+  #previous: Transaction | undefined;
 
   constructor(
     /** The last zxid so far; undefined if the logs may begin anywhere. */
     public zxid: bigint | undefined,
     /** Zxids that the server is known to have reached. They show what is missing at the end of an epoch. */
     private readonly known: readonly bigint[],
+    /** Set for the logs of an ensemble. */
+    private readonly committed?: CommittedRange,
   ) {}
 
   isNew({ zxid }: Transaction): boolean {
     return this.zxid === undefined || zxid > this.zxid;
   }
 
-  /** Takes a new transaction, and returns what is wrong before it. */
-  add({ zxid, file }: Transaction): LogFault | undefined {
-    const last = this.zxid;
-    const suspected = this.#suspected;
-    this.zxid = zxid;
+  /**
+   * Takes a new transaction, and returns what is wrong before it. `snapshots` are the zxids of the snapshots of the
+   * server that logged it. Without them, any epoch may follow any other.
+   */
+  add(transaction: Transaction, snapshots?: readonly bigint[]): LogFault | undefined {
+    const { zxid: last } = this;
+    const isNext = last !== undefined && transaction.zxid === last + 1n;
+    const fault = isNext ? undefined : this.#faultBefore(transaction, snapshots);
+    this.zxid = transaction.zxid;
+    this.#previous = transaction;
     this.#suspected = undefined;
-    if (last === undefined) return suspected;
-    if (zxid === last + 1n) return undefined;
-    const beginsEpoch = counterOf(zxid) === 1n && !this.#knownAfter(last).some((other) => other < zxid);
-    if (beginsEpoch || suspected?.kind === 'loss') return suspected;
-    const gap = `the changes between ${formatHex(last)} and ${formatHex(zxid)} (in ${file}) are missing`;
-    return { kind: 'loss', message: suspected ? `${suspected.message}, and ${gap}` : gap };
+    return fault;
+  }
+
+  #faultBefore(next: Transaction, snapshots: readonly bigint[] | undefined): LogFault | undefined {
+    const { zxid: last } = this;
+    if (last === undefined) return this.#suspected;
+    if (this.committed?.follows(last, next.zxid)) return restoreFault(last, next);
+    const suspected = this.#suspected;
+    if (suspected?.kind === 'loss') return suspected;
+    const gap = this.#describeGap(last, next, snapshots);
+    if (gap === undefined) return restoreFault(last, next) ?? suspected;
+    const endsEpoch = this.#previous !== undefined && epochOf(last) !== epochOf(next.zxid);
+    const message = endsEpoch ? `${gap}, and the last ones before the gap may never have been committed` : gap;
+    return { kind: 'loss', message: suspected ? `${suspected.message}, and ${message}` : message };
+  }
+
+  /** Returns undefined if `next` starts an epoch, and nothing suggests a gap before it. */
+  #describeGap(last: bigint, next: Transaction, snapshots: readonly bigint[] | undefined): string | undefined {
+    const changes = `the changes between ${formatHex(last)} and ${formatHex(next.zxid)} (in ${next.file})`;
+    const skipsKnown = this.#knownAfter(last).some((other) => other < next.zxid);
+    if (counterOf(next.zxid) !== 1n || skipsKnown || this.committed?.hasPredecessor(next.zxid))
+      return `${changes} are missing`;
+    if (!snapshots) return undefined;
+    // No member has both transactions, so only one that started from a snapshot of `last` connects them.
+    const isUnconnected = this.committed !== undefined && !snapshots.includes(last);
+    const confidence = rateEpochChange(this.#previous ?? { zxid: last }, next, snapshots);
+    if (!isUnconnected && confidence !== CONFIDENCE.none) return undefined;
+    return `${changes} may be missing, as they are if a server received a snapshot`;
   }
 
   endLog({ file, usedBytes }: LogReader, end: LogEnd): void {
@@ -52,17 +84,26 @@ export class LogChain {
   }
 
   /** What is wrong after the last transaction. */
-  finish(): LogFault | undefined {
+  finish(snapshots: readonly bigint[] = []): LogFault | undefined {
     const { zxid } = this;
-    const [reached] = zxid === undefined ? [] : this.#knownAfter(zxid);
-    if (zxid === undefined || reached === undefined || this.#suspected?.kind === 'loss') return this.#suspected;
-    return {
-      kind: 'loss',
-      message: `the logs end at ${formatHex(zxid)}, but the server had reached ${formatHex(reached)}`,
-    };
+    if (zxid === undefined || this.#suspected?.kind === 'loss') return this.#suspected;
+    const ending = `the logs end at ${formatHex(zxid)}`;
+    const [reached] = this.#knownAfter(zxid);
+    if (reached !== undefined)
+      return { kind: 'loss', message: `${ending}, but the server had reached ${formatHex(reached)}` };
+    const received = snapshots.find((snapshot) => snapshot > zxid);
+    if (received === undefined) return this.#suspected;
+    return { kind: 'loss', message: `${ending}, and the server received the snapshot ${formatHex(received)} later` };
   }
 
   #knownAfter(zxid: bigint): bigint[] {
     return this.known.filter((other) => other > zxid && isChange(other));
   }
+}
+
+function restoreFault(last: bigint, next: Transaction): LogFault | undefined {
+  if (!isRestoreStart(next)) return undefined;
+  const when = `${formatHex(next.zxid)} (${new Date(next.timeMs).toISOString()})`;
+  const message = `the data was restored or rescued at ${when}, which discarded any changes after ${formatHex(last)}`;
+  return { kind: 'restore', message };
 }

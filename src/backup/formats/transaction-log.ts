@@ -19,6 +19,8 @@ export interface Transaction extends TransactionHeader {
   readonly end: number;
   /** Of the largest transaction in the file so far. A server reads those too that its snapshot has already. */
   readonly largestBytes: number;
+  /** The whole transaction, with its header. */
+  readonly bytes: Buffer;
   /** Stands behind the header. It can be read once. */
   readonly body: PacketReader;
 }
@@ -32,9 +34,9 @@ export type LogEnd =
   | { readonly kind: 'damaged'; readonly why: string };
 
 /** The magic number, version 2, and an id that ZooKeeper does not use. */
-const HEADER = Buffer.from('ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0');
+export const LOG_HEADER = Buffer.from('ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0');
 const HEAD_BYTES = 12;
-const SMALLEST_BYTES = 32;
+export const TRANSACTION_HEADER_BYTES = 32;
 const END_OF_RECORD = 0x42;
 /** Far more than any transaction or znode has. */
 export const LARGEST_BYTES = 256 * 1024 ** 2;
@@ -45,6 +47,9 @@ const WRONG_LENGTH = damaged('a record has a wrong length');
 export const isZeros = (bytes: Uint8Array): boolean =>
   bytes.length === 0 || (bytes[0] === 0 && Buffer.compare(bytes.subarray(1), bytes.subarray(0, -1)) === 0);
 
+/** Returns where the record of a transaction starts in its file. */
+export const startOf = ({ end, bytes }: Transaction): number => end - 1 - bytes.length - HEAD_BYTES;
+
 /** Takes a log piece by piece, and keeps no more than one record. */
 export class LogReader {
   /** Where the last whole record ends. */
@@ -54,7 +59,7 @@ export class LogReader {
   #held: Uint8Array[] = [];
   #heldBytes = 0;
   #largestBytes = 0;
-  #wanted = HEADER.length;
+  #wanted = LOG_HEADER.length;
 
   constructor(readonly file: string) {}
 
@@ -85,14 +90,15 @@ export class LogReader {
     const found: Transaction[] = [];
     let at = 0;
     if (this.usedBytes === 0) {
-      if (HEADER.compare(data, 0, 8, 0, 8) !== 0) {
+      if (LOG_HEADER.compare(data, 0, 8, 0, 8) !== 0) {
         this.end = isZeros(data) ? { kind: 'torn' } : damaged('it does not begin as a transaction log does');
         return found;
       }
-      at = this.usedBytes = HEADER.length;
+      at = this.usedBytes = LOG_HEADER.length;
     }
     for (let bytes = wholeBytes(data, at); bytes > 0; bytes = wholeBytes(data, at)) {
-      const body = new PacketReader(data.subarray(at + HEAD_BYTES, at + bytes - 1));
+      const content = data.subarray(at + HEAD_BYTES, at + bytes - 1);
+      const body = new PacketReader(content);
       const session = BigInt.asUintN(64, body.long());
       body.int();
       at += bytes;
@@ -106,6 +112,7 @@ export class LogReader {
         file: this.file,
         end,
         largestBytes,
+        bytes: content,
         body,
       });
     }
@@ -139,13 +146,13 @@ function wholeBytes(data: Buffer, at: number): number {
   const start = at + HEAD_BYTES;
   if (start > data.length) return 0;
   const end = start + data.readUInt32BE(at + 8);
-  if (end < start + SMALLEST_BYTES || end >= data.length || data[end] !== END_OF_RECORD) return 0;
+  if (end < start + TRANSACTION_HEADER_BYTES || end >= data.length || data[end] !== END_OF_RECORD) return 0;
   return data.readUInt32BE(at) === 0 && data.readUInt32BE(at + 4) === adler32(data, start, end) ? end + 1 - at : 0;
 }
 
 function* possibleEnds(record: Buffer): Generator<number> {
   for (
-    let at = record.indexOf(END_OF_RECORD, HEAD_BYTES + SMALLEST_BYTES);
+    let at = record.indexOf(END_OF_RECORD, HEAD_BYTES + TRANSACTION_HEADER_BYTES);
     at !== -1;
     at = record.indexOf(END_OF_RECORD, at + 1)
   )
@@ -184,5 +191,5 @@ export function formatLog(transactions: readonly NewTransaction[]): Buffer {
     checksum.writeUInt32BE(adler32(packet, 4), 4);
     return [checksum, packet, Buffer.of(END_OF_RECORD)];
   });
-  return Buffer.concat([HEADER, ...records]);
+  return Buffer.concat([LOG_HEADER, ...records]);
 }

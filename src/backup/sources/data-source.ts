@@ -1,8 +1,9 @@
-/** The snapshots and logs of one server, wherever they are. */
+/** The snapshots and logs of a server or an ensemble, wherever they are. */
 import { posix } from 'node:path';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Bytes } from '../../runtime/streams/tar.js';
 import { formatSize } from '../../runtime/text/quantities.js';
+import type { CommittedRange } from '../formats/committed-range.js';
 import { isDataFile, type Folder } from '../formats/data-files.js';
 
 /** The sizes of files by their names. */
@@ -14,6 +15,18 @@ export interface DataSource {
   read(folder: Folder, name: string): Bytes;
   /** Known of a backup and of a running member: up to this time, the files have all changes, and at least this one. */
   readonly wholeUntil?: { readonly timeMs: number; readonly zxid: bigint };
+  /** Set for a single snapshot whose file name does not have the zxid at which the server started to write it. */
+  readonly isStartUnknown?: boolean;
+  /** Set for an ensemble. `files` then has the snapshots of all members, and the logs of the first. */
+  readonly ensemble?: EnsembleLogs;
+}
+
+export interface EnsembleLogs {
+  /** A member is read only where those before it have a gap. */
+  readonly members: readonly DataSource[];
+  readonly committed: CommittedRange;
+  /** Names the members whose files cannot be read. It is added to the message about a gap. */
+  readonly unread?: string | undefined;
 }
 
 /** Where files of servers may be, at any depth: a folder, a volume or a container. */
@@ -60,10 +73,11 @@ export interface ReadContext {
 /** Reading ends at an interruption, and reports how far it has come. */
 export function watchedSource(source: DataSource, signal: AbortSignal, onProgress: (note: string) => void): DataSource {
   let [bytes, reportedAt] = [0, performance.now()];
-  return {
-    ...source,
+  const watch = (one: DataSource): DataSource => ({
+    ...one,
+    ...(one.ensemble && { ensemble: { ...one.ensemble, members: one.ensemble.members.map(watch) } }),
     async *read(folder, name) {
-      for await (const chunk of source.read(folder, name)) {
+      for await (const chunk of one.read(folder, name)) {
         signal.throwIfAborted();
         bytes += chunk.length;
         if (performance.now() - reportedAt > 1000) {
@@ -73,5 +87,6 @@ export function watchedSource(source: DataSource, signal: AbortSignal, onProgres
         yield chunk;
       }
     },
-  };
+  });
+  return watch(source);
 }

@@ -55,7 +55,9 @@ export async function snapshotSource(path: string): Promise<DataSource | undefin
   if (beginning?.toString() !== 'ZKSN') return undefined;
   let name = basename(path);
   // ZooKeeper takes the zxid from the name. Damage is reported when the data is examined.
-  if (!isDataFile('data', name))
+  const isStartUnknown = !isDataFile('data', name);
+  if (isStartUnknown)
     name = `snapshot.${((await readSnapshot(read(path)).catch(() => undefined))?.reach ?? 0n).toString(16)}`;
-  return { files: { data: new Map([[name, (await stat(path)).size]]), datalog: new Map() }, read: () => read(path) };
+  const data = new Map([[name, (await stat(path)).size]]);
+  return { files: { data, datalog: new Map() }, read: () => read(path), isStartUnknown };
 }

@@ -1,8 +1,9 @@
 /** Opens the data that a command names. */
-import { findBackupMembers, firstPort, type BackupMember } from '../../cluster/index.js';
+import { findBackupMembers, firstPort, memberIds, nameMembers, type BackupMember } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { logsSince, zxidIn, type Folder } from '../formats/data-files.js';
 import type { BackupManifest } from '../formats/manifest.js';
+import { combineMembers } from './combine-members.js';
 import { ContainerShell } from './container-shell.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-places.js';
@@ -48,16 +49,35 @@ export const factsOf = ({ record, version }: BackupMember): EnsembleFacts => ({
 
 async function openEnsemble(name: string, context: SourceContext): Promise<OpenData> {
   const [timeMs, engine] = [Date.now(), await context.openEngine()];
-  const { member, source } = await withOldestLogs(engine, await findBackupMembers(engine, name, context), context);
-  return { source: { ...source, wholeUntil: { timeMs, zxid: member.zxid } }, ensemble: factsOf(member) };
+  const members = await findBackupMembers(engine, name, context);
+  const opened = await openMembers(engine, members, context);
+  // Each member has applied all that was acknowledged before the search, so the lowest zxid is enough.
+  const { zxid } = members.reduce((lowest, other) => (other.zxid < lowest.zxid ? other : lowest));
+  const sources = opened.map(({ source }) => source);
+  const source = await combineMembers(sources, { timeMs, zxid }, describeUnread(members));
+  return { source, ensemble: factsOf(members[0]) };
 }
 
-/** The member whose logs reach back farthest: one that has joined late has few. */
-export async function withOldestLogs(
+/** The logs of a stopped or disputed member cannot be verified, so only the user can decide to read them. */
+function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): string | undefined {
+  const [{ record }] = members;
+  const unread = memberIds(record).filter((id) => !members.some((member) => member.id === id));
+  if (unread.length === 0) return undefined;
+  const limit = record.hosts ? 'healthy members on the host of this engine' : 'healthy members';
+  return `zkd reads only ${limit}, and did not read ${nameMembers(unread)}`;
+}
+
+interface OpenMember {
+  readonly member: BackupMember;
+  readonly source: DataSource;
+}
+
+/** Lists the files of members. The one whose logs reach back farthest comes first: one that joined late has few. */
+async function openMembers(
   engine: Engine,
   members: readonly BackupMember[],
   { signal, later }: Pick<SourceContext, 'signal' | 'later'>,
-): Promise<{ readonly member: BackupMember; readonly source: DataSource }> {
+): Promise<OpenMember[]> {
   const opened = await Promise.all(
     members.map(async (member) => {
       const shell = await ContainerShell.open(engine, member.containerId, signal);
@@ -67,5 +87,14 @@ export async function withOldestLogs(
       return { member, source, since: oldest === undefined ? member.zxid : zxidIn(oldest) };
     }),
   );
-  return opened.reduce((best, other) => (other.since < best.since ? other : best));
+  return opened.sort((a, b) => Number(a.since - b.since));
+}
+
+/** Returns the member whose logs reach back farthest. */
+export async function withOldestLogs(
+  engine: Engine,
+  members: readonly BackupMember[],
+  context: Pick<SourceContext, 'signal' | 'later'>,
+): Promise<OpenMember> {
+  return (await openMembers(engine, members, context)).reduce((first) => first);
 }

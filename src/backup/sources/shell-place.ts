@@ -20,9 +20,11 @@ export async function shellPlace(shell: ContainerShell, roots: readonly string[]
     folders: parseListing(text),
     async *read(path, size) {
       const blocks = Math.ceil(size / MEBIBYTE);
-      for (let first = 0; first < blocks; first += MOST_AT_ONCE) {
-        const part = `bs=${MEBIBYTE} skip=${first} count=${Math.min(blocks - first, MOST_AT_ONCE)}`;
-        yield* shell.run(`dd if=${asShellWord(path)} ${part} 2>/dev/null`);
+      for (let first = 0; first < blocks;) {
+        // Most logs are short and followed by zeros, so the first request is small.
+        const count = Math.min(blocks - first, first === 0 ? 1 : MOST_AT_ONCE);
+        yield* shell.run(`dd if=${asShellWord(path)} bs=${MEBIBYTE} skip=${first} count=${count} 2>/dev/null`);
+        first += count;
       }
     },
   };

@@ -1,0 +1,61 @@
+/**
+ * Evaluates the place where a server's logs pass to a new epoch. Zxids show no gap there, although a server that
+ * received a snapshot lacks the end of the old epoch, or has proposals that were never committed. Pure.
+ */
+import { OP, PacketReader } from '../../zookeeper/jute/index.js';
+import { TRANSACTION_HEADER_BYTES, type Transaction } from './transaction-log.js';
+
+/** How certain it is that one transaction directly precedes another in the ensemble's history. */
+export const CONFIDENCE = { none: 0, plausible: 1, sameTree: 2, certain: 3 } as const;
+export type Confidence = (typeof CONFIDENCE)[keyof typeof CONFIDENCE];
+
+const CONFIG_NODE = '/zookeeper/config';
+
+const DIGEST_VERSION = 2;
+/** The version and the value. */
+const DIGEST_BYTES = 12;
+/** A header, one integer, and the digest. A session that closes with ephemeral znodes lists them, and is longer. */
+const SESSION_CHANGE_BYTES = TRANSACTION_HEADER_BYTES + 4 + DIGEST_BYTES;
+
+/** Only the zxid is known of a state that comes from a snapshot. */
+type Predecessor = Pick<Transaction, 'zxid'> & Partial<Pick<Transaction, 'bytes'>>;
+
+export const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
+
+/** `next` is the first transaction of a later epoch in the logs. `snapshots` are the zxids of the server's snapshots. */
+export function rateEpochChange(last: Predecessor, next: Transaction, snapshots: readonly bigint[]): Confidence {
+  const between = snapshots.filter((zxid) => zxid > last.zxid && zxid < next.zxid);
+  if (counterOf(next.zxid) !== 1n || between.some((zxid) => counterOf(zxid) !== 0n)) return CONFIDENCE.none;
+  const isSameTree = compareTrees(last, next);
+  // Snapshots are purged oldest first. So while an older one exists, a received one would exist too.
+  const receivedNone = between.length === 0 && snapshots.some((zxid) => zxid <= last.zxid);
+  // The trees also differ if the new leader had diverged, or if a log file was deleted.
+  if (receivedNone) return isSameTree === false ? CONFIDENCE.plausible : CONFIDENCE.certain;
+  if (isSameTree !== undefined) return isSameTree ? CONFIDENCE.sameTree : CONFIDENCE.none;
+  return between.length === 0 ? CONFIDENCE.plausible : CONFIDENCE.none;
+}
+
+/**
+ * Returns whether the new leader started from the tree that `last` left. That can be known if its first transaction
+ * only opens or closes a session, as most do.
+ */
+function compareTrees(last: Predecessor, next: Transaction): boolean | undefined {
+  const isSessionChange = next.type === OP.open || next.type === OP.close;
+  if (!last.bytes || !isSessionChange || next.bytes.length !== SESSION_CHANGE_BYTES) return undefined;
+  const before = digestOf(last.bytes);
+  const after = digestOf(next.bytes);
+  return before === undefined || after === undefined ? undefined : before === after;
+}
+
+/** Since ZooKeeper 3.6, a transaction ends with the digest of the tree that results from it. */
+function digestOf(bytes: Buffer): bigint | undefined {
+  const start = bytes.length - DIGEST_BYTES;
+  const hasDigest = start >= TRANSACTION_HEADER_BYTES && bytes.readInt32BE(start) === DIGEST_VERSION;
+  return hasDigest ? bytes.readBigInt64BE(start + 4) : undefined;
+}
+
+/** Recognizes the first transaction of the log that a restore or a rescue writes. */
+export function isRestoreStart({ zxid, session, type, bytes }: Transaction): boolean {
+  if (counterOf(zxid) !== 1n || session !== 0n || type !== OP.set) return false;
+  return new PacketReader(bytes.subarray(TRANSACTION_HEADER_BYTES)).string() === CONFIG_NODE;
+}

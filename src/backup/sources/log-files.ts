@@ -1,0 +1,35 @@
+/** Reads the log files of one server as they are, without a check of their sequence. */
+import { logsSince } from '../formats/data-files.js';
+import { LogReader, type LogEnd, type Transaction } from '../formats/transaction-log.js';
+import type { DataSource } from './data-source.js';
+
+export type LogEvent =
+  | { readonly server: DataSource; readonly transactions: readonly Transaction[] }
+  | { readonly reader: LogReader; readonly end: LogEnd; readonly isLast: boolean };
+
+/** Starts with the file that would have the zxid `from`. Yields batches of transactions, and the end of each file. */
+export async function* readLogFiles(server: DataSource, from: bigint): AsyncGenerator<LogEvent, void, undefined> {
+  const names = logsSince([...server.files.datalog.keys()], from);
+  for (const name of names) {
+    const reader = new LogReader(name);
+    for await (const chunk of server.read('datalog', name)) {
+      yield { server, transactions: reader.push(chunk) };
+      // Where the last zxid is known, it shows a log that ends too early, and its 64 MB of zeros need not be read.
+      if (reader.end && (server.wholeUntil || reader.end.kind === 'damaged')) break;
+    }
+    const end = reader.finish();
+    const isLast = name === names.at(-1);
+    if (isLast && (end.kind === 'torn' || end.kind === 'damaged') && (await hasGrown(server, reader))) return;
+    yield { reader, end, isLast };
+  }
+}
+
+/** A log looks torn or damaged if its server has written to it while it was read. */
+async function hasGrown(server: DataSource, { file, usedBytes }: LogReader): Promise<boolean> {
+  const again = new LogReader(file);
+  for await (const chunk of server.read('datalog', file)) {
+    again.push(chunk);
+    if (again.end || again.usedBytes > usedBytes) break;
+  }
+  return again.usedBytes > usedBytes;
+}
