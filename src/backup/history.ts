@@ -2,7 +2,9 @@
 import { readDeclaration, type DeclaredOwner } from '../sessions/index.js';
 import { isWithin } from '../znodes/index.js';
 import { formatHex, type AclEntry, type NodeKind } from '../zookeeper/index.js';
+import { DeletionTracker, type Deletion } from './deletions.js';
 import { changesOf, type LoggedChange } from './formats/changes.js';
+import { snapshotZxids } from './formats/data-files.js';
 import type { LogFault } from './formats/log-chain.js';
 import type { Transaction } from './formats/transaction-log.js';
 import { OP, toAcl } from '../zookeeper/jute/index.js';
@@ -39,7 +41,7 @@ const CAUSES: ReadonlyMap<number, HistoryEntry['cause']> = new Map([
   [OP.deleteContainer, 'expiry'],
 ]);
 
-/** Keeps in memory only what belongs to open sessions. */
+/** Keeps in memory only what belongs to open sessions, and a limited number of recent changes. */
 export class History {
   /** How far the logs reach, once they are read. */
   first: Stamp | undefined;
@@ -48,13 +50,22 @@ export class History {
   /** The wanted ephemeral znodes, by session and by path: the logs of ZooKeeper 3.5 do not say when they go. */
   readonly #ephemerals = new Map<bigint, Set<string>>();
   readonly #owners = new Map<string, bigint>();
+  #tracker: DeletionTracker | undefined;
 
   constructor(private readonly request: HistoryRequest) {}
 
+  /** The deletions that reach into the period, once the logs are read. Empty unless the request is recursive. */
+  get deletions(): Deletion[] {
+    return this.#tracker?.finish() ?? [];
+  }
+
   /** Yields the changes in their order, many at a time. It goes on after a fault. */
   async *read(source: DataSource, onFault: (fault: LogFault) => void): AsyncGenerator<HistoryEntry[], void, undefined> {
+    const { path, recursive } = this.request;
+    this.#tracker = recursive ? new DeletionTracker(path, snapshotZxids(source.files.data)) : undefined;
     for await (const { fault, transactions } of readLogs(source)) {
       const [next] = transactions;
+      if (next && (!this.first || fault?.kind === 'loss')) this.#tracker?.resumeAt(next);
       if (fault && !(next && this.#isEarly(next)) && !(this.last && this.#isLate(this.last))) onFault(fault);
       this.first ??= next;
       this.last = transactions.at(-1) ?? this.last;
@@ -76,6 +87,7 @@ export class History {
     const { session, type } = transaction;
     const { path, recursive } = this.request;
     const changes = changesOf(transaction);
+    this.#tracker?.noteSession(transaction);
     if (type === OP.close && changes.length === 0)
       for (const gone of this.#ephemerals.get(session) ?? []) changes.push({ type: 'deleted', path: gone });
     for (const change of changes) {
@@ -83,7 +95,10 @@ export class History {
       if (declared) this.#declared.set(session, declared);
       if (recursive ? !isWithin(path, change.path) : change.path !== path) continue;
       this.#noteOwner(change);
-      if (!this.#isEarly(transaction) && !this.#isLate(transaction)) entries.push(this.#entry(transaction, change));
+      if (this.#isLate(transaction)) continue;
+      const isListed = !this.#isEarly(transaction);
+      this.#tracker?.noteChange(transaction, change, isListed);
+      if (isListed) entries.push(this.#entry(transaction, change));
     }
     if (type !== OP.close) return;
     this.#declared.delete(session);

@@ -2,6 +2,8 @@
 export { backUp, previewManifest, type BackupContext, type BackupRequest, type BackupWriter } from './backup.js';
 export { backupName, checkBackupFile, findOldest, writeBackupFile } from './backup-file.js';
 export type { BackupManifest } from './formats/manifest.js';
+export type { Deletion, UndoPoint } from './deletions.js';
+export { chooseUndo, type UndoChoice } from './choose-undo.js';
 export { History, type HistoryEntry } from './history.js';
 export { rescue } from './rescue.js';
 export { restore } from './restore.js';

@@ -1,7 +1,7 @@
 /** Formats the past changes of znodes. */
 import type { HistoryEntry } from '../../backup/index.js';
 import type { Owner, Owners } from '../../sessions/index.js';
-import { formatAclEntry, isOpenAcl } from '../../zookeeper/index.js';
+import { formatAclEntry, isOpenAcl, NULL_DATA } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 import { changeLabel } from './change-colours.js';
 import { describeOwner } from './owner.js';
@@ -10,6 +10,8 @@ import { dataDocument, type DataDocument } from './znode.js';
 export interface HistoryDocument extends Omit<HistoryEntry, 'data' | 'declared'>, Partial<DataDocument> {
   readonly sizeBytes: number | null;
   readonly owner: Owner | null;
+  /** Present with `data`. True if the client wrote null, for which `data` is empty too. */
+  readonly isNull?: boolean;
 }
 
 /** `owners`: those of the sessions that are open now. */
@@ -21,15 +23,15 @@ export function historyDocument(entry: HistoryEntry, withData: boolean, owners: 
   // An ACL can have the hash of a password.
   const acl = withData ? entry.acl : null;
   const document = { time, zxid, session, type, path, cause, kind, sizeBytes: data?.length ?? null, acl, owner };
-  return withData && data ? { ...document, ...dataDocument(data) } : document;
+  return withData && data ? { ...document, ...dataDocument(data), isNull: data === NULL_DATA } : document;
 }
 
 const CAUSES = { transaction: 'in a transaction', 'session-end': 'with its session', expiry: 'expired' } as const;
 
 export function renderHistory(document: HistoryDocument, style: Style): string {
-  const { time, zxid, session, type, path, cause, kind, sizeBytes, acl, owner, data, base64 } = document;
+  const { time, zxid, session, type, path, cause, kind, sizeBytes, acl, owner, data, base64, isNull } = document;
   const facts = [
-    sizeBytes !== null && `${sizeBytes} bytes`,
+    isNull ? 'null data' : sizeBytes !== null && `${sizeBytes} bytes`,
     kind !== 'persistent' && kind,
     cause && CAUSES[cause],
     session !== '0x0' && `session ${session}${owner ? ` of ${describeOwner(owner)}` : ''}`,

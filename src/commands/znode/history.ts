@@ -1,5 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import {
+  chooseUndo,
   formatStamp,
   History,
   openData,
@@ -13,9 +14,9 @@ import { filesFlags, filesOfEnsemble, namedFiles } from '../../cli/flags/data-or
 import { momentFlag } from '../../cli/flags/moment.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
+import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 import { readOwners } from '../../sessions/index.js';
 
 /** The command streams its result, so `run()` returns nothing to print. */
@@ -28,7 +29,9 @@ export default class ZnodeHistory extends SessionCommand<Streamed> {
   static override summary = 'List who created, changed and deleted a znode, and when.';
   static override description = `Reads ZooKeeper's transaction logs, and prints a line for each change, the oldest first: created, changed, acl or deleted. With --json, each line is a document. At the end, stderr says how far the logs reach. Where they are damaged or have a gap, the rest is listed, and the exit code is 9.
 
-The logs come from a member of the ensemble. --backup and --from-dir need neither an ensemble nor an engine.
+With --recursive, it also suggests the "znode restore" that undoes a deletion, or says why it cannot choose one.
+
+The logs come from the healthy members of the ensemble: where one has a gap, another fills it. Only committed changes are listed. --backup and --from-dir need neither an ensemble nor an engine.
 
 The owner of a session is known if it is still connected to the ensemble, or if it is a zkd that has taken a lock.
 
@@ -69,40 +72,43 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
           : undefined;
       const [{ source }, owners] = await Promise.all([openData(from, ['datalog'], { ...context, later }), asking]);
       (await this.progress()).close();
-      const deletion = await this.#list(history, watchedSource(source, signal, this.#onProgress()), (entry) =>
+      const isComplete = await this.#list(history, watchedSource(source, signal, this.#onProgress()), (entry) =>
         historyDocument(entry, flags.data, owners),
       );
-      if (deletion && flags.recursive && 'cluster' in from)
-        this.next(cmd`zkd znode restore ${args.path} --before ${deletion.zxid}`);
+      if (isComplete && 'cluster' in from) this.#suggestUndo(history, args.path);
     });
     return {};
   }
 
-  /** If the last changes are deletions by one session, returns the first of them. */
+  /** Returns false if the reader of the output has gone. */
   async #list(
     history: History,
     source: DataSource,
     describe: (entry: HistoryEntry) => HistoryDocument,
-  ): Promise<HistoryEntry | undefined> {
-    let deletion: HistoryEntry | undefined;
+  ): Promise<boolean> {
     let count = 0;
     const onFault = ({ kind, message }: LogFault): void => {
-      if (kind === 'torn') return this.caution(message);
+      if (kind !== 'loss') return this.caution(message);
       this.complain(`The history is incomplete: ${message}`);
       this.endWith('partial');
     };
     const lineOf = (document: HistoryDocument): string => this.wrap(renderHistory(document, this.style.stdout));
     for await (const entries of history.read(source, onFault)) {
       count += entries.length;
-      for (const entry of entries.filter(({ cause }) => cause === null || cause === 'transaction'))
-        if (entry.type !== 'deleted') deletion = undefined;
-        else if (entry.session !== deletion?.session) deletion = entry;
-      if (!(await this.writeParts(entries.map(describe), lineOf))) return undefined;
+      if (!(await this.writeParts(entries.map(describe), lineOf))) return false;
     }
     const { first, last } = history;
     const reach = first && last ? `reach from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
     this.talk(`${count} change${count === 1 ? '' : 's'}. The logs ${reach}`);
-    return deletion;
+    return true;
+  }
+
+  #suggestUndo({ deletions }: History, path: string): void {
+    const choice = chooseUndo(deletions);
+    if (!choice || this.jsonEnabled()) return;
+    const { notes, next } = renderUndo(choice, path);
+    for (const note of this.onTarget(notes)) this.talk(note);
+    if (next) this.next(next);
   }
 
   /** Plain lines, because a display that is redrawn would mix with the result. */

@@ -1,0 +1,190 @@
+/** Groups the deletions in a tree's history into operations, such as one recursive delete. Pure. */
+import { isWithin } from '../znodes/index.js';
+import { OP } from '../zookeeper/jute/index.js';
+import type { LoggedChange } from './formats/changes.js';
+import { counterOf } from './formats/epoch-change.js';
+import type { TransactionHeader } from './formats/transaction-log.js';
+import type { Stamp } from './log-point.js';
+
+/** A session that deletes nothing for longer starts a new operation. This outlasts a leader election. */
+const MAX_PAUSE_MS = 60_000;
+/** At least so many recently created znodes are remembered. Older ones count as older than any deletion. */
+const MAX_CREATIONS = 50_000;
+const MAX_DELETIONS = 1000;
+
+/** A restore to just before `zxid` brings back `restores` znodes of an operation. */
+export interface UndoPoint extends Stamp {
+  restores: number;
+  /** Whether a snapshot is old enough, with no gap in the logs since. */
+  readonly isRestorable: boolean;
+}
+
+/** What one session deleted without a long pause, whatever it or others wrote in between. */
+export interface Deletion {
+  readonly session: bigint;
+  /** Its first deletion. */
+  readonly first: UndoPoint;
+  /** The point that brings back the most. It is later than `first` if the session went on to delete newer znodes. */
+  best: UndoPoint;
+  last: Stamp;
+  lastPath: string;
+  count: number;
+  /** Whether it deleted a znode together with its children, or the root of the listed tree. */
+  isTree: boolean;
+  /** Whether all its znodes have sequence numbers, as those of queues and locks do. */
+  isSequential: boolean;
+  /** Whether the session had created all its znodes. */
+  isOwn: boolean;
+  /** When its oldest znode was created; 0 if that is unknown. */
+  oldestZxid: bigint;
+  /** Whether it reaches into the listed period. */
+  isListed: boolean;
+  /** Whether anything in the tree was created or changed after its start. */
+  isFollowedByWrites: boolean;
+  /** It starts so soon after a gap, or after the start of the logs, that its real start may be missing. */
+  readonly mayStartEarlier: boolean;
+}
+
+interface Creation {
+  readonly zxid: bigint;
+  readonly session: bigint;
+  readonly isEphemeral: boolean;
+}
+
+interface OpenDeletion {
+  readonly deletion: Deletion;
+  /** The last deletion of a znode that no earlier point would bring back. */
+  latest: UndoPoint;
+}
+
+export class DeletionTracker {
+  #deletions: Deletion[] = [];
+  readonly #open = new Map<bigint, OpenDeletion>();
+  #creations = new Map<string, Creation>();
+  #olderCreations = new Map<string, Creation>();
+  /** The first transaction of the logs, or after their last gap. */
+  #resumed: Stamp = { zxid: 0n, timeMs: 0 };
+  /** The open sessions that started since then. */
+  readonly #newSessions = new Set<bigint>();
+  #lastWriteZxid = 0n;
+
+  constructor(
+    private readonly root: string,
+    private readonly snapshots: readonly bigint[],
+  ) {}
+
+  /** Takes the first transaction of the logs, and the first one after each gap. */
+  resumeAt({ zxid, timeMs }: Stamp): void {
+    this.#resumed = { zxid, timeMs };
+    this.#newSessions.clear();
+  }
+
+  noteSession({ type, session }: TransactionHeader): void {
+    if (type === OP.open) this.#newSessions.add(session);
+    if (type !== OP.close) return;
+    this.#newSessions.delete(session);
+    this.#end(session);
+  }
+
+  /** Takes each change in the tree, also those before the listed period. */
+  noteChange(transaction: TransactionHeader, change: LoggedChange, isListed: boolean): void {
+    const { zxid, session, type } = transaction;
+    if (change.type === 'created') this.#remember(change.path, { zxid, session, isEphemeral: change.owner !== null });
+    if (change.type !== 'deleted') {
+      this.#lastWriteZxid = zxid;
+      return;
+    }
+    const creation = this.#forget(change.path);
+    const isByServer = type === OP.close || type === OP.deleteContainer;
+    // Ephemeral znodes are never restored.
+    if (isByServer || creation?.isEphemeral) return;
+    const open = this.#continue(transaction);
+    this.#count(open, transaction, creation?.zxid ?? 0n);
+    const { deletion } = open;
+    deletion.isTree ||= change.path === this.root || isAncestor(change.path, deletion.lastPath);
+    deletion.isSequential &&= /\d{10}$/.test(change.path);
+    deletion.isOwn &&= creation?.session === session;
+    deletion.isListed ||= isListed;
+    deletion.last = { zxid, timeMs: transaction.timeMs };
+    deletion.lastPath = change.path;
+  }
+
+  /** Returns the operations in the order of their ends. Of very many, it keeps the latest and the largest. */
+  finish(): Deletion[] {
+    for (const session of this.#open.keys()) this.#end(session);
+    for (const deletion of this.#deletions) deletion.isFollowedByWrites = this.#lastWriteZxid >= deletion.first.zxid;
+    return this.#deletions.toSorted((a, b) => Number(a.last.zxid - b.last.zxid));
+  }
+
+  #continue(transaction: TransactionHeader): OpenDeletion {
+    const { session, timeMs } = transaction;
+    const known = this.#open.get(session);
+    if (known && timeMs - known.deletion.last.timeMs <= MAX_PAUSE_MS) return known;
+    this.#end(session);
+    const first = this.#pointAt(transaction);
+    const deletion: Deletion = {
+      session,
+      first,
+      best: first,
+      last: first,
+      lastPath: '',
+      count: 0,
+      isTree: false,
+      isSequential: true,
+      isOwn: true,
+      oldestZxid: first.zxid,
+      isListed: false,
+      isFollowedByWrites: false,
+      mayStartEarlier: !this.#newSessions.has(session) && timeMs - this.#resumed.timeMs <= MAX_PAUSE_MS,
+    };
+    const open = { deletion, latest: first };
+    this.#open.set(session, open);
+    return open;
+  }
+
+  /** Credits a deleted znode to the points at which it existed. */
+  #count(open: OpenDeletion, at: Stamp, createdZxid: bigint): void {
+    const { deletion } = open;
+    if (createdZxid >= open.latest.zxid && at.zxid > open.latest.zxid) open.latest = this.#pointAt(at);
+    for (const point of new Set([deletion.first, deletion.best, open.latest]))
+      if (createdZxid < point.zxid) point.restores += 1;
+    if (open.latest.restores > deletion.best.restores) deletion.best = open.latest;
+    if (createdZxid < deletion.oldestZxid) deletion.oldestZxid = createdZxid;
+    deletion.count += 1;
+  }
+
+  #pointAt({ zxid, timeMs }: Stamp): UndoPoint {
+    const resumed = this.#resumed.zxid;
+    // The snapshot that precedes an epoch has any lower zxid.
+    const oldest = counterOf(resumed) === 1n ? 0n : resumed - 1n;
+    const isRestorable = this.snapshots.some((snapshot) => snapshot >= oldest && snapshot < zxid);
+    return { zxid, timeMs, restores: 0, isRestorable };
+  }
+
+  #end(session: bigint): void {
+    const open = this.#open.get(session);
+    if (!open) return;
+    this.#open.delete(session);
+    this.#deletions.push(open.deletion);
+    if (this.#deletions.length < 2 * MAX_DELETIONS) return;
+    const older = this.#deletions.splice(0, MAX_DELETIONS).filter(({ isListed }) => isListed);
+    const largest = older.sort((a, b) => b.best.restores - a.best.restores).slice(0, 10);
+    this.#deletions = [...largest, ...this.#deletions];
+  }
+
+  #remember(path: string, creation: Creation): void {
+    this.#creations.set(path, creation);
+    if (this.#creations.size < MAX_CREATIONS) return;
+    this.#olderCreations = this.#creations;
+    this.#creations = new Map();
+  }
+
+  #forget(path: string): Creation | undefined {
+    const creation = this.#creations.get(path) ?? this.#olderCreations.get(path);
+    this.#creations.delete(path);
+    this.#olderCreations.delete(path);
+    return creation;
+  }
+}
+
+const isAncestor = (path: string, other: string): boolean => other !== '' && path !== other && isWithin(path, other);

@@ -1,0 +1,41 @@
+/** Formats the advice on how to undo a deletion. */
+import { formatStamp, type Deletion, type UndoChoice, type UndoPoint } from '../../backup/index.js';
+import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
+import { formatHex } from '../../zookeeper/index.js';
+import { counted } from '../terminal/node-progress.js';
+
+export interface UndoAdvice {
+  readonly notes: readonly Suggestion[];
+  /** Missing if zkd is not sure which restore is right. */
+  readonly next?: Advice;
+}
+
+export function renderUndo({ deletion, rivals }: UndoChoice, path: string): UndoAdvice {
+  const { first, best, count } = deletion;
+  const restore = ({ zxid }: UndoPoint): Advice => cmd`zkd znode restore ${path} --before ${formatHex(zxid)}`;
+  if (rivals.length > 0 || best !== first) {
+    const option = (point: UndoPoint): Suggestion =>
+      point.isRestorable
+        ? advice`    to bring back ${point.restores} of them: ${restore(point)}`
+        : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
+    const lines = [...rivals, deletion]
+      .sort((a, b) => Number(b.first.zxid - a.first.zxid))
+      .flatMap((one) => [`  ${describe(one)}`, ...Array.from(new Set([one.best, one.first]), option)]);
+    return { notes: ['zkd cannot tell where the deletion to undo starts. An earlier point reverts more:', ...lines] };
+  }
+  const summary = describe(deletion);
+  if (!first.isRestorable) return { notes: [summary, 'No snapshot is old enough to undo that; a backup may be.'] };
+  if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore(first)}`] };
+  const newer = count - first.restores;
+  const notes = [summary];
+  if (newer > 0) notes.push(`Created after that point, and so not restored: ${counted(newer)} of these.`);
+  if (deletion.isFollowedByWrites)
+    notes.push('The tree has been written to since. The restore lists the values that it would revert, and asks.');
+  return { notes, next: restore(first) };
+}
+
+function describe({ session, count, first, lastPath, mayStartEarlier }: Deletion): string {
+  const what = count === 1 ? `${lastPath} at` : `${counted(count)}, last ${lastPath}, starting at`;
+  const doubt = mayStartEarlier ? ' It may have started earlier, where the logs are missing.' : '';
+  return `Session ${formatHex(session)} deleted ${what} ${formatStamp(first)}.${doubt}`;
+}
