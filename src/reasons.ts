@@ -75,7 +75,7 @@ export type Silence =
 type EnsembleReason = 'claimed' | 'no-session' | 'out-of-reach' | 'unfinished-restore';
 type BalancerReason = 'no-answer' | 'refused' | 'failed' | 'unproven';
 type RecipeReason = 'held' | 'no-contenders' | 'other-recipe' | 'out-of-numbers' | 'several-ensembles' | 'unguarded';
-type DataReason = 'newer-format' | 'invalid-export' | 'other-kind' | 'vanished' | 'no-key';
+type DataReason = 'newer-format' | 'invalid-export' | 'other-kind' | 'vanished' | 'unloadable' | 'no-key';
 type DeliveryReason = 'gone' | 'unwell';
 type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason | DataReason | DeliveryReason;
 

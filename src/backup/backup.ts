@@ -45,11 +45,18 @@ export type BackupWriter = (bytes: Bytes) => Promise<unknown>;
  * Makes a backup that has every write acknowledged before the call. The ensemble serves all the time. An incomplete
  * backup has no manifest, and cannot be restored.
  */
-export async function backUp(
+export const backUp = async (
   request: BackupRequest,
   write: BackupWriter,
   context: BackupContext,
-): Promise<BackupManifest> {
+): Promise<BackupManifest> => (await backUpMember(request, write, context)).manifest;
+
+/** Like {@link backUp}, and also returns the member that was copied. */
+export async function backUpMember(
+  request: BackupRequest,
+  write: BackupWriter,
+  context: BackupContext,
+): Promise<{ readonly manifest: BackupManifest; readonly member: BackupMember }> {
   const createdAt = new Date().toISOString();
   const members = request.members ?? (await findBackupMembers(context.engine, request.name, context));
   const [first, ...others] =
@@ -62,7 +69,7 @@ export async function backUp(
         ];
   for (let member = first; ;) {
     try {
-      return await copyMember({ ...request, member, createdAt }, write, context);
+      return { manifest: await copyMember({ ...request, member, createdAt }, write, context), member };
     } catch (error) {
       const next = others.shift();
       if (!next || !request.isRepeatable || context.signal.aborted || !isFaultOfMember(error)) throw error;

@@ -160,5 +160,7 @@ export class CheckServer {
 export const unloadable = (why: string, cause?: unknown): ZkdError =>
   new ZkdError('failure', `The data is not usable, because ZooKeeper cannot load it: ${why}`, {
     cause,
-    suggestions: /OutOfMemory/.test(why) ? ['Give the ensemble a larger --heap'] : [],
+    ...(/OutOfMemory/.test(why)
+      ? { suggestions: ['Give the ensemble a larger --heap'] }
+      : { details: { reason: 'unloadable' } }),
   });

@@ -15,13 +15,13 @@ import {
   type Settings,
 } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
-import { hasReason, ZkdError } from '../errors.js';
+import { hasReason, messageOf, ZkdError } from '../errors.js';
 import type { StepObserver } from '../runtime/step-observer.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, tapped } from './archive.js';
 import type { BackupContext } from './backup.js';
 import { CheckServer } from './check-server.js';
-import { archivePath, FOLDERS } from './formats/data-files.js';
+import { archivePath, FOLDERS, snapshotsIn } from './formats/data-files.js';
 import type { BackupFile, BackupManifest } from './formats/manifest.js';
 import { incompleteData, loadData, type LoadedState } from './load-data.js';
 import { DataNeeds, missingSettings, valueOfSetting } from './needed-settings.js';
@@ -63,7 +63,30 @@ export const isPullSkipped = (
   { dryRun, pull }: Pick<RestoreRequest, 'dryRun' | 'pull'>,
 ): error is ZkdError => dryRun && pull !== 'never' && hasReason(error, 'image-unavailable');
 
+/**
+ * Checks the data and plans the members. A snapshot can have the right checksum and still crash a server, so the older
+ * ones are tried, too.
+ */
 export async function planRestore(
+  request: RestoreRequest & { readonly name: string },
+  opened: OpenData,
+  target: RestoreTarget,
+  context: BackupContext & SourceContext,
+): Promise<RestorePlan> {
+  try {
+    return await planWithNewest(request, opened, target, context);
+  } catch (error) {
+    const { files } = opened.source;
+    const [newest, ...older] = snapshotsIn([...files.data.keys()]);
+    if (!hasReason(error, 'unloadable') || older.length === 0) throw error;
+    context.observer.caution(`${messageOf(error)}; trying without ${newest}`);
+    const data = new Map([...files.data].filter(([name]) => name !== newest));
+    const source = { ...opened.source, files: { ...files, data } };
+    return planRestore(request, { ...opened, source }, target, context);
+  }
+}
+
+async function planWithNewest(
   request: RestoreRequest & { readonly name: string },
   { source, backup, ensemble = { cluster: request.name, zookeeper: null, settings: DEFAULT_SETTINGS } }: OpenData,
   target: RestoreTarget,

@@ -6,6 +6,7 @@ import {
   DEFAULT_CLUSTER,
   findRestoreTarget,
   prepareRestoreTarget,
+  restartAfterKill,
   restoreEnsemble,
   type RestoreMark,
   type RestoreTarget,
@@ -48,7 +49,8 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const id = idOf(file?.backup ?? from, request.before);
     const earlier = target.earlier?.backup === id ? target.earlier : undefined;
     if (target.exists && !request.replace && !earlier?.isFilled) throw existsAlready(name);
-    const named = { ...request, name, ...(earlier && asBegun(earlier, isOwnData(from, name))) };
+    const isOwn = isOwnData(from, name);
+    const named = { ...request, name, ...(earlier && asBegun(earlier, isOwn)) };
     const opened =
       file ?? (await openData(named.from, FOLDERS, reading).catch((error: unknown) => rejectPull(error, request)));
     const plan = await planRestore(named, opened, target, reading);
@@ -62,10 +64,12 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const change: ChangePlan<RestoreResult> = {
       questions: plan.members.questions,
       async preview() {
-        if (target.exists) await checkSavePresent(name, saveOptions(named, target), context);
+        // Stopped members say nothing about a backup, and only a real run starts them again.
+        if (target.exists && !target.earlier?.stopped)
+          await checkSavePresent(name, saveOptions(named, target), context);
         return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
       },
-      apply: () => write(named, { ...plan, id, source: opened.source }, target, context),
+      apply: () => write(named, { ...plan, id, isOwn, source: opened.source }, target, context),
     };
     return executeChange(change, { dryRun, yes, confirm: context.confirm });
   });
@@ -101,13 +105,16 @@ const asBegun = ({ before, saved }: RestoreMark, isOwn: boolean): Partial<Pick<R
 const saveOptions = ({ folder, acceptDataLoss }: Named, { earlier }: RestoreTarget): SaveOptions => ({
   folder,
   acceptDataLoss,
-  isUnfinished: earlier !== undefined,
+  isUnfinished: earlier !== undefined && !earlier.stopped,
 });
 
 function describe({ name, folder }: Named, plan: RestorePlan, { exists }: RestoreTarget): string[] {
   return [
     ...(exists
-      ? [`back up the present data of ensemble "${name}" into ${folder}`, 'stop all members, and remove their data']
+      ? [
+          `back up the present data of ensemble "${name}" into ${folder}`,
+          'stop all members, add their last writes to that backup, and remove their data',
+        ]
       : []),
     ...plan.members.lines,
     `give all members ${FOLDERS.flatMap((one) => [...plan.data.files[one].keys()]).join(', ')}`,
@@ -117,22 +124,22 @@ function describe({ name, folder }: Named, plan: RestorePlan, { exists }: Restor
 
 async function write(
   request: Named,
-  plan: RestorePlan & { readonly id: string; readonly source: DataSource },
+  plan: RestorePlan & { readonly id: string; readonly isOwn: boolean; readonly source: DataSource },
   target: RestoreTarget,
   context: BackupContext,
 ): Promise<RestoreResult> {
   const { exists, earlier, kept } = target;
-  const { name, from } = request;
+  const { name } = request;
   const { engine, observer } = context;
-  const { backup, data, state, id, source } = plan;
+  const { backup, data, state, id, isOwn, source } = plan;
   const up = upRequest(request, plan);
   await refuseOlder(engine, await prepareRestoreTarget(up, target, context), backup);
+  await restartAfterKill(request, context);
   // This backup is all that a repeated command has of the ensemble's own files.
-  const since = isOwnData(from, name) ? zxidIn([...data.files.data.keys()].join()) : undefined;
+  const since = isOwn ? zxidIn([...data.files.data.keys()].join()) : undefined;
   const saving = { ...saveOptions(request, target), since };
   const present = exists ? await savePresent(name, saving, context) : null;
-  const isSavedInUse = 'file' in from && from.file === earlier?.saved && earlier.backup === id;
-  const saved = (isSavedInUse ? earlier.saved : present?.file) ?? earlier?.saved ?? null;
+  const saved = present?.file ?? earlier?.saved ?? null;
   const known = [state.zxid, source.wholeUntil?.zxid ?? 0n, ...[...source.files.datalog.keys()].map(zxidIn)];
   const epoch = Math.max(
     epochAfter(Math.max(...known.map(epochOf)), Date.now() - Date.parse(backup.lastChangeAt ?? backup.createdAt)),
@@ -154,7 +161,8 @@ async function write(
     observer.end(step, 'done');
   };
   const before = request.before && formatPoint(request.before);
-  const result = await restoreEnsemble(up, target, { backup: id, epoch, saved, kept, before, write: fill }, context);
+  const replacement = { backup: id, epoch, saved, kept, before, write: fill, finalCopy: present?.finalCopy };
+  const result = await restoreEnsemble(up, target, replacement, context);
   return { ...result, backup, saved };
 }
 

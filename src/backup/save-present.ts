@@ -2,9 +2,14 @@
 import { join } from 'node:path';
 import { messageOf, ZkdError } from '../errors.js';
 import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
-import { backUp, type BackupContext, type BackupRequest } from './backup.js';
+import { backUp, backUpMember, type BackupContext, type BackupRequest, type BackupWriter } from './backup.js';
+import { archivePath, snapshotsIn } from './formats/data-files.js';
+import type { BackupManifest } from './formats/manifest.js';
+import { ContainerShell } from './sources/container-shell.js';
+import { memberSource } from './sources/shell-place.js';
+import { withCleanUp } from '../runtime/async/clean-up.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { findBackupMembers } from '../cluster/index.js';
+import { findVotingSources, type BackupMember, type FinalCopy } from '../cluster/index.js';
 
 export interface SaveOptions extends Pick<BackupRequest, 'since'> {
   readonly folder: string;
@@ -15,31 +20,70 @@ export interface SaveOptions extends Pick<BackupRequest, 'since'> {
 
 const fileIn = (folder: string, name: string): string => join(folder, backupName(`${name}-before-restore`, new Date()));
 
-/** Backs up the data that is going to be replaced. Returns null if that is impossible, and the data may be lost. */
+export interface PresentData {
+  readonly file: string;
+  readonly zxid: string;
+  /** Writes the file again after writes have stopped. */
+  readonly finalCopy: FinalCopy;
+}
+
+/**
+ * Backs up the data that is going to be replaced, while the ensemble serves: most failures show now, and cost no
+ * outage. Returns null if that is impossible, and the data may be lost.
+ */
 export async function savePresent(
   name: string,
   options: SaveOptions,
   context: BackupContext,
-): Promise<{ readonly file: string; readonly zxid: string } | null> {
+): Promise<PresentData | null> {
+  const { since } = options;
   const file = fileIn(options.folder, name);
+  const write: BackupWriter = (bytes) => writeBackupFile(file, bytes);
   try {
-    const { zxid } = await backUp(
-      { name, verify: true, isRepeatable: true, since: options.since },
-      (bytes) => writeBackupFile(file, bytes),
-      context,
-    );
-    return { file, zxid };
+    const members = await findVotingSources(context.engine, name, context);
+    const request = { name, verify: true, isRepeatable: true, since, members };
+    const { manifest, member: source } = await backUpMember(request, write, context);
+    const finalCopy: FinalCopy = {
+      source,
+      async copy(member) {
+        const verify = await hasNewSnapshot(member, manifest, context);
+        await backUp({ name, verify, since, members: [member] }, write, context);
+      },
+      onFailure(error) {
+        refuseUnlessAccepted(error, { ...options, isUnfinished: false, name, file }, context);
+        context.observer.caution(`${file} may lack the writes after ${manifest.zxid}`);
+      },
+    };
+    return { file, zxid: manifest.zxid, finalCopy };
   } catch (error) {
     refuseUnlessAccepted(error, { ...options, name, file }, context);
     return null;
   }
 }
 
+/**
+ * Whether the member has written a snapshot since the backup. Only then does a temporary server load the data a second
+ * time, during the outage: zkd checks the logs itself while it copies them.
+ */
+function hasNewSnapshot(
+  { containerId }: BackupMember,
+  { files }: BackupManifest,
+  { engine, signal }: BackupContext,
+): Promise<boolean> {
+  return withCleanUp(async (later) => {
+    const shell = await ContainerShell.open(engine, containerId, signal);
+    later(() => shell.close());
+    const { data } = (await memberSource(shell)).files;
+    const [newest = ''] = snapshotsIn([...data.keys()]);
+    return !files.some(({ path, sizeBytes }) => path === archivePath('data', newest) && sizeBytes === data.get(newest));
+  });
+}
+
 /** Rejects like {@link savePresent} if no member can be copied or the folder is not writable, but writes nothing. */
 export async function checkSavePresent(name: string, options: SaveOptions, context: BackupContext): Promise<void> {
   const file = fileIn(options.folder, name);
   try {
-    await findBackupMembers(context.engine, name, context);
+    await findVotingSources(context.engine, name, context);
     await checkBackupFile(file);
   } catch (error) {
     refuseUnlessAccepted(error, { ...options, name, file }, context);

@@ -28,6 +28,7 @@ export {
   type MembersPlan,
   type RestoreTarget,
 } from './actions/restore.js';
+export { findVotingSources, restartAfterKill, type FinalCopy } from './actions/final-copy.js';
 export { rescueEnsemble, type RescueRequest, type RescueResult } from './actions/rescue.js';
 export type { PlanEpoch } from './actions/start-epoch.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';

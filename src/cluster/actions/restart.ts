@@ -12,6 +12,7 @@ import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/obser
 import { refuseDisputedSync } from '../plan/dispute-guard.js';
 import type { Operation, OperationPlan } from '../plan/operations.js';
 import { restartOperations, type ClusterHealth } from '../plan/plan-roll.js';
+import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { Outage } from '../apply/roll.js';
@@ -54,6 +55,7 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
     signal,
   });
   if (!observed.record) throw noSuchEnsemble(name);
+  refuseUnfinishedRestore(observed);
   const there = chooseMembers(observed, members);
   const unstarted = there.filter(({ container }) => container.state === 'created');
   if (unstarted.length > 0) throw neverStarted(name, unstarted);

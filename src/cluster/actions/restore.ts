@@ -9,8 +9,7 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { saveRecord } from '../apply/save-record.js';
 import { firstPort } from '../model/members.js';
-import { restoreVolumeName } from '../model/names.js';
-import { restoreMarkLabels, type EnsembleRecord, type RestoreMark } from '../model/record.js';
+import type { EnsembleRecord, RestoreMark } from '../model/record.js';
 import type { GivenSettings, Settings } from '../model/settings.js';
 import { removeFilesContainer } from '../observe/member-files.js';
 import { observe, type ObservedEnsemble, type ObservedRestore } from '../observe/observe.js';
@@ -22,6 +21,8 @@ import type { MemberData, UpContext, UpRequest } from '../plan/up-request.js';
 import { membersQuestions } from './agree.js';
 import { lookWhenQuiet } from './await-quiet.js';
 import { endContainer } from '../apply/stop-container.js';
+import { takeFinalCopy, type FinalCopy } from './final-copy.js';
+import { removeMark, setMark } from './restore-mark.js';
 import { bringUp, type UpResult } from './up.js';
 import { unfinishedError } from './unfinished.js';
 import { planUp } from '../plan/up-plan.js';
@@ -61,7 +62,7 @@ export async function findRestoreTarget(engine: Engine, name: string): Promise<R
   // It refuses before the data is read, and the present data backed up.
   if (record && !restore?.isFilled) await placementOf(engine, record.settings).seed?.(record, false);
   const hasOldMembers = [...members.values()].some(({ container }) => container.state !== 'created');
-  const exists = record !== undefined && (!restore || hasOldMembers);
+  const exists = record !== undefined && (!restore || restore.stopped !== undefined || hasOldMembers);
   return {
     ensemble: record?.ensemble,
     image: record?.image.id,
@@ -134,6 +135,11 @@ export async function prepareRestoreTarget(
   return (await currentImage(observed.record, emptied, context, asUpRequest(request, false))).id;
 }
 
+export interface Replacement extends Omit<RestoreMark, 'id' | 'stopped'>, Omit<MemberData, 'id'> {
+  /** Completes the backup `saved` after writes have stopped. */
+  readonly finalCopy: FinalCopy | undefined;
+}
+
 /**
  * Removes the members and their data, if there are any, and creates them again with the given data. Their settings,
  * ports, names and network stay. Safe to repeat after a SIGKILL. After another failure, a new ensemble is removed; an
@@ -142,7 +148,7 @@ export async function prepareRestoreTarget(
 export async function restoreEnsemble(
   request: RestoreUpRequest,
   planned: RestoreTarget,
-  { write, ...about }: Omit<RestoreMark, 'id'> & Omit<MemberData, 'id'>,
+  { write, finalCopy, ...about }: Replacement,
   context: UpContext,
 ): Promise<UpResult> {
   const { engine, observer, signal } = context;
@@ -152,9 +158,10 @@ export async function restoreEnsemble(
   const up = asUpRequest(request, false);
   refuseOtherEnsemble(observed, planned);
   const seeded = (await planSeed(up, observed, context))?.record;
-  await mark(engine, observed, { id: data.id, ...about }, seeded !== undefined);
+  if (finalCopy) await takeFinalCopy(request, about, finalCopy, context);
   try {
-    await removeData(observed, seeded, context);
+    await setMark(engine, name, { id: data.id, ...about }, seeded !== undefined);
+    await removeData(finalCopy ? await observe(engine, name) : observed, seeded, context);
     // `--replace` is the consent: a question now would leave the work half done.
     return await bringUp({ ...up, yes: true }, { ...context, data });
   } catch (error) {
@@ -173,9 +180,8 @@ export async function restoreEnsemble(
 
 /** Removes the mark of a restore if nothing else is left of the ensemble. */
 async function removeUnusedMark(engine: Engine, name: string): Promise<void> {
-  const { record, restore } = await observe(engine, name);
-  if (record) return;
-  await Promise.all((restore?.volumes ?? []).map((volume) => engine.removeVolume(volume.name)));
+  const { record } = await observe(engine, name);
+  if (!record) await removeMark(engine, name);
 }
 
 /** Where only one member can get the data: the record in which the others join it. */
@@ -196,19 +202,6 @@ async function planSeed(
   const seeded = await seed(record, !observed.record);
   for (const warning of [...warnings, ...shrinkWarnings(record, seeded)]) context.observer.caution(warning);
   return { record: seeded, questions };
-}
-
-/** Marks the ensemble before it loses the mark of an earlier restore. */
-async function mark(
-  engine: Engine,
-  { name, restore }: ObservedEnsemble,
-  wanted: RestoreMark,
-  isShared: boolean,
-): Promise<void> {
-  const volume = restoreVolumeName(name, wanted.id);
-  await engine.createVolume(volume, restoreMarkLabels(name, wanted), { isShared });
-  const earlier = (restore?.volumes ?? []).filter((other) => other.name !== volume);
-  await Promise.all(earlier.map((other) => engine.removeVolume(other.name)));
 }
 
 /** The configuration has the super user's password. On a swarm it has only a list of servers that is wrong now. */

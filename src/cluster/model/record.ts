@@ -159,6 +159,15 @@ export interface RestoreMark {
   readonly before?: string | undefined;
   /** See `RestoreTarget.kept`. */
   readonly kept?: GivenSettings | undefined;
+  /** Set while the old members still have their data, and `saved` may lack their last writes. */
+  readonly stopped?: StoppedMembers;
+}
+
+/** The members that a restore stops for the final copy of their data. */
+export interface StoppedMembers {
+  readonly members: readonly number[];
+  /** Those of them that stop last. */
+  readonly quorum: readonly number[];
 }
 
 /** Versions of zkd that do not know such a mark must not change the ensemble. */

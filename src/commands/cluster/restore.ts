@@ -30,7 +30,7 @@ export default class ClusterRestore extends ClusterCommand<RestoreResult> {
   static override changes = true;
   static override summary = 'Create an ensemble from a backup, or replace the data of one.';
   static override description = `Creates a new ensemble with the data of a backup that "cluster backup" has made, and waits until it is ready. It gets the name and the settings of the backup, unless you give others: its size can be another one, too.
-If the ensemble exists, nothing is changed (exit 4). Give another NAME to look at the backup beside it, or --replace to replace its data. --replace first backs up the present data into the current folder; the ensemble's name, ports and settings stay.
+If the ensemble exists, nothing is changed (exit 4). Give another NAME to look at the backup beside it, or --replace to replace its data. --replace first backs up the present data, with every acknowledged write, into the current folder; the ensemble's name, ports and settings stay.
 All sessions end with a restore, and their ephemeral znodes go: clients open new sessions, and take their locks again.
 
 Instead of FILE, --from-cluster takes the files of a running ensemble, and --from-dir, --from-volume and --from-container those of any ZooKeeper 3.5 to 3.9. --before goes back to a zxid or time that they cover. Damaged or incomplete data is refused before anything changes (exit 12). See docs/backup.md.

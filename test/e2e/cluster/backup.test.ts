@@ -85,7 +85,7 @@ it('of the first version takes the place of other data, which is saved before', 
   expect((await zkd(['znode', 'get', '/app/config', '--connect', connect])).stdout).toBe('{"color":"green"}');
   expect((await zkd(['znode', 'get', '/app/secret', '--connect', connect])).exitCode).toBe(11);
   const { backup } = await succeed<{ backup: BackupManifest }>(['cluster', 'backup', 'inspect', saved ?? '']);
-  expect(backup).toMatchObject({ cluster: copy, znodes: expect.any(Number) as number });
+  expect(backup).toMatchObject({ cluster: copy, zxid: expect.stringMatching(/^0x/) as string });
 });
 
 itInSoak('that was killed keeps its members from starting, until the same command finishes it', async () => {

@@ -42,7 +42,13 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
   const { engine, zooKeeper, observer } = created;
   const context = {
     engine: seen.engine ?? engine,
-    ask: zooKeeper.ask,
+    // Their logs never grow, so the members stay in the first epoch after an election.
+    ask: zooKeeper.askWith(async (...question) =>
+      (await zooKeeper.ask(...question)).replace(
+        /^Zxid: 0x\w+(\w{8})$/m,
+        (_, counter: string) => `Zxid: 0x1${counter}`,
+      ),
+    ),
     observer,
     signal: new AbortController().signal,
   };

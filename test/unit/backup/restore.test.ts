@@ -34,6 +34,16 @@ async function dataOf({ engine }: BackupWorld, name: string): Promise<string[]> 
 
 const RESTORED = snapshotOf('the tree').toString();
 
+/** The next removal of a member's data fails. */
+function failAtDataVolume({ engine }: BackupWorld): void {
+  const removeVolume = engine.removeVolume.bind(engine);
+  engine.removeVolume = async (name) => {
+    if (!name.endsWith('-data')) return removeVolume(name);
+    engine.removeVolume = removeVolume;
+    throw new ZkdError('conflict', 'volume is in use');
+  };
+}
+
 describe('a restore', () => {
   it('gives all members of a new ensemble the data before one of them starts', async () => {
     const world = await createBackupWorld();
@@ -173,7 +183,7 @@ describe('a restore', () => {
 
   it('that cannot remove the old data says that it is not finished', async () => {
     const world = await createBackupWorld();
-    world.engine.failNext('removeVolume', new ZkdError('conflict', 'volume is in use'));
+    failAtDataVolume(world);
     expect(await failureOf(world.restore({ file, replace: true }))).toMatchObject({
       code: 'partial',
       message: expect.stringContaining('is not finished; the data before is in') as string,
@@ -322,7 +332,7 @@ it('an ensemble goes back to a moment of its own files, also if these are gone a
     replace: true,
     before: parseLogPoint('1s', START_MS + now),
   });
-  world.engine.failNext('removeVolume', new ZkdError('conflict', 'volume is in use'));
+  failAtDataVolume(world);
   expect((await failureOf(world.restore(request(4000)))).message).toContain('is not finished');
   expect((await world.restore(request(7000))).backup.zxid).toBe('0x100000002');
   expect(await dataOf(world, 'zk')).toEqual(Array(3).fill(RESTORED));
@@ -372,6 +382,20 @@ describe('the data of other servers', () => {
         message: expect.stringContaining(message) as string,
       });
     expect(await world.inventory()).toEqual(before);
+  });
+
+  it('is loaded from an older snapshot if a server cannot load the newest one', async () => {
+    const world = await createBackupWorld();
+    const { answer } = world;
+    const { onStart } = world.engine;
+    world.engine.onStart = async (container) => {
+      const isNewest = container.files.get('/conf/data/version-2/snapshot.100000006') !== undefined;
+      world.answer = isNewest ? answer.replace(/Zxid: .*/, 'Zxid: 0x1') : answer;
+      await onStart?.(container);
+    };
+    const files = { 'snapshot.0': TREE, 'snapshot.100000006': snapshotOf('unloadable'), 'log.1': MEMBER_LOG };
+    await world.restore({ from: dirs(await folderWith(files)), name: 'copy', settings });
+    expect(await dataOf(world, 'copy')).toEqual([TREE.toString()]);
   });
 
   it('can be a snapshot alone', async () => {

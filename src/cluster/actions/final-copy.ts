@@ -1,0 +1,204 @@
+/**
+ * Stops an ensemble so that one member has every acknowledged write, and lets the caller copy that member.
+ *
+ * Any single member may lack the last writes, even the leader, and on a swarm zkd can read only one. So all members
+ * beyond a bare quorum stop first. From then on no write is acknowledged without that member, and a write through it
+ * shows that it has all earlier ones. Clients are served until the rest stops.
+ */
+import { randomBytes } from 'node:crypto';
+import { isUp, type Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { withRollback } from '../../runtime/rollback.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { endContainer } from '../apply/stop-container.js';
+import { nameMembers, quorumOf, wantedMembers } from '../model/members.js';
+import type { RestoreMark, StoppedMembers } from '../model/record.js';
+import { viewAfterElection } from '../observe/await-election.js';
+import { awaitReady } from '../observe/await-ready.js';
+import { findBackupMembers, type BackupMember, type BackupMemberOptions } from '../observe/backup-member.js';
+import { isVoter } from '../observe/member-view.js';
+import { observe, type ObservedEnsemble } from '../observe/observe.js';
+import { judge } from '../observe/readiness.js';
+import { PROBE_TIMEOUT_MS } from '../observe/view.js';
+import { withFilesContainer } from '../placement/files-container.js';
+import { placementOf } from '../placement/placement-of.js';
+import type { UpContext } from '../plan/up-request.js';
+import { removeMark, setMark } from './restore-mark.js';
+
+export interface FinalCopy {
+  /** One of {@link findVotingSources}. */
+  readonly source: BackupMember;
+  /** Copies the files. The member has the id of a container in which they can be read. */
+  copy(member: BackupMember): Promise<void>;
+  /** Throws unless the restore may continue after this failure. */
+  onFailure(error: unknown): void;
+}
+
+interface Target {
+  readonly name: string;
+  readonly timeoutMs: number;
+}
+
+/** A stop that is still in flight during a rollback would end the member after its start. */
+const NEVER = new AbortController().signal;
+
+/** Like `findBackupMembers`, without observers: no write waits for them. */
+export async function findVotingSources(
+  engine: Engine,
+  name: string,
+  options: BackupMemberOptions,
+): Promise<[BackupMember, ...BackupMember[]]> {
+  const votes = ({ id, record }: BackupMember): boolean =>
+    wantedMembers(record).some((member) => member.id === id && member.role === 'participant');
+  const [first, ...others] = (await findBackupMembers(engine, name, options)).filter(votes);
+  if (!first) throw unavailable(name, 'No voting member that can be copied is known to have all data');
+  return [first, ...others];
+}
+
+/**
+ * Leaves the ensemble stopped and marked. After a failure that `onFailure` does not accept, it runs as before. After a
+ * kill, {@link restartAfterKill} makes it do so.
+ */
+export async function takeFinalCopy(
+  target: Target,
+  mark: Omit<RestoreMark, 'id'>,
+  final: FinalCopy,
+  context: UpContext,
+): Promise<void> {
+  const { engine } = context;
+  const { name } = target;
+  const { source } = final;
+  const observed = await observe(engine, name);
+  const members = [...observed.members.values()].filter(({ container }) => isUp(container)).map(({ id }) => id);
+  const work = async (): Promise<void> => {
+    const stopped = { members, quorum: await chooseQuorum(observed, source.id, context) };
+    const { spansHosts } = placementOf(engine, source.record.settings);
+    await setMark(engine, name, { ...mark, id: randomBytes(4).toString('hex'), stopped }, spansHosts);
+    await stopAndCopy(target, stopped, final, context);
+  };
+  await withRollback(
+    () => work().catch((error: unknown) => final.onFailure(error)),
+    [
+      {
+        description: `start the members of ensemble "${name}" again`,
+        suggestions: [cmd`zkd cluster up ${name}`],
+        run: () => startStopped(name, members, context),
+      },
+      {
+        description: `remove the volume that marks the restore of ensemble "${name}"`,
+        suggestions: ['Run the same command again'],
+        run: () => removeMark(engine, name),
+      },
+    ],
+  );
+}
+
+/** Starts the members that a killed restore has stopped before their final copy was complete. */
+export async function restartAfterKill({ name, timeoutMs }: Target, context: UpContext): Promise<void> {
+  const { engine, ask, signal } = context;
+  const stopped = (await observe(engine, name)).restore?.stopped;
+  if (!stopped) return;
+  // If they do not start, the user needs `up`, which the mark would refuse.
+  await startStopped(name, stopped.members, context).finally(() => removeMark(engine, name));
+  const observed = await observe(engine, name, { details: true });
+  await awaitReady(engine, observed, { timeoutMs, signal, ask, only: stopped.quorum, level: 'in-sync' });
+}
+
+/** Returns a bare quorum with the source. The leader is in it if possible, so that no election is needed. */
+async function chooseQuorum(
+  observed: ObservedEnsemble,
+  source: number,
+  { engine, ask, observer, signal }: UpContext,
+): Promise<number[]> {
+  const { members } = await viewAfterElection(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
+  const { leader, verdicts } = judge(members, { level: 'in-sync' });
+  // During a change of size, the leader's list differs from the record.
+  const listed = members.find(({ id }) => id === leader)?.health.servers;
+  const voters = listed?.size
+    ? [...listed].filter(([, line]) => !line.includes(':observer')).map(([id]) => id)
+    : members.filter(isVoter).map(({ id }) => id);
+  const inSync = verdicts.filter((verdict) => verdict.inSync && voters.includes(verdict.id)).map(({ id }) => id);
+  const needed = quorumOf(voters.length);
+  if (!inSync.includes(source) || inSync.length < needed)
+    throw unavailable(observed.name, `Member ${source} is no longer in sync with a quorum`);
+  const ranked = new Set([source, ...inSync.filter((id) => id === leader), ...inSync]);
+  return [...ranked].slice(0, needed);
+}
+
+async function stopAndCopy(
+  { name, timeoutMs }: Target,
+  { members, quorum }: StoppedMembers,
+  { source, copy }: FinalCopy,
+  context: UpContext,
+): Promise<void> {
+  const { engine, ask, signal } = context;
+  const { id, record } = source;
+  const surplus = members.filter((member) => !quorum.includes(member));
+  await stopMembers(name, surplus, context);
+  const observed = await observe(engine, name, { details: true });
+  const { ensemble, ended } = await awaitReady(engine, observed, {
+    timeoutMs,
+    signal,
+    ask,
+    only: [id],
+    level: 'in-sync',
+  });
+  const proven = ensemble.members.find((member) => member.id === id);
+  if (ended !== 'ready' || !proven?.observed) throw unavailable(name, `A write through member ${id} does not succeed`);
+  const zxid = proven.health.status?.zxid ?? source.zxid;
+  const mounts = await placementOf(engine, record.settings).mountsOf(proven.observed.container);
+  // Starting this container first keeps it out of the outage.
+  await withFilesContainer(engine, { record, id, mounts }, async (containerId) => {
+    await refuseStarted(engine, name, quorum);
+    await stopMembers(name, quorum, context);
+    await copy({ ...source, containerId, zxid });
+  });
+  await refuseStarted(engine, name, []);
+}
+
+async function stopMembers(
+  name: string,
+  ids: readonly number[],
+  { engine, observer, signal }: UpContext,
+): Promise<void> {
+  if (ids.length === 0) return;
+  signal.throwIfAborted();
+  const step = `stop ${nameMembers(ids)}`;
+  observer.start(step);
+  const { members } = await observe(engine, name);
+  const chosen = ids.flatMap((id) => members.get(id) ?? []);
+  await settleAll(chosen.map(({ container }) => endContainer(engine, container, NEVER)));
+  observer.end(step, 'done');
+}
+
+async function startStopped(name: string, ids: readonly number[], { engine, observer }: UpContext): Promise<void> {
+  const { members } = await observe(engine, name);
+  const stopped = ids.flatMap((id) => members.get(id) ?? []).filter(({ container }) => !isUp(container));
+  if (stopped.length === 0) return;
+  const step = `start ${nameMembers(stopped.map(({ id }) => id))} again`;
+  observer.start(step);
+  await settleAll(stopped.map(({ container }) => engine.startContainer(container.id)));
+  observer.end(step, 'done');
+}
+
+/** Like `Promise.all`, but leaves nothing in flight when it rejects. */
+async function settleAll(tasks: readonly Promise<void>[]): Promise<void> {
+  await Promise.allSettled(tasks);
+  await Promise.all(tasks);
+}
+
+/** The mark stops zkd, but not `docker start`. Other members that run could acknowledge writes without the source. */
+async function refuseStarted(engine: Engine, name: string, expected: readonly number[]): Promise<void> {
+  const { members } = await observe(engine, name);
+  const started = [...members.values()].filter(({ id, container }) => isUp(container) && !expected.includes(id));
+  if (started.length === 0) return;
+  throw new ZkdError('conflict', `Somebody else has started ${nameMembers(started.map(({ id }) => id))} meanwhile`, {
+    details: { cluster: name },
+  });
+}
+
+const unavailable = (name: string, message: string): ZkdError =>
+  new ZkdError('zookeeper-unavailable', message, {
+    suggestions: [cmd`zkd cluster status ${name}`],
+    details: { cluster: name },
+  });

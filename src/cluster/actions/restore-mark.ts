@@ -1,0 +1,19 @@
+/** The volume that marks an ensemble during a restore. While it exists, only a restore starts the members. */
+import type { Engine } from '../../engine/index.js';
+import { restoreVolumeName } from '../model/names.js';
+import { restoreMarkLabels, type RestoreMark } from '../model/record.js';
+import { observe } from '../observe/observe.js';
+
+/** Marks the ensemble before it loses an earlier mark. `isShared`: the ensemble is on a swarm. */
+export async function setMark(engine: Engine, name: string, mark: RestoreMark, isShared: boolean): Promise<void> {
+  const { restore } = await observe(engine, name);
+  const volume = restoreVolumeName(name, mark.id);
+  await engine.createVolume(volume, restoreMarkLabels(name, mark), { isShared });
+  const earlier = (restore?.volumes ?? []).filter((other) => other.name !== volume);
+  await Promise.all(earlier.map((other) => engine.removeVolume(other.name)));
+}
+
+export async function removeMark(engine: Engine, name: string): Promise<void> {
+  const { restore } = await observe(engine, name);
+  await Promise.all((restore?.volumes ?? []).map((volume) => engine.removeVolume(volume.name)));
+}
