@@ -14,7 +14,7 @@ const allOf = (record: EnsembleRecord): MemberEntry[] => [
 
 /**
  * `renumber`: the others get new ids, so that their old data cannot take part. They keep their ports and hosts. One
- * whose host has left the swarm gets a free one, or is left out. If `first` is an observer, it swaps roles with a voter.
+ * whose host has left the swarm gets a free one, or is left out. An observer as `first` swaps roles with a voter.
  */
 export function aroundOne(
   record: EnsembleRecord,
