@@ -19,6 +19,8 @@ const testFilesWith = (text: string): string[] =>
 
 /** The usual temporary folder of macOS is behind a symbolic link, and too long for the paths of sockets. */
 const temporaryFolder = process.platform === 'darwin' ? { TMPDIR: '/private/tmp' } : {};
+/** An import without credentials stores a key there, which does not belong into the user's home folder. */
+const stateFolder = { XDG_STATE_HOME: `${root}node_modules/.cache/zkd-state` };
 /** Tests with their own home folder or docker configuration would not find the engine of a context. */
 const { host } = selectEndpoint();
 const engineVariable = host === `unix://${DEFAULT_SOCKET}` ? {} : { DOCKER_HOST: host };
@@ -34,7 +36,7 @@ const shared = {
   exclude: missing.flatMap((group) => testFilesWith(`@module-tag ${group}\n`)),
   pool: 'forks' as const,
   disableConsoleIntercept: true,
-  env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder },
+  env: { TZ: 'UTC', COLUMNS: '120', NO_COLOR: '1', ...certificates, ...temporaryFolder, ...stateFolder },
 };
 
 const setupFiles = (...names: string[]): string[] =>

@@ -1,11 +1,7 @@
 /** The base class of `znode import`, `cp` and `restore`, which write a tree and report the outcome. */
-import {
-  SequenceCollisions,
-  type NodeAction,
-  type WriteTreeOptions,
-  type WriteTreeResult,
-} from '../../znodes/index.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { ZkdError } from '../../errors.js';
+import type { CounterReport, NodeAction, WriteTreeOptions, WriteTreeResult } from '../../znodes/index.js';
+import { counterWarnings, describeRaisedCounters } from '../render/counters.js';
 import { describeParent, listPaths } from '../render/znode.js';
 import { trackNodes } from '../terminal/node-progress.js';
 import { SessionCommand } from './session-command.js';
@@ -21,25 +17,21 @@ export interface WriteTreeCommandResult extends WriteTreeResult {
   readonly plan?: readonly Step[];
 }
 
-type Write = (options: Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode'>>) => Promise<WriteTreeResult>;
+type WriteHooks = Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode' | 'onUnfinished'>>;
+type Write = (options: WriteHooks) => Promise<WriteTreeResult>;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
   /** Writes the tree without a question, or shows what that would do. */
-  protected writeTree(step: string, target: ZooKeeperSession, write: Write): Promise<WriteTreeCommandResult> {
+  protected writeTree(step: string, write: Write): Promise<WriteTreeCommandResult> {
     return this.execute({
       preview: () => this.#previewWrite(step, write),
-      apply: () => this.applyWrite(step, target, write),
+      apply: () => this.applyWrite(step, write),
     });
   }
 
   /** Writes the tree with a progress display, and reports the outcome. */
-  protected async applyWrite(step: string, target: ZooKeeperSession, write: Write): Promise<WriteTreeCommandResult> {
-    const collisions = new SequenceCollisions();
-    const result = await this.#track(step, write, (path, action) => {
-      if (action !== 'removed') collisions.note(path);
-    });
-    const warning = await collisions.describe(target);
-    if (warning !== undefined) this.caution(warning);
+  protected async applyWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {
+    const result = await this.#track(step, write);
     for (const parent of result.parents) this.talk(`Created ${describeParent(parent)}`);
     this.#summarize(result);
     return { ...result, dryRun: false };
@@ -54,6 +46,12 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     report('Their parents are kept', keptParents);
   }
 
+  /** Names the sequence counters that were raised, and warns of those that stay too low. */
+  protected reportCounters(counters: CounterReport): void {
+    for (const line of describeRaisedCounters(counters, this.isDryRun)) this.talk(line);
+    for (const warning of counterWarnings(counters)) this.caution(warning);
+  }
+
   async #previewWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {
     const steps: Step[] = [];
     const result = await this.#track(step, write, (path, action) => {
@@ -66,7 +64,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     return { ...result, dryRun: true, plan: [...parents, ...steps] };
   }
 
-  async #track(step: string, write: Write, onNode: Required<WriteTreeOptions>['onNode']): Promise<WriteTreeResult> {
+  async #track(step: string, write: Write, onNode?: WriteHooks['onNode']): Promise<WriteTreeResult> {
     const { onProgress, done } = trackNodes(await this.progress(), step);
     let nodes = 0;
     const result = await write({
@@ -75,10 +73,20 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
       onNode: (path, action) => {
         nodes += 1;
         onProgress(nodes);
-        onNode(path, action);
+        onNode?.(path, action);
       },
+      onUnfinished: (paths) =>
+        this.caution(
+          `these unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ` +
+            'The same command removes them when it has written everything below',
+        ),
+    }).catch((error: unknown) => {
+      const counters = error instanceof ZkdError ? error.details['counters'] : undefined;
+      if (counters) this.reportCounters(counters as CounterReport);
+      throw error;
     });
     done();
+    this.reportCounters(result.counters);
     return result;
   }
 

@@ -1,11 +1,34 @@
 /** Flags for writing a tree over existing znodes. */
-import { boolean, option } from '@oclif/core/flags';
+import { boolean, integer, option } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
-import type { WriteTreeMode, WriteTreeOptions } from '../../znodes/index.js';
+import { COUNTER_LIMIT, type WriteTreeMode, type WriteTreeOptions } from '../../znodes/index.js';
 import { dryRunFlag } from './confirm.js';
 import { ephemeralsFlag } from './znode.js';
 
 const MODES = ['create', 'overwrite', 'mirror'] as const satisfies readonly WriteTreeMode[];
+
+export const counterFlags = {
+  'keep-counters': boolean({
+    summary: 'Raise all sequence counters that are lower than in the source. Watchers of these parents see that.',
+  }),
+  'counter-limit': integer({
+    summary: 'Leave a sequence counter as it is if more numbers than this are missing.',
+    min: 0,
+    default: COUNTER_LIMIT,
+    helpValue: 'N',
+  }),
+};
+
+export interface CounterFlagValues {
+  readonly 'keep-counters': boolean;
+  readonly 'counter-limit': number;
+}
+
+type CounterOptions = Pick<WriteTreeOptions, 'counters' | 'counterLimit'>;
+
+export function counterOptions(flags: CounterFlagValues): CounterOptions {
+  return { counters: flags['keep-counters'] ? 'all' : undefined, counterLimit: flags['counter-limit'] };
+}
 
 export const writeTreeFlags = {
   mode: option({
@@ -18,9 +41,10 @@ export const writeTreeFlags = {
   ...dryRunFlag,
   ...ephemeralsFlag('Also write ephemeral nodes, as persistent ones.'),
   'ignore-acl': boolean({ summary: 'Give new znodes open access, and keep the ACLs of existing ones.' }),
+  ...counterFlags,
 };
 
-interface WriteTreeFlagValues {
+interface WriteTreeFlagValues extends CounterFlagValues {
   readonly mode: WriteTreeMode;
   readonly prune: boolean;
   readonly 'dry-run': boolean;
@@ -31,7 +55,7 @@ interface WriteTreeFlagValues {
 /** Returns the options that the flags select. Throws `usage` if nodes would be deleted without confirmation. */
 export function writeTreeOptions(
   flags: WriteTreeFlagValues,
-): Required<Pick<WriteTreeOptions, 'mode' | 'dryRun' | 'ephemerals' | 'ignoreAcl'>> {
+): Required<Pick<WriteTreeOptions, 'mode' | 'dryRun' | 'ephemerals' | 'ignoreAcl'>> & CounterOptions {
   const { mode, prune, 'dry-run': dryRun, ephemerals, 'ignore-acl': ignoreAcl } = flags;
   if (mode === 'mirror' && !prune && !dryRun) {
     throw new ZkdError(
@@ -43,5 +67,5 @@ export function writeTreeOptions(
     );
   }
   if (prune && mode !== 'mirror') throw new ZkdError('usage', '--prune works only with --mode mirror');
-  return { mode, dryRun, ephemerals, ignoreAcl };
+  return { mode, dryRun, ephemerals, ignoreAcl, ...counterOptions(flags) };
 }

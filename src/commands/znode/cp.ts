@@ -17,7 +17,8 @@ export default class ZnodeCp extends WriteTreeCommand {
   static override changes = true;
   static override summary = 'Copy a tree, also to another ensemble.';
   static override description = `Copies FROM and everything below it to TO, with data, ACLs and node kinds. TO is in the same ensemble, unless --to-connect or --to-cluster names another one.
-Missing parents of TO are created without data. A parent that FROM has, too, gets the ACL that it has there, if zkd can write below that; others are open to everybody.
+Missing parents of TO are created without data. A parent that FROM has, too, gets the ACL that it has there, if zkd can read that; others are open to everybody. A parent whose ACL forbids creating children has a temporary entry for you until its children are written.
+Sequence counters are copied only with --keep-counters. Without it, zkd warns where sequential znodes would get numbers that were already used.
 --mode create leaves existing nodes as they are, overwrite changes those that differ, and mirror also removes nodes that are not in FROM. A mirror needs --prune, and never removes ephemeral nodes or their parents.
 Ephemeral nodes are left out; --ephemerals copies them as persistent nodes. Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; their copies are persistent.
 The copy is not atomic. After an interruption, run the same command again: it continues where it stopped. Nodes that cannot be read or written are listed at the end (exit code 9). A tree cannot be copied into itself (exit code 12).`;
@@ -41,14 +42,13 @@ The copy is not atomic. After an interruption, run the same command again: it co
     const onOpenParent = (path: string): void =>
       this.caution(
         `the parent "${path}" is protected in the source, but will be open to everybody in the copy: ` +
-          'zkd cannot read its ACL, or could not write below it. To protect it, use "znode acl set"',
+          'zkd cannot read its ACL. To protect it, use "znode acl set"',
       );
-    return this.inSession(flags, async (session, _, connection) => {
-      const other = (await this.connectOtherSide(flags)) ?? { session, connection };
-      const target = { session: other.session, path: to };
-      const { credentials } = other.connection;
-      return this.writeTree(`Copy ${from}`, target.session, (options) =>
-        copyTree({ session, path: from }, target, { ...wanted, ...options, credentials, onOpenParent }),
+    return this.inSession(flags, async (session) => {
+      const other = await this.connectOtherSide(flags);
+      const target = { session: other?.session ?? session, path: to };
+      return this.writeTree(`Copy ${from}`, (options) =>
+        copyTree({ session, path: from }, target, { ...wanted, ...options, onOpenParent }),
       );
     });
   }

@@ -16,7 +16,8 @@ export default class ZnodeImport extends WriteTreeCommand {
   ];
   static override changes = true;
   static override summary = 'Import a tree from a file.';
-  static override description = `Writes the data, ACLs and node kinds from an export that "znode export" has written. The servers set new versions and times. Without PATH, the tree goes to where it was exported from. An export does not contain the parents of its tree, so missing ones are created empty and open to everybody.
+  static override description = `Writes the data, ACLs and node kinds from an export that "znode export" has written. The servers set new versions and times. Without PATH, the tree goes to where it was exported from. An export does not contain the parents of its tree, so missing ones are created empty and open to everybody. A parent whose ACL forbids creating children has a temporary entry for you until its children are written.
+Sequence counters are imported only with --keep-counters. Without it, zkd warns where sequential znodes would get numbers that were already used.
 --mode create leaves existing nodes as they are, overwrite changes those that differ, and mirror also removes nodes that are not in the file. A mirror needs --prune, and removes nothing before it has read the whole file. It never removes ephemeral nodes or their parents.
 Ephemeral nodes are left out; --ephemerals imports them as persistent nodes.
 After an interruption, run the same command again: it continues where it stopped. If the quorum is lost, the import waits for it, at most for --session-timeout plus --timeout. Nodes that cannot be written are listed at the end (exit code 9). If the servers do not know the ACLs in the file, such as those of Kerberos, use --ignore-acl.`;
@@ -44,7 +45,7 @@ After an interruption, run the same command again: it continues where it stopped
     const wanted = writeTreeOptions(flags);
     const chunks = await openInput(args.file, this.context.stdin);
     return this.inSession(flags, (session) =>
-      this.writeTree(`Import ${args.file}`, session, (options) =>
+      this.writeTree(`Import ${args.file}`, (options) =>
         importTree(session, chunks, args.path, { ...wanted, ...options }),
       ),
     );

@@ -4,6 +4,7 @@ import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/wr
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { filesFlags, filesOfEnsemble, namedFiles } from '../../cli/flags/data-origin.js';
 import { momentFlag } from '../../cli/flags/moment.js';
+import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/flags/write-tree.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
 import { counted, trackNodes } from '../../cli/terminal/node-progress.js';
@@ -14,7 +15,6 @@ import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { absolutePath, isReserved, planPutBack, Scratch, type Difference, type PutBack } from '../../znodes/index.js';
-import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 interface Restored extends WriteTreeCommandResult {
   /** The last change of the state that is restored. */
@@ -35,6 +35,8 @@ export default class ZnodeRestore extends WriteTreeCommand {
   static override changes = true;
   static override summary = 'Put a tree back as it was before a moment.';
   static override description = `Reads the tree from the ensemble's snapshots and logs, shows how it differs from today's, asks, and writes it with data and ACLs. The ensemble works on. "+" comes back, "~" gets its old value, and "-" is newer and goes, but only with --prune. Missing parents are created without data, with the ACLs that they had.
+
+Parents that come back get their sequence counters, up to --counter-limit. Existing parents get theirs only with --keep-counters. zkd warns of counters that stay too low.
 
 Only the znodes that were shown are changed. Those that somebody else changes while the question is open are left alone and listed at the end (exit code 9). --prune never removes ephemeral znodes or their parents.
 
@@ -58,6 +60,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     ...dryRunFlag,
     ...yesFlag,
     'accept-data-loss': boolean({ summary: 'Take damaged files as far as they are whole.' }),
+    ...counterFlags,
     ...filesFlags,
   };
 
@@ -100,7 +103,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       const { onProgress, done } = trackNodes(await this.progress(), `Compare ${path}`);
       const plan = await planPutBack(session, path, past, { prune, scratch, signal, onProgress });
       done();
-      const outcome = await this.#executePlan(session, path, plan, flags);
+      const outcome = await this.#executePlan(path, plan, flags);
       const result = { ...outcome, zxid: past.zxid, different: plan.different };
       await this.writeLongResult(result);
       return result;
@@ -108,17 +111,20 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
   }
 
   #executePlan(
-    session: ZooKeeperSession,
     path: string,
     plan: PutBack,
-    { prune, yes }: { readonly prune: boolean; readonly yes: boolean },
+    { prune, yes, ...flags }: CounterFlagValues & { readonly prune: boolean; readonly yes: boolean },
   ): Promise<WriteTreeCommandResult> {
     const { differentCount, changeCount, parents, write } = plan;
-    const count = changeCount + parents.length;
+    const counters = counterOptions(flags);
+    const lowCounters = flags['keep-counters'] ? plan.lowCounterCount : 0;
+    if (lowCounters > 0) this.talk(`Unchanged, but with a lower sequence counter: ${counted(lowCounters)}`);
+    const count = changeCount + parents.length + lowCounters;
     const newer = prune ? 0 : differentCount - changeCount;
     if (newer > 0) this.talk(`Newer, and kept without --prune: ${counted(newer)}`);
     const preview = async (): Promise<WriteTreeCommandResult> => {
-      const result = await write({ dryRun: true, signal: this.interruption() });
+      const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
+      this.reportCounters(result.counters);
       this.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${counted(count)} would be changed`}`);
       this.reportKept(result);
       return { ...result, dryRun: this.isDryRun };
@@ -128,7 +134,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     // --yes confirms the planned paths, whatever they contain by then: a busy znode could never be restored otherwise.
     const concurrency = yes ? { ignoresRevisions: true } : { onDrift };
     const apply = (): Promise<WriteTreeCommandResult> =>
-      this.applyWrite(`Restore ${path}`, session, (options) => write({ ...options, ...concurrency }));
+      this.applyWrite(`Restore ${path}`, (options) => write({ ...options, ...counters, ...concurrency }));
     return this.execute({
       showSteps: () => this.#show(plan),
       questions: count === 0 ? [] : [{ text: `Change ${counted(count)} in "${path}"?` }],

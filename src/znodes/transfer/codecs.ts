@@ -42,8 +42,9 @@ export const PLANNED_RECORD_CODEC: Codec<PlannedRecord> = {
   write(writer, record) {
     RECORD_CODEC.write(writer, record);
     writeRevision(writer, record.planned ?? null);
+    writer.bool(record.isCounterOnly === true);
   },
-  read: (reader) => ({ ...RECORD_CODEC.read(reader), planned: readRevision(reader) }),
+  read: (reader) => ({ ...RECORD_CODEC.read(reader), planned: readRevision(reader), isCounterOnly: reader.bool() }),
 };
 
 export const DIFFERENCE_CODEC: Codec<Difference> = {

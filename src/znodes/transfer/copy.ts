@@ -1,13 +1,6 @@
 /** Copies a tree to another path or to another ensemble. */
 import { hasReason, ZkdError } from '../../errors.js';
-import {
-  digestId,
-  isWholeAcl,
-  OPEN_ACL,
-  type AclEntry,
-  type Stat,
-  type ZooKeeperSession,
-} from '../../zookeeper/index.js';
+import { isWholeAcl, OPEN_ACL, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 import { readTree } from './read-tree.js';
@@ -19,8 +12,6 @@ export interface TreeLocation {
 }
 
 interface ParentRules {
-  /** The credentials of the target's session. */
-  readonly credentials: readonly { readonly scheme: string; readonly credential: string }[];
   /** Called for a parent that is protected in the source, and open in the copy. */
   readonly onOpenParent: (path: string) => void;
 }
@@ -47,27 +38,20 @@ export async function copyTree(
 }
 
 /**
- * Returns the ACL of a parent of the source, for the parent of the copy that has the same path. If the copy could not
- * be written below that ACL, this reports it and returns an open one.
+ * Returns the ACL of a parent of the source, for the parent of the copy that has the same path. If that ACL cannot be
+ * read completely, this reports it and returns an open one.
  */
 async function readParentAcl(
   { session }: TreeLocation,
   path: string,
-  { credentials = [], onOpenParent }: Partial<ParentRules>,
+  { onOpenParent }: Partial<ParentRules>,
 ): Promise<readonly AclEntry[]> {
   const found = await session.getAcl(path).catch((error: unknown) => {
     if (!hasReason(error, 'no-auth')) throw error;
   });
-  if (found !== undefined && isWholeAcl(found.acl) && allowsChildren(found.acl, credentials)) return found.acl;
+  if (found !== undefined && isWholeAcl(found.acl)) return found.acl;
   onOpenParent?.(path);
   return OPEN_ACL;
-}
-
-/** Whether the ACL is known to let a session with these credentials create children. */
-function allowsChildren(acl: readonly AclEntry[], credentials: ParentRules['credentials']): boolean {
-  const digests = credentials.filter(({ scheme }) => scheme === 'digest').map(({ credential }) => digestId(credential));
-  const creators = acl.filter(({ permissions }) => permissions.includes('create'));
-  return creators.some(({ scheme, id }) => scheme === 'world' || (scheme === 'digest' && digests.includes(id)));
 }
 
 /**

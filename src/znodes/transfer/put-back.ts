@@ -7,8 +7,10 @@ import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
 import { compareWithPast, plain, type ComparedNode, type PastTree } from './compare-past.js';
 import type { Difference } from './diff.js';
 import { Extras } from './extras.js';
+import { regainImporterIdentity } from './importer-key.js';
 import { pair } from './pair.js';
 import { findMissingParents, type MissingParent } from './parents.js';
+import type { TreeRecord } from './record-format.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 
@@ -19,6 +21,8 @@ export interface PutBack {
   /** The differences that the plan removes. */
   readonly changes: AsyncIterable<Difference>;
   readonly changeCount: number;
+  /** The number of znodes that differ only by a lower sequence counter. */
+  readonly lowCounterCount: number;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are left alone, and listed at the end (`partial`, 9). */
   readonly write: (options: PutBackOptions) => Promise<WriteTreeResult>;
@@ -33,7 +37,7 @@ interface PlanOptions {
   readonly onProgress?: (nodes: number) => void;
 }
 
-interface PutBackOptions extends Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode'> {
+interface PutBackOptions extends Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode' | 'onUnfinished' | 'counters' | 'counterLimit'> {
   /** Also writes and removes the planned znodes if they have changed. Ephemeral ones stay in any case. */
   readonly ignoresRevisions?: boolean;
   /**
@@ -52,6 +56,8 @@ export async function planPutBack(
   past: PastTree,
   { prune, scratch, signal, onProgress }: PlanOptions,
 ): Promise<PutBack> {
+  // Otherwise the znodes that an interrupted run has not finished may be unreadable.
+  await regainImporterIdentity(session);
   const compare = (): AsyncGenerator<ComparedNode, void, undefined> => compareWithPast(session, root, past, signal);
   const plan = new Plan(scratch, prune);
   let nodes = 0;
@@ -60,15 +66,16 @@ export async function planPutBack(
     nodes += 1;
     onProgress?.(nodes);
   }
-  const pastAcl = (path: string): readonly AclEntry[] =>
-    past.parents.get(absolutePath(session.chroot ?? '/', path))?.acl ?? OPEN_ACL;
-  const parents = await findMissingParents(session, root, pastAcl);
+  const pastParent = (path: string): TreeRecord | undefined => past.parents.get(absolutePath(session.chroot ?? '/', path));
+  const pastAcl = (path: string): readonly AclEntry[] => pastParent(path)?.acl ?? OPEN_ACL;
+  const parents = await findMissingParents(session, root, pastAcl, (path) => pastParent(path)?.nextSequence);
   const { different, records, extras } = plan;
   return {
     different,
     differentCount: different.length,
     changes: { [Symbol.asyncIterator]: () => plan.readChanges() },
     changeCount: plan.writeCount + extras.removableCount,
+    lowCounterCount: plan.lowCounterCount,
     parents,
     write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
       const drift = onDrift && (await plan.findDrift(compare()));
@@ -81,6 +88,12 @@ export async function planPutBack(
       });
     },
   };
+}
+
+function hasLowerCounter({ nextSequence = 0 }: TreeRecord, past: TreeRecord): boolean {
+  // Servers would remove an unused container as soon as its counter was raised.
+  if (past.kind === 'container' && nextSequence === 0) return false;
+  return nextSequence < (past.nextSequence ?? 0);
 }
 
 interface Drift {
@@ -97,6 +110,7 @@ class Plan {
   readonly extras: Extras;
   writeCount = 0;
   unchangedCount = 0;
+  lowCounterCount = 0;
 
   constructor(
     scratch: Scratch,
@@ -117,6 +131,10 @@ class Plan {
       this.writeCount += 1;
     } else if (past) {
       this.unchangedCount += 1;
+      if (current && hasLowerCounter(current, past)) {
+        this.records.add({ ...past, planned: revision, isCounterOnly: true });
+        this.lowCounterCount += 1;
+      }
     }
     const isRestored = past !== undefined && past.kind !== 'ephemeral';
     if (this.prune && current && !isRestored) this.extras.add(path, current.kind, revision);

@@ -1,5 +1,6 @@
 /** Creates the errors of znodes that an import or a copy cannot write. */
 import { ZkdError } from '../../errors.js';
+import { importerKeyFile } from './importer-key.js';
 import type { TreeRecord } from './record-format.js';
 
 export function reserved(path: string): ZkdError {
@@ -11,6 +12,14 @@ export function reserved(path: string): ZkdError {
 export function parentFailure(path: string): ZkdError {
   return new ZkdError('conflict', `Znode "${path}" cannot be written: its parent could not be written`, {
     details: { reason: 'no-node', path },
+  });
+}
+
+export function noIdentity(path: string): ZkdError {
+  const why = `its ACL forbids creating children, and a key for a temporary entry cannot be stored in ${importerKeyFile()}`;
+  return new ZkdError('denied', `Znode "${path}" cannot be written: ${why}`, {
+    suggestions: ['Set ZKD_AUTH=digest:user:password, or set XDG_STATE_HOME to a writable folder'],
+    details: { reason: 'no-auth', path },
   });
 }
 

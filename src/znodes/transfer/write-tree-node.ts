@@ -14,14 +14,28 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { deniedFailure } from '../tree/failures.js';
+import { readStat } from '../tree/removal-guard.js';
 import { findChange, StalePlanError, type Revision } from '../tree/revision.js';
+import { regainImporterIdentity } from './importer-key.js';
 import type { TreeRecord } from './record-format.js';
 import { differingFields, type Field } from './same-node.js';
+import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
 /** `kept`: the node exists, differs or may not be read, and must not be overwritten. */
 export type NodeAction = 'created' | 'changed' | 'unchanged' | 'kept';
 
+/** Lets the writer create children, whatever the ACL of their parent is. */
+export interface NodeAccess {
+  /** Returns the ACL to write. It is the wanted one, or a temporary form of it. */
+  readonly initialAcl: () => Promise<readonly AclEntry[]>;
+  /** Called if the node has a temporary ACL already. */
+  readonly onUnfinished: () => void;
+  /** Called if the node may not be created. Returns whether its parent allows that now. */
+  readonly unlockParent: () => Promise<boolean>;
+}
+
 export interface WriteTreeNodeOptions {
+  readonly access: NodeAccess;
   /** Whether to overwrite an existing node that differs. */
   readonly overwrite: boolean;
   /** Whether to return only what would be done. */
@@ -96,17 +110,18 @@ async function tryOnce(
   wanted: Wanted,
   options: WriteTreeNodeOptions,
 ): Promise<Tried> {
-  const { dryRun, isExpected = false, planned } = options;
+  const { access, dryRun, isExpected = false, planned } = options;
   const isRoot = path === '/' && session.chroot === null;
   const mayCreate = !dryRun && !isRoot && !planned;
-  if (mayCreate && !isExpected && (await isCreated(session, path, wanted))) return 'created';
-  const found = await read(session, path);
+  if (mayCreate && !isExpected && (await isCreated(session, path, wanted, access))) return 'created';
+  const found = await readAsImporter(session, path);
   if (!found) {
     if (planned) throw new StalePlanError(path, 'deleted');
-    if (dryRun || (mayCreate && isExpected && (await isCreated(session, path, wanted)))) return 'created';
+    if (dryRun || (mayCreate && isExpected && (await isCreated(session, path, wanted, access)))) return 'created';
     throw vanished(path);
   }
   if (found === 'denied') return writeUnseen(session, path, wanted, options);
+  if (found.isTemporary) access.onUnfinished();
   const fields = fieldsToWrite(found, wanted);
   if (fields.length === 0) return 'unchanged';
   // A field that has the wanted value is no conflict: an earlier attempt may have written it.
@@ -115,10 +130,10 @@ async function tryOnce(
     version: planned && !fields.includes('data') ? planned.version : found.stat.version,
     aversion: planned && !fields.includes('acl') ? planned.aversion : found.aversion,
   });
-  if (isLeftHalf(found, wanted)) return dryRun ? 'changed' : recreate(session, path, wanted, found.stat);
+  if (isLeftHalf(found, wanted)) return dryRun ? 'changed' : recreate(session, path, wanted, found.stat, access);
   if (!options.overwrite) return 'kept';
   if (fields.includes('kind')) throw otherKind(path, found, wanted);
-  if (!dryRun) await write(session, path, wanted, found);
+  if (!dryRun) await write(session, path, wanted, found, access);
   return 'changed';
 }
 
@@ -140,14 +155,21 @@ async function writeUnseen(
   checkPlan(path, options, stat);
   const isLeft = isLeftClosed(stat, wanted);
   if (!options.overwrite && !isLeft) return 'kept';
-  if (options.overwrite && isLeft) return options.dryRun ? 'changed' : recreate(session, path, wanted, stat);
+  if (options.overwrite && isLeft)
+    return options.dryRun ? 'changed' : recreate(session, path, wanted, stat, options.access);
   throw deniedFailure(isLeft ? 'the check for an unfinished write' : 'reading', path);
 }
 
 /** Deletes the node only if it was not written since it was read. */
-async function recreate(session: ZooKeeperSession, path: string, wanted: Wanted, { version }: Stat): Promise<Tried> {
+async function recreate(
+  session: ZooKeeperSession,
+  path: string,
+  wanted: Wanted,
+  { version }: Stat,
+  access: NodeAccess,
+): Promise<Tried> {
   await session.delete(path, { version });
-  if (await isCreated(session, path, wanted)) return 'recreated';
+  if (await isCreated(session, path, wanted, access)) return 'recreated';
   throw vanished(path);
 }
 
@@ -155,8 +177,38 @@ async function recreate(session: ZooKeeperSession, path: string, wanted: Wanted,
 async function isCreated(
   session: ZooKeeperSession,
   path: string,
-  { data, acl, kind, ttlMs }: Wanted,
+  wanted: Wanted,
+  access: NodeAccess,
 ): Promise<boolean> {
+  const attempt = (): Promise<boolean> =>
+    withInitialAcl(wanted, access, (acl) => create(session, path, { ...wanted, acl }));
+  try {
+    return await attempt();
+  } catch (error) {
+    if (!hasReason(error, 'no-auth')) throw error;
+    // Servers check the parent's ACL before they look for the node.
+    if ((await readStat(session, path)) !== null) return false;
+    if (!(await access.unlockParent())) throw error;
+    return attempt();
+  }
+}
+
+/** Falls back to the final ACL if the servers reject the temporary one, as those without the scheme `digest` do. */
+async function withInitialAcl<T>(
+  wanted: Wanted,
+  access: NodeAccess,
+  writeAcl: (acl: readonly AclEntry[]) => Promise<T>,
+): Promise<T> {
+  const acl = await access.initialAcl();
+  try {
+    return await writeAcl(acl);
+  } catch (error) {
+    if (!isTemporaryAcl(acl) || !hasReason(error, 'invalid-acl')) throw error;
+    return writeAcl(wanted.acl);
+  }
+}
+
+async function create(session: ZooKeeperSession, path: string, { data, acl, kind, ttlMs }: Wanted): Promise<boolean> {
   try {
     // An ephemeral node would disappear with this session.
     const mode: CreateMode = kind === 'ephemeral' ? 'persistent' : kind;
@@ -178,13 +230,24 @@ async function isCreated(
 interface Found extends Wanted {
   readonly stat: Stat;
   readonly aversion: number;
+  /** Whether its ACL has temporary entries. `acl` is without them. */
+  readonly isTemporary: boolean;
+}
+
+/** An interrupted run without credentials may have left a node that only its identity can read and finish. */
+async function readAsImporter(session: ZooKeeperSession, path: string): Promise<Found | 'denied' | undefined> {
+  const found = await read(session, path);
+  const mayBeLeft = found === 'denied' || found?.isTemporary === true;
+  return mayBeLeft && (await regainImporterIdentity(session)) ? read(session, path) : found;
 }
 
 async function read(session: ZooKeeperSession, path: string): Promise<Found | 'denied' | undefined> {
   try {
     const { data, stat } = await session.get(path);
     const { acl, stat: aclStat } = await session.getAcl(path);
-    return { data, acl, kind: stat.kind, ttlMs: stat.ttlMs, stat, aversion: aclStat.aversion };
+    const { kind, ttlMs } = stat;
+    const { aversion } = aclStat;
+    return { data, acl: finalAclOf(acl), kind, ttlMs, stat, aversion, isTemporary: isTemporaryAcl(acl) };
   } catch (error) {
     if (hasReason(error, 'no-node')) return undefined;
     if (hasReason(error, 'no-auth')) return 'denied';
@@ -226,7 +289,13 @@ function isUnfinished({ kind, numChildren }: Stat, wanted: Wanted): boolean {
  * Writes only what differs, and only if the node is still as it was read. Orders the steps so that nobody excluded by
  * the new ACL can ever read the new data.
  */
-async function write(session: ZooKeeperSession, path: string, wanted: Wanted, found: Found): Promise<void> {
+async function write(
+  session: ZooKeeperSession,
+  path: string,
+  wanted: Wanted,
+  found: Found,
+  access: NodeAccess,
+): Promise<void> {
   const fields = fieldsToWrite(found, wanted);
   const writeData = async (): Promise<void> => {
     if (fields.includes('data')) await session.set(path, wanted.data, { version: found.stat.version });
@@ -234,7 +303,8 @@ async function write(session: ZooKeeperSession, path: string, wanted: Wanted, fo
   const isPublic = isReadByAll(wanted.acl);
   // The new ACL may take away this session's permission to write.
   if (isPublic) await writeData();
-  if (fields.includes('acl')) await session.setAcl(path, wanted.acl, { version: found.aversion });
+  if (fields.includes('acl'))
+    await withInitialAcl(wanted, access, (acl) => session.setAcl(path, acl, { version: found.aversion }));
   if (!isPublic) await writeData();
 }
 

@@ -1,5 +1,6 @@
 /** What writing a tree takes and returns. */
 import type { Revision } from '../tree/revision.js';
+import type { CounterReport, CounterScope } from './counters.js';
 import type { Extras, KeptExtras } from './extras.js';
 import type { MissingParent, ParentAcl } from './parents.js';
 import type { TreeRecord } from './record-format.js';
@@ -14,6 +15,8 @@ export type WriteTreeMode = 'create' | 'overwrite' | 'mirror';
 export interface PlannedRecord extends TreeRecord {
   /** The revision that the node had when the plan was made; null if it did not exist. Absent without a plan. */
   readonly planned?: Revision | null;
+  /** The node is not written. It is in the plan only because its sequence counter is too low. */
+  readonly isCounterOnly?: boolean;
 }
 
 /** The changes that the user has seen. Paths are absolute. */
@@ -39,6 +42,12 @@ export interface WriteTreeOptions {
   readonly ignoreAcl?: boolean;
   /** Returns the ACL for a missing parent of the target. Default: open access. */
   readonly parentAcl?: ParentAcl;
+  /** Whose sequence counters are raised. Default: with a plan those of created parents, otherwise none. */
+  readonly counters?: CounterScope | undefined;
+  /** By how much the counter of one parent is raised at most. */
+  readonly counterLimit?: number | undefined;
+  /** Called before a failure is reported, with the parents that may still have a temporary ACL. */
+  readonly onUnfinished?: (paths: readonly string[]) => void;
   /** The rest of the plan to which the records belong. */
   readonly plan?: WritePlan;
   readonly signal?: AbortSignal;
@@ -58,4 +67,6 @@ export interface WriteTreeResult extends KeptExtras {
   readonly removed: number;
   /** Number of omitted ephemeral nodes. */
   readonly leftOut: number;
+  /** The sequence counters that were lower than in the source. */
+  readonly counters: CounterReport;
 }

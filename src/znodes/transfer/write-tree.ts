@@ -13,9 +13,14 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { concernsNodeOnly, Failures } from '../tree/failures.js';
+import { COUNTER_LIMIT, Counters, type CounterScope } from './counters.js';
 import { Extras } from './extras.js';
+import { lookAhead, type AnnotatedRecord, type ParentWork } from './look-ahead.js';
+import { OpenBranches, type Branch, type BranchOutcome } from './open-branches.js';
 import { pair } from './pair.js';
+import { ParentAccess } from './parent-access.js';
 import { findMissingParents, type MissingParent } from './parents.js';
+import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 import { parentFailure, reserved, unreadFailure } from './write-tree-errors.js';
 import { writeTreeNode, type NodeAction } from './write-tree-node.js';
 import { StalePlanError } from '../tree/revision.js';
@@ -45,6 +50,7 @@ export async function writeTree(
   } catch (error) {
     throw writer.whyStopped(error);
   } finally {
+    writer.reportUnfinished();
     await records.return();
   }
   return writer.finish();
@@ -55,11 +61,18 @@ interface Begun {
   readonly path: string;
   /** Null for `/`. */
   readonly parent: string | null;
-  readonly record: PlannedRecord;
+  readonly record: AnnotatedRecord;
+  readonly branch: Branch;
   readonly step: TransactionStep | undefined;
   /** Tells the children whether the node exists, so that they can be written. */
   readonly settle: (isThere: boolean) => void;
   readonly fail: (error: unknown) => void;
+}
+
+interface Written {
+  readonly outcome: BranchOutcome;
+  /** Whether the node's children can be written. */
+  readonly isThere: boolean;
 }
 
 class TreeWriter {
@@ -83,6 +96,10 @@ class TreeWriter {
   #hasParentFailed = false;
   readonly #createdParents: MissingParent[] = [];
   readonly #extras: Extras;
+  readonly #counterScope: CounterScope;
+  readonly #counters: Counters;
+  readonly #access: ParentAccess;
+  readonly #branches: OpenBranches;
 
   constructor(session: ZooKeeperSession, target: string, options: WriteTreeOptions) {
     this.#session = session;
@@ -91,6 +108,12 @@ class TreeWriter {
     this.#pool = new WorkPool(CONCURRENCY, options.signal);
     this.#done.unchanged = options.plan?.unchanged ?? 0;
     this.#extras = options.plan?.extras ?? new Extras();
+    const { dryRun = false, ignoreAcl = false, counterLimit: limit = COUNTER_LIMIT, signal } = options;
+    this.#counterScope = options.counters ?? (options.plan ? 'created' : 'none');
+    this.#counters = new Counters(session, { scope: this.#counterScope, limit, dryRun, signal });
+    this.#access = new ParentAccess(session);
+    const tools = { session, access: this.#access, counters: this.#counters, failures: this.#failures };
+    this.#branches = new OpenBranches({ ...tools, dryRun, ignoreAcl });
   }
 
   readonly #isReserved = (path: string): boolean => isReserved(path, this.#session.chroot);
@@ -98,7 +121,11 @@ class TreeWriter {
   async run(records: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
     try {
       await this.#writeRecords(records);
-      await this.#pool.drain();
+      this.#branches.leaveAll();
+      do {
+        await this.#finishReadyBranches();
+        await this.#pool.drain();
+      } while (this.#branches.hasReady);
     } catch (error) {
       // Waits for running requests, so that nothing is written after the failure is reported. After an abort it does
       // not wait.
@@ -108,10 +135,21 @@ class TreeWriter {
     await this.#prune();
   }
 
+  reportUnfinished(): void {
+    const { unfinished } = this.#branches;
+    if (unfinished.length > 0) this.#options.onUnfinished?.(unfinished);
+  }
+
   finish(): WriteTreeResult {
     const { created, changed, unchanged, kept, removed } = this.#done;
     const count = created + changed + unchanged + kept + removed;
-    const result = { target: this.#target, ...this.#done, parents: this.#createdParents, ...this.#extras.kept };
+    const result = {
+      target: this.#target,
+      ...this.#done,
+      parents: this.#createdParents,
+      counters: this.#counters.report,
+      ...this.#extras.kept,
+    };
     this.#failures.throwIfAny('written', count + this.#createdParents.length, result);
     return result;
   }
@@ -133,8 +171,12 @@ class TreeWriter {
   }
 
   /** If a record cannot be read, those before it are still written. */
-  async #writeRecords(records: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
+  async #writeRecords(given: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
+    const { ephemerals = false, plan } = this.#options;
+    const records = lookAhead(given, { raisesCounters: this.#counterScope !== 'none', ephemerals });
     try {
+      // A plan may consist only of a parent that an interrupted run has not finished.
+      if (plan) await (this.#parentsReady ??= this.#createParents());
       if (this.#options.mode === 'mirror') await this.#mirror(records);
       else for await (const record of records) await this.#begin(record);
     } finally {
@@ -142,7 +184,7 @@ class TreeWriter {
     }
   }
 
-  async #mirror(records: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
+  async #mirror(records: AsyncGenerator<AnnotatedRecord, void, undefined>): Promise<void> {
     let unseen: string | undefined;
     for await (const { path, left, right } of pair(records, this.#existing())) {
       // If the source node could not be read, its children are unknown, so nothing below it counts as extra.
@@ -167,20 +209,40 @@ class TreeWriter {
     }
   }
 
-  async #begin(given: PlannedRecord): Promise<void> {
-    const record = this.#options.ignoreAcl === true ? { ...given, acl: OPEN_ACL } : given;
+  async #finishReadyBranches(): Promise<void> {
+    for (let branch = this.#branches.takeReady(); branch; branch = this.#branches.takeReady())
+      await this.#pool.add(this.#branches.finish.bind(this.#branches, branch));
+  }
+
+  /** The source may itself be unfinished. Its temporary entries are not copied. */
+  #withTargetAcl(record: AnnotatedRecord): AnnotatedRecord {
+    if (this.#options.ignoreAcl === true) return { ...record, acl: OPEN_ACL };
+    return record.acl && isTemporaryAcl(record.acl) ? { ...record, acl: finalAclOf(record.acl) } : record;
+  }
+
+  async #begin(given: AnnotatedRecord): Promise<void> {
+    const record = this.#withTargetAcl(given);
     const path = absolutePath(this.#target, record.path);
     if (record.kind === 'ephemeral' && this.#options.ephemerals !== true) {
       this.#done.leftOut += 1;
+      // Its number is still evidence of its parent's counter.
+      if (this.#parentsReady) this.#branches.settle(this.#branches.enter(path, record), 'omitted');
       return;
     }
     // Parents are created only when there is something to write below them.
     this.#parentsReady ??= this.#createParents();
     await this.#parentsReady;
+    if (this.#branches.hasReady) await this.#finishReadyBranches();
+    if (record.isCounterOnly) {
+      this.#branches.settle(this.#branches.enter(path, record), 'unchanged');
+      return;
+    }
     const begun = this.#enter(path, record);
     if (!begun.step) {
       await this.#flush();
       await this.#pool.add(() => this.#writeEach([begun]));
+      // Otherwise the transactions with its children would overtake it, and fail.
+      if (record.work && !this.#wasThere) await this.#open.get(path);
       return;
     }
     this.#together.push(begun);
@@ -188,26 +250,29 @@ class TreeWriter {
     if (this.#together.length >= AT_ONCE || this.#bytesTogether >= BYTES_AT_ONCE) await this.#flush();
   }
 
-  #enter(path: string, record: PlannedRecord): Begun {
+  #enter(path: string, record: AnnotatedRecord): Begun {
     let [settle, fail]: [Begun['settle'], Begun['fail']] = [() => undefined, () => undefined];
     const isThere = new Promise<boolean>((resolve, reject) => ([settle, fail] = [resolve, reject]));
     // The pool reports a failure; this promise only passes it on to children that wait, and there may be none.
     isThere.catch(() => undefined);
     this.#open.set(path, isThere);
-    return { path, parent: parentPath(path), record, step: this.#stepFor(path, record), settle, fail };
+    const branch = this.#branches.enter(path, record);
+    return { path, parent: parentPath(path), record, branch, step: this.#stepFor(branch, record), settle, fail };
   }
 
   /**
    * Returns the step that creates the node in a transaction. Undefined if the node must be written individually,
    * because it may exist already or a transaction cannot create it.
    */
-  #stepFor(path: string, { data, acl, kind, planned }: PlannedRecord): TransactionStep | undefined {
+  #stepFor(branch: Branch, { data, acl, kind, planned, work }: AnnotatedRecord): TransactionStep | undefined {
+    const { path } = branch;
     const isPlain = kind === 'persistent' || kind === 'ephemeral';
     const { dryRun = false } = this.#options;
     if (planned || this.#hasParentFailed) return undefined;
     if (this.#wasThere || dryRun || !isPlain || !data || !acl || path === '/' || this.#isReserved(path))
       return undefined;
-    return { kind: 'create', path, data, acl };
+    const initialAcl = this.#access.knownInitialAcl(acl, work);
+    return initialAcl && { kind: 'create', path, data, acl: branch.noteAcl(initialAcl) };
   }
 
   /** Need not wait for the parents, because the server executes a session's requests in order. */
@@ -228,7 +293,7 @@ class TreeWriter {
     }
     for (const node of nodes) {
       this.#count(node.path, 'created');
-      this.#close(node, true);
+      this.#close(node, { outcome: 'created', isThere: true });
     }
   }
 
@@ -251,21 +316,24 @@ class TreeWriter {
     return error;
   }
 
-  #close({ path, settle }: Begun, isThere: boolean): void {
+  #close({ path, branch, settle }: Begun, { outcome, isThere }: Written): void {
+    this.#branches.settle(branch, outcome);
     settle(isThere);
     this.#open.delete(path);
   }
 
-  async #writeBelowParent({ parent, path, record }: Begun, mayBeOurs: boolean): Promise<boolean> {
+  async #writeBelowParent({ parent, path, record, branch }: Begun, mayBeOurs: boolean): Promise<Written> {
     const isParentThere = parent === null || ((await this.#open.get(parent)) ?? !this.#blocked.has(parent));
-    if (isParentThere) return this.#write(path, record, mayBeOurs);
+    if (isParentThere) return this.#write(branch, record, mayBeOurs);
     this.#failures.add(path, parentFailure(path));
     this.#blocked.add(path);
-    return false;
+    return { outcome: 'failed', isThere: false };
   }
 
-  /** Returns false if the node cannot be written, and records the failure. */
-  async #write(path: string, { data, acl, kind, ttlMs, planned }: PlannedRecord, mayBeOurs: boolean): Promise<boolean> {
+  /** Records the failure if the node cannot be written. */
+  async #write(branch: Branch, record: AnnotatedRecord, mayBeOurs: boolean): Promise<Written> {
+    const { path } = branch;
+    const { data, acl, kind, ttlMs, planned, work } = record;
     const { mode, dryRun = false, ignoreAcl = false, plan, signal } = this.#options;
     try {
       if (this.#isReserved(path)) throw reserved(path);
@@ -277,8 +345,10 @@ class TreeWriter {
         kind: kind === 'ephemeral' ? ('persistent' as const) : kind,
         ttlMs,
       };
-      const isExpected = this.#wasThere;
-      const action = await writeTreeNode(this.#session, path, wanted, {
+      // An existing node needs neither a probe nor an identity.
+      const isExpected = this.#wasThere || this.#access.knownInitialAcl(acl, work) === undefined;
+      const written = await writeTreeNode(this.#session, path, wanted, {
+        access: this.#branches.accessFor(branch, acl, work, 'within'),
         overwrite: mode !== 'create',
         dryRun,
         isExpected,
@@ -286,16 +356,18 @@ class TreeWriter {
         planned: plan?.checksRevisions ? planned : undefined,
         signal,
       });
+      // It loses its temporary ACL entries.
+      const action = written === 'unchanged' && branch.isResumed ? 'changed' : written;
       this.#wasThere = action !== 'created';
       this.#count(path, action);
-      return true;
+      return { outcome: action, isThere: true };
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;
       this.#failures.add(path, error);
       // The node exists, so the plan for its children can still be applied.
-      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return true;
+      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return { outcome: 'kept', isThere: true };
       this.#blocked.add(path);
-      return false;
+      return { outcome: data && acl && kind ? 'failed' : 'omitted', isThere: false };
     }
   }
 
@@ -310,11 +382,17 @@ class TreeWriter {
     const options = { overwrite: false, dryRun, planned: plan?.checksRevisions ? null : undefined, signal };
     for (const parent of plan?.parents ?? (await findMissingParents(this.#session, this.#target, parentAcl))) {
       const wanted = { data: Buffer.alloc(0), acl: parent.acl, kind: 'persistent', ttlMs: null } as const;
+      const branch = this.#branches.enter(parent.path, parent);
+      const hasGap = this.#counterScope !== 'none' && branch.nextSequence > 1;
+      const work: ParentWork = hasGap ? 'counter' : 'children';
+      const access = this.#branches.accessFor(branch, parent.acl, work, 'above');
       try {
-        const action = await writeTreeNode(this.#session, parent.path, wanted, options);
+        const action = await writeTreeNode(this.#session, parent.path, wanted, { ...options, access });
+        this.#branches.settle(branch, action);
         if (action === 'created') this.#createdParents.push(parent);
       } catch (error) {
         if (!concernsNodeOnly(error)) throw error;
+        this.#branches.settle(branch, 'failed');
         this.#failures.add(parent.path, error);
         this.#blocked.add(parentPath(this.#target) ?? '/');
         this.#hasParentFailed = true;

@@ -48,6 +48,8 @@ export type KazooTree = Readonly<Record<string, string>>;
 
 export interface KazooClient extends ForeignClient {
   tree(root: string): Promise<KazooTree>;
+  /** Returns the paths whose data is null, as opposed to empty. */
+  findNullData(paths: readonly string[]): Promise<string[]>;
 }
 
 /** Opens a session of kazoo; `auth` as in `ZKD_AUTH`. */
@@ -81,6 +83,7 @@ export async function openKazoo(connect: string, ...auth: readonly string[]): Pr
       return nodes.map(({ base64, ...node }) => ({ ...node, data: Buffer.from(base64, 'base64') }));
     },
     tree: (root) => ask('tree', root),
+    findNullData: (paths) => ask('nulls', paths),
     async end() {
       child.stdin.end();
       const { exitCode, stderr } = await child;

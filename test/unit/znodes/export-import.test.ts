@@ -253,18 +253,13 @@ describe('import', () => {
     expect([server.text('/one/mine'), server.text('/two/mine')]).toEqual([undefined, 'x']);
   });
 
-  test('gives every node the ACL it had, and lists what it may not write below', async () => {
+  test('gives every node the ACL it had, also a parent whose ACL forbids creating children', async () => {
     const { server } = await serverWith(['/app']);
     server.put('/app/locked', { data: 'l', acl: [{ scheme: 'world', id: 'anyone', permissions: ['read'] }] });
     server.putAll(['/app/locked/1', '/app/locked/1/2', '/app/z']);
     const session = await openFakeSession(server);
-    const failure = await failureOf(imported(session, await exported(session, '/app'), '/to'));
-    expect(failure).toMatchObject({ code: 'partial', details: { target: '/to', created: 3, failedCount: 2 } });
-    expect((failure.details['failed'] as { path: string }[]).map(({ path }) => path)).toEqual([
-      '/to/locked/1',
-      '/to/locked/1/2',
-    ]);
-    expect(below(server, '/to')).toEqual(['/to/locked', '/to/z']);
+    expect(await imported(session, await exported(session, '/app'), '/to')).toMatchObject({ created: 5 });
+    expect(await differences(readTree(session, '/app'), readTree(session, '/to'))).toEqual([]);
   });
 
   test('changes no kind of a node, and says so', async () => {

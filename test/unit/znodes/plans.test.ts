@@ -231,8 +231,14 @@ describe('a copy to another ensemble', () => {
   const ADMIN_ONLY = `digest:${digestId('a:b')}:cdrwa,world:anyone:r`;
   const credentials = [{ scheme: 'digest', credential: 'a:b' }] as const;
 
-  it.each([ADMIN_ONLY, 'world:anyone:r'])('opens and reports a parent whose ACL %s would stop it', async (acl) => {
-    await session.setAcl('/app', parseAcl(acl));
+  it('keeps the ACL of a parent that forbids creating children', async () => {
+    await session.setAcl('/app', parseAcl('world:anyone:r'));
+    expect(await copy('/app/a')).toMatchObject({ created: 1 });
+    expect((await target.getAcl('/app')).acl).toEqual(parseAcl('world:anyone:r'));
+  });
+
+  it('opens and reports a parent whose ACL it cannot read completely', async () => {
+    await session.setAcl('/app', parseAcl(ADMIN_ONLY));
     const opened: string[] = [];
     const result = await copy('/app/a', { onOpenParent: (path: string) => opened.push(path) });
     expect([result, opened]).toMatchObject([{ created: 1, parents: [{ path: '/app', acl: OPEN_ACL }] }, ['/app']]);
@@ -243,7 +249,7 @@ describe('a copy to another ensemble', () => {
     const options = { servers: [{ host: 'fake', port: 2181 }], auth: credentials };
     session = await openFakeSession(server, options);
     target = await openFakeSession(new FakeZooKeeper(), options);
-    expect(await copy('/app/a', { credentials })).toMatchObject({
+    expect(await copy('/app/a')).toMatchObject({
       created: 1,
       parents: [{ acl: parseAcl(ADMIN_ONLY) }],
     });

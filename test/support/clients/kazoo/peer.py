@@ -73,6 +73,10 @@ def tree(client, root):
     return nodes
 
 
+def nulls(client, paths):
+    return [path for path in paths if client.get(path)[0] is None]
+
+
 def main(connect, *auth):
     client = KazooClient(hosts=connect, auth_data=[tuple(each.split(":", 1)) for each in auth])
     client.start(timeout=30)
@@ -83,7 +87,7 @@ def main(connect, *auth):
         if not line:
             break
         what, argument = json.loads(line)
-        answer = {"create": create, "read": read, "tree": tree}[what](client, argument)
+        answer = {"create": create, "read": read, "tree": tree, "nulls": nulls}[what](client, argument)
     client.stop()
     client.close()
 

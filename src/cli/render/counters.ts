@@ -1,0 +1,47 @@
+/** Describes what has happened to the sequence counters of a written tree. */
+import type { CounterOutcome, CounterReport, LowCounter } from '../../znodes/index.js';
+
+const NAMED = 3;
+
+export function describeRaisedCounters(report: CounterReport, isDryRun: boolean): string[] {
+  if (report.raised === 0) return [];
+  const list = listCounters(report, 'raised', ({ found, expected }) => `from ${found} to ${expected}`);
+  return [`${isDryRun ? 'Would raise' : 'Raised'} the sequence counter of ${list}`];
+}
+
+/** Returns at most one warning for each cause, however many parents it concerns. */
+export function counterWarnings(report: CounterReport): string[] {
+  const reuse = (outcome: CounterOutcome): string => {
+    const list = listCounters(report, outcome, ({ found, expected }) => `(next number ${found}, was ${expected})`);
+    return `new sequential znodes will get numbers that were already used below ${list}`;
+  };
+  const warnings: string[] = [];
+  if (report.skipped > 0) warnings.push(`${reuse('skipped')}. To raise the counters, add --keep-counters`);
+  if (report.overLimit > 0) {
+    const gaps = withOutcome(report, 'overLimit').map(({ found, expected }) => expected - found);
+    const flags = `--keep-counters --counter-limit ${Math.max(...gaps)}`;
+    warnings.push(`${reuse('overLimit')}. More numbers are missing than the limit allows; to raise them, use ${flags}`);
+  }
+  const [failed] = withOutcome(report, 'failed');
+  if (failed) warnings.push(`${reuse('failed')}. ${failed.error}. When that is fixed, add --keep-counters`);
+  if (report.overtaken > 0) {
+    const list = listCounters(report, 'overtaken', ({ expected }) => `(numbers below ${expected})`);
+    warnings.push(
+      `another client has created children before the counter was raised, perhaps with used numbers: ${list}`,
+    );
+  }
+  return warnings;
+}
+
+function withOutcome({ parents }: CounterReport, outcome: CounterOutcome): LowCounter[] {
+  return parents.filter((parent) => parent.outcome === outcome);
+}
+
+/** Names the parents with the largest gaps, which are the most likely ones to have sequential children. */
+function listCounters(report: CounterReport, outcome: CounterOutcome, detail: (counter: LowCounter) => string): string {
+  const gap = ({ found, expected }: LowCounter): number => expected - found;
+  const largest = withOutcome(report, outcome).sort((one, other) => gap(other) - gap(one));
+  const named = largest.slice(0, NAMED).map((counter) => `"${counter.path}" ${detail(counter)}`);
+  const rest = report[outcome] - named.length;
+  return `${named.join(', ')}${rest > 0 ? `, and ${rest} more` : ''}`;
+}

@@ -1,0 +1,171 @@
+/**
+ * Compares and raises sequence counters. A parent counts the children that were ever created below it, and gives that
+ * number to its next sequential child. No client can set the counter, but it can create and delete a child many times.
+ */
+import { hasReason, mayBeDone } from '../../errors.js';
+import { WorkPool } from '../../runtime/async/work-pool.js';
+import {
+  joinPath,
+  nextSequenceOf,
+  stepSize,
+  type AclEntry,
+  type TransactionStep,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
+import { AT_ONCE, BYTES_AT_ONCE } from '../tree/batch-limits.js';
+import { concernsNodeOnly } from '../tree/failures.js';
+import { readStat } from '../tree/removal-guard.js';
+
+/** By how much the counter of one parent is raised at most, by default. */
+export const COUNTER_LIMIT = 1_000_000;
+
+/** Whose counters are raised: those of no parents, of the ones that the command creates, or of existing ones, too. */
+export type CounterScope = 'none' | 'created' | 'all';
+
+/**
+ * `overtaken`: it was raised, but another client created children while it was too low. `skipped`: it is outside the
+ * scope.
+ */
+export type CounterOutcome = 'raised' | 'overtaken' | 'skipped' | 'overLimit' | 'failed';
+
+/** A counter that was lower than in the source after the children had been written. */
+export interface LowCounter {
+  readonly path: string;
+  readonly found: number;
+  readonly expected: number;
+  readonly outcome: CounterOutcome;
+  /** Why it could not be raised. */
+  readonly error?: string;
+}
+
+/** The number of parents with each outcome, and the first of them. */
+export type CounterReport = Readonly<Record<CounterOutcome, number>> & { readonly parents: readonly LowCounter[] };
+
+/** A parent whose children have been written. */
+export interface WrittenParent {
+  readonly path: string;
+  readonly expected: number;
+  /** `resumed`: an interrupted run has created it. */
+  readonly origin: 'created' | 'resumed' | 'existing';
+  readonly createdChildren: number;
+}
+
+interface CounterOptions {
+  readonly scope: CounterScope;
+  readonly limit: number;
+  readonly dryRun: boolean;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Maximum number of listed parents for each outcome. */
+const LISTED = 1000;
+/** Maximum number of children that one transaction creates and deletes. */
+const MAX_PAIRS = 1000;
+/** Every server takes a request of this size. */
+const SMALL_REQUEST = 1024;
+/** Servers from 3.9.2 on send no events about a znode that may not be read, so recursive watchers are spared. */
+const UNREADABLE: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', permissions: ['delete'] }];
+/** Higher numbers are more likely to be Unix times. */
+const NUMBERED = /(?<!\d)0\d{9}$/;
+const LOST_REPLIES = 5;
+
+/** Returns the lowest counter that the parent of a znode with this name can have had; 0 if the name has no number. */
+export function numberAfter(path: string): number {
+  const number = NUMBERED.exec(path.slice(-11))?.[0];
+  return number === undefined ? 0 : Number(number) + 1;
+}
+
+export class Counters {
+  readonly #session: ZooKeeperSession;
+  readonly #options: CounterOptions;
+  /** Large transactions delay all other clients, so they are sent one at a time. */
+  readonly #largeTransactions = new WorkPool(1);
+  readonly #counts: Record<CounterOutcome, number> = { raised: 0, overtaken: 0, skipped: 0, overLimit: 0, failed: 0 };
+  readonly #listed: LowCounter[] = [];
+
+  constructor(session: ZooKeeperSession, options: CounterOptions) {
+    this.#session = session;
+    this.#options = options;
+  }
+
+  get report(): CounterReport {
+    return { ...this.#counts, parents: this.#listed.toSorted((one, other) => (one.path < other.path ? -1 : 1)) };
+  }
+
+  /** Raises the parent's counter if it is too low and the options allow that, and adds the outcome to the report. */
+  async finish(parent: WrittenParent): Promise<void> {
+    const { path, expected, origin, createdChildren } = parent;
+    const { scope, limit, dryRun } = this.#options;
+    const found = await this.#find(parent);
+    if (found === undefined) return;
+    const isInScope = scope === 'all' || (scope === 'created' && origin !== 'existing');
+    const wasUsed = origin === 'created' && found > createdChildren;
+    if (found >= expected && !wasUsed) return;
+    const counter = { path, found, expected };
+    if (expected - found > limit) return this.#add({ ...counter, outcome: 'overLimit' });
+    if (!isInScope && found < expected) return this.#add({ ...counter, outcome: 'skipped' });
+    try {
+      const isUndisturbed = dryRun || (await this.#raise(path, found, expected));
+      this.#add({ ...counter, outcome: isUndisturbed && !wasUsed ? 'raised' : 'overtaken' });
+    } catch (error) {
+      if (!concernsNodeOnly(error)) throw error;
+      this.#add({ ...counter, outcome: 'failed', error: error.message });
+    }
+  }
+
+  #add(counter: LowCounter): void {
+    this.#counts[counter.outcome] += 1;
+    if (this.#counts[counter.outcome] <= LISTED) this.#listed.push(counter);
+  }
+
+  /** Returns the counter, or what it would be after a dry run. Undefined if the parent is gone, or nothing is known. */
+  async #find({ path, origin, createdChildren }: WrittenParent): Promise<number | undefined> {
+    const { dryRun } = this.#options;
+    if (dryRun && origin === 'created') return createdChildren;
+    const stat = await readStat(this.#session, path);
+    if (stat === null) return undefined;
+    if (stat === 'denied') return origin === 'created' ? createdChildren : undefined;
+    return nextSequenceOf(stat) + (dryRun ? createdChildren : 0);
+  }
+
+  /** Returns false if another client may have created children meanwhile. */
+  async #raise(path: string, found: number, expected: number): Promise<boolean> {
+    const child = joinPath(path, `zkd-counter-${this.#session.id}`);
+    const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE };
+    const pair: readonly TransactionStep[] = [create, { kind: 'delete', path: child }];
+    const maxPairs = await this.#pairsAtOnce(pair, expected - found);
+    let isUndisturbed = true;
+    let lostReplies = 0;
+    for (let current = found; current < expected;) {
+      const count = Math.min(maxPairs, expected - current);
+      try {
+        await this.#transact(Array.from({ length: count }, () => pair).flat());
+      } catch (error) {
+        lostReplies += 1;
+        if (!mayBeDone(error) || !hasReason(error, 'connection-lost') || lostReplies > LOST_REPLIES) throw error;
+      }
+      const stat = await this.#session.exists(path);
+      if (stat === null) break;
+      isUndisturbed &&= nextSequenceOf(stat) <= current + count;
+      current = nextSequenceOf(stat);
+    }
+    return isUndisturbed;
+  }
+
+  #transact(steps: readonly TransactionStep[]): Promise<void> {
+    const send = (): Promise<void> => {
+      this.#options.signal?.throwIfAborted();
+      return this.#session.transact(steps);
+    };
+    return steps.length <= 2 * AT_ONCE ? send() : this.#largeTransactions.take(send);
+  }
+
+  /** Returns how many pairs fit into a request that the servers take. */
+  async #pairsAtOnce(pair: readonly TransactionStep[], missing: number): Promise<number> {
+    const pairBytes = pair.reduce((sum, step) => sum + stepSize(step, this.#session.chroot ?? ''), 0);
+    if (missing * pairBytes <= SMALL_REQUEST) return missing;
+    let bytes = BYTES_AT_ONCE;
+    while (bytes > SMALL_REQUEST && !(await this.#session.takes(bytes))) bytes /= 2;
+    return Math.max(1, Math.min(MAX_PAIRS, Math.floor(bytes / pairBytes)));
+  }
+}

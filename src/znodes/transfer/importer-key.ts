@@ -1,0 +1,57 @@
+/**
+ * The identity of a user who writes trees without credentials. It is a random digest credential in a private file:
+ * a later run needs it after a kill, and anything derived from the tree could be derived by others, too.
+ */
+import { randomBytes } from 'node:crypto';
+import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+
+/** The sessions that have got the key, or are getting it. */
+const authenticated = new WeakMap<ZooKeeperSession, Promise<void>>();
+
+export function importerKeyFile(): string {
+  const folder = process.env['XDG_STATE_HOME'] || join(process.env['HOME'] || homedir(), '.local', 'state');
+  return join(folder, 'zkd', 'importer-key');
+}
+
+/**
+ * Gives a session without credentials the identity of earlier runs, if there is one. Returns whether the session has
+ * that identity.
+ */
+export async function regainImporterIdentity(session: ZooKeeperSession): Promise<boolean> {
+  if (!authenticated.has(session) && !session.hasCredentials) {
+    const key = await readKey();
+    if (key !== undefined && !authenticated.has(session))
+      authenticated.set(session, session.authenticate('digest', `zkd-importer:${key}`));
+  }
+  await authenticated.get(session);
+  return authenticated.has(session);
+}
+
+/** Makes sure that the session has an identity. Returns false if it has no credentials, and no key can be stored. */
+export async function ensureIdentity(session: ZooKeeperSession): Promise<boolean> {
+  if (session.hasCredentials || (await regainImporterIdentity(session))) return true;
+  // This also fails if another process has stored its key first. That key is then used.
+  await storeKey().catch(() => undefined);
+  return regainImporterIdentity(session);
+}
+
+async function readKey(): Promise<string | undefined> {
+  const text = await readFile(importerKeyFile(), 'utf8').catch(() => '');
+  return /^[0-9a-f]{48}$/m.exec(text)?.[0];
+}
+
+/** Never replaces a key, and never leaves half of one. */
+async function storeKey(): Promise<void> {
+  const file = importerKeyFile();
+  const part = `${file}.${randomBytes(6).toString('hex')}.part`;
+  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+  try {
+    await writeFile(part, `${randomBytes(24).toString('hex')}\n`, { mode: 0o600, flag: 'wx', flush: true });
+    await link(part, file);
+  } finally {
+    await rm(part, { force: true });
+  }
+}

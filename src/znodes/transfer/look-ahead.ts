@@ -1,0 +1,110 @@
+/**
+ * Finds out what has to be done below a znode before it is created, by reading a limited number of records ahead. Pure,
+ * apart from reading its input.
+ */
+import { parentPath } from '../../zookeeper/index.js';
+import { isWithin } from '../tree/tree-path.js';
+import { numberAfter } from './counters.js';
+import { allowsEverybody } from './temporary-acl.js';
+import type { PlannedRecord } from './write-tree-options.js';
+
+/** `children`: children have to be created. `counter`: the sequence counter may have to be raised, too. */
+export type ParentWork = 'children' | 'counter';
+
+export interface AnnotatedRecord extends PlannedRecord {
+  /** Absent for a leaf, and for an ordinary parent below which everybody may create children. */
+  readonly work?: ParentWork;
+}
+
+interface LookAheadOptions {
+  readonly raisesCounters: boolean;
+  /** Whether ephemeral znodes are written. */
+  readonly ephemerals: boolean;
+}
+
+interface Entry {
+  readonly record: PlannedRecord;
+  children: number;
+  nextSequence: number;
+  /** Whether all records below it have been read. */
+  isComplete: boolean;
+}
+
+const MAX_RECORDS = 2000;
+const MAX_BYTES = 4 * 1024 * 1024;
+
+/** Yields the records in their order. If one cannot be read, those before it are still yielded. */
+export async function* lookAhead(
+  records: AsyncGenerator<PlannedRecord, void, undefined>,
+  options: LookAheadOptions,
+): AsyncGenerator<AnnotatedRecord, void, undefined> {
+  const window = new RecordWindow(options);
+  try {
+    for await (const record of records) {
+      window.add(record);
+      while (window.hasDecided) yield window.take();
+    }
+  } catch (error) {
+    while (!window.isEmpty) yield window.take();
+    throw error;
+  }
+  window.completeAll();
+  while (!window.isEmpty) yield window.take();
+}
+
+class RecordWindow {
+  readonly #options: LookAheadOptions;
+  readonly #entries: Entry[] = [];
+  /** The last record and those above it. */
+  readonly #branch: Entry[] = [];
+  #bytes = 0;
+
+  constructor(options: LookAheadOptions) {
+    this.#options = options;
+  }
+
+  get isEmpty(): boolean {
+    return this.#entries.length === 0;
+  }
+
+  /** Whether further records cannot change the work for the first one, or there is no room for them. */
+  get hasDecided(): boolean {
+    const [first] = this.#entries;
+    if (!first) return false;
+    if (first.isComplete || this.#entries.length > MAX_RECORDS) return true;
+    if (this.#bytes > MAX_BYTES && this.#entries.length > 1) return true;
+    return !this.#options.raisesCounters && (first.children > 0 || isOpenForChildren(first.record));
+  }
+
+  add(record: PlannedRecord): void {
+    let above = this.#branch.at(-1);
+    while (above && !isWithin(above.record.path, record.path)) {
+      above.isComplete = true;
+      this.#branch.pop();
+      above = this.#branch.at(-1);
+    }
+    if (above?.record.path === parentPath(record.path)) {
+      if (record.kind !== 'ephemeral' || this.#options.ephemerals) above.children += 1;
+      above.nextSequence = Math.max(above.nextSequence, numberAfter(record.path));
+    }
+    const entry = { record, children: 0, nextSequence: record.nextSequence ?? 0, isComplete: false };
+    this.#branch.push(entry);
+    this.#entries.push(entry);
+    this.#bytes += record.data?.length ?? 0;
+  }
+
+  completeAll(): void {
+    for (const entry of this.#branch) entry.isComplete = true;
+  }
+
+  take(): AnnotatedRecord {
+    const { record, children, nextSequence, isComplete } = this.#entries.shift() as Entry;
+    this.#bytes -= record.data?.length ?? 0;
+    const mayBeNew = !record.planned;
+    if (this.#options.raisesCounters && mayBeNew && nextSequence > children) return { ...record, work: 'counter' };
+    const isLeaf = isComplete && children === 0;
+    return isLeaf || isOpenForChildren(record) ? record : { ...record, work: 'children' };
+  }
+}
+
+const isOpenForChildren = ({ acl }: PlannedRecord): boolean => acl === null || allowsEverybody(acl, 'create');

@@ -1,0 +1,196 @@
+/**
+ * Tracks the znodes whose subtrees are being written, and finishes each after everything below it: first its sequence
+ * counter, then its final ACL. A znode is forgotten as soon as it is finished.
+ */
+import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { concernsNodeOnly, type Failures } from '../tree/failures.js';
+import { isWithin } from '../tree/tree-path.js';
+import { numberAfter, type Counters } from './counters.js';
+import type { ParentWork } from './look-ahead.js';
+import { readAcl, type ParentAccess } from './parent-access.js';
+import type { TreeRecord } from './record-format.js';
+import { finalAclOf, isTemporaryAcl, type Position } from './temporary-acl.js';
+import type { NodeAccess, NodeAction } from './write-tree-node.js';
+
+/** `failed`: a later run may be able to write the znode. `omitted`: it is not written, now or later. */
+export type BranchOutcome = NodeAction | 'failed' | 'omitted';
+
+/** A znode, and what is known about its children. */
+export class Branch {
+  outcome: BranchOutcome | undefined;
+  nextSequence: number;
+  /** Whether it may have a temporary ACL. */
+  isTemporary = false;
+  /** Whether it had a temporary ACL before this run. */
+  isResumed = false;
+  children = 0;
+  createdChildren = 0;
+  hasFailedChild = false;
+  /** It waits for its own write, for the end of its records, and for each branch below it. */
+  waitsFor = 2;
+  unlocked: Promise<boolean> | undefined;
+
+  constructor(
+    readonly path: string,
+    /** The nearest branch above it. A plan leaves out the znodes that need no change. */
+    readonly above: Branch | undefined,
+    readonly source: Partial<Pick<TreeRecord, 'kind' | 'nextSequence'>>,
+  ) {
+    this.nextSequence = source.nextSequence ?? 0;
+  }
+
+  get parent(): Branch | undefined {
+    return this.above?.path === parentPath(this.path) ? this.above : undefined;
+  }
+
+  /** Notes the ACL that it is about to get. */
+  noteAcl(acl: readonly AclEntry[]): readonly AclEntry[] {
+    this.isTemporary ||= isTemporaryAcl(acl);
+    return acl;
+  }
+
+  /** Whether its counter can be too low. It is never below the number of children. */
+  get mayHaveLowCounter(): boolean {
+    if (this.outcome === 'failed' || this.outcome === 'omitted') return false;
+    // Servers remove an empty container as soon as its counter is above 0, and the counter with it.
+    if (this.outcome === 'created' && this.source.kind === 'container' && this.children === 0) return false;
+    return this.nextSequence > this.children;
+  }
+}
+
+interface BranchTools {
+  readonly session: ZooKeeperSession;
+  readonly access: ParentAccess;
+  readonly counters: Counters;
+  readonly failures: Failures;
+  readonly dryRun: boolean;
+  /** Whether the ACLs of existing znodes must not be touched. */
+  readonly ignoreAcl: boolean;
+}
+
+export class OpenBranches {
+  readonly #tools: BranchTools;
+  readonly #open = new Set<Branch>();
+  /** The branch of the last record. */
+  #last: Branch | undefined;
+  /** Branches that wait only for {@link finish}. */
+  readonly #ready: Branch[] = [];
+  /** Finished branches that keep their temporary ACLs. */
+  readonly #leftTemporary: string[] = [];
+
+  constructor(tools: BranchTools) {
+    this.#tools = tools;
+  }
+
+  /** The znodes that may still have a temporary ACL. */
+  get unfinished(): string[] {
+    const open = [...this.#open].filter(({ isTemporary }) => isTemporary).map(({ path }) => path);
+    return this.#tools.dryRun ? [] : [...this.#leftTemporary, ...open].sort();
+  }
+
+  /** Call it in the order of a walk, and {@link settle} for each result. */
+  enter(path: string, source: Branch['source']): Branch {
+    while (this.#last && !isWithin(this.#last.path, path)) this.#leave(this.#last);
+    const nextSequence = numberAfter(path);
+    const parent = nextSequence > 0 ? parentPath(path) : null;
+    // The parent has no record, but the number shows what its counter must be.
+    if (parent !== null && this.#last?.path !== parent) this.settle(this.#push(parent, {}), 'kept');
+    if (parent !== null && this.#last) this.#last.nextSequence = Math.max(this.#last.nextSequence, nextSequence);
+    return this.#push(path, source);
+  }
+
+  /** Call it after the last record. */
+  leaveAll(): void {
+    while (this.#last) this.#leave(this.#last);
+  }
+
+  settle(branch: Branch, outcome: BranchOutcome): void {
+    branch.outcome = outcome;
+    const { parent } = branch;
+    if (parent) {
+      if (outcome === 'failed') parent.hasFailedChild = true;
+      else if (outcome !== 'omitted') parent.children += 1;
+      if (outcome === 'created') parent.createdChildren += 1;
+    }
+    this.#release(branch);
+  }
+
+  /** Returns what the write of a branch's znode needs. `acl` is its final one. */
+  accessFor(branch: Branch, acl: readonly AclEntry[], work: ParentWork | undefined, position: Position): NodeAccess {
+    return {
+      initialAcl: async () => branch.noteAcl(await this.#tools.access.initialAcl(branch.path, acl, work, position)),
+      onUnfinished: () => {
+        branch.isTemporary = true;
+        branch.isResumed = true;
+      },
+      unlockParent: () => this.#unlock(branch.parent),
+    };
+  }
+
+  /** Gives an existing parent a temporary ACL, unless it is to be kept as it is. Returns whether that has worked. */
+  async #unlock(parent: Branch | undefined): Promise<boolean> {
+    if (this.#tools.ignoreAcl) return false;
+    if (parent?.outcome !== 'unchanged' && parent?.outcome !== 'changed') return false;
+    parent.isTemporary = true;
+    parent.unlocked ??= this.#tools.access.unlock(parent.path);
+    return parent.unlocked;
+  }
+
+  /** Returns a branch for {@link finish}, if there is one. */
+  takeReady(): Branch | undefined {
+    return this.#ready.pop();
+  }
+
+  get hasReady(): boolean {
+    return this.#ready.length > 0;
+  }
+
+  async finish(branch: Branch): Promise<void> {
+    const { counters, failures, dryRun } = this.#tools;
+    const { path, outcome, isResumed, createdChildren } = branch;
+    try {
+      const origin = isResumed ? 'resumed' : outcome === 'created' ? 'created' : 'existing';
+      const expected = branch.nextSequence;
+      if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren });
+      if (branch.isTemporary && !dryRun) await this.#lock(branch);
+    } catch (error) {
+      if (!concernsNodeOnly(error)) throw error;
+      failures.add(path, error);
+      if (branch.isTemporary) this.#leftTemporary.push(path);
+    }
+    this.#forget(branch);
+  }
+
+  /** Keeps the temporary ACL if a later run needs it for the children that have failed. */
+  async #lock({ path, hasFailedChild }: Branch): Promise<void> {
+    const { session, access } = this.#tools;
+    const acl = hasFailedChild ? (await readAcl(session, path))?.acl : undefined;
+    const isNeeded = acl !== undefined && isTemporaryAcl(acl) && !(await access.allowsChildren(path, finalAclOf(acl)));
+    if (isNeeded) this.#leftTemporary.push(path);
+    else await access.lock(path);
+  }
+
+  #push(path: string, source: Branch['source']): Branch {
+    if (this.#last) this.#last.waitsFor += 1;
+    this.#last = new Branch(path, this.#last, source);
+    this.#open.add(this.#last);
+    return this.#last;
+  }
+
+  #leave(branch: Branch): void {
+    this.#last = branch.above;
+    this.#release(branch);
+  }
+
+  #release(branch: Branch): void {
+    branch.waitsFor -= 1;
+    if (branch.waitsFor > 0) return;
+    if (branch.isTemporary || branch.mayHaveLowCounter) this.#ready.push(branch);
+    else this.#forget(branch);
+  }
+
+  #forget(branch: Branch): void {
+    this.#open.delete(branch);
+    if (branch.above) this.#release(branch.above);
+  }
+}

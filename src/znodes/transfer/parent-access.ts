@@ -1,0 +1,139 @@
+/** Decides which parents get a temporary ACL while a tree is written, and gives them their final one. */
+import { randomBytes } from 'node:crypto';
+import { hasReason, ZkdError } from '../../errors.js';
+import {
+  formatAclEntry,
+  isWholeAcl,
+  joinPath,
+  OPEN_ACL,
+  parentPath,
+  type AclEntry,
+  type NodeAcl,
+  type TransactionStep,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
+import { isSessionOver } from '../tree/batch-limits.js';
+import { ensureIdentity, regainImporterIdentity } from './importer-key.js';
+import type { ParentWork } from './look-ahead.js';
+import {
+  allowsEverybody,
+  finalAclOf,
+  isTemporaryAcl,
+  needsWriterEntry,
+  temporaryAclOf,
+  type Position,
+} from './temporary-acl.js';
+import { noIdentity } from './write-tree-errors.js';
+
+type Acl = readonly AclEntry[];
+
+/** Maximum number of ACLs whose probes are remembered. */
+const REMEMBERED = 10_000;
+const ATTEMPTS = 3;
+
+export class ParentAccess {
+  readonly #session: ZooKeeperSession;
+  /** Whether the session may create children, by the text of the parent's ACL. */
+  readonly #probes = new Map<string, boolean>();
+
+  constructor(session: ZooKeeperSession) {
+    this.#session = session;
+  }
+
+  /** Returns the result of {@link initialAcl} if it is known without a request. */
+  knownInitialAcl(acl: Acl, work: ParentWork | undefined): Acl | undefined {
+    if (work === undefined) return acl;
+    const isSufficient = work === 'children' && this.#knownPermission(acl);
+    if (isSufficient === undefined) return undefined;
+    if (isSufficient) return acl;
+    return this.#session.hasCredentials || !needsWriterEntry(acl) ? temporaryAclOf(acl) : undefined;
+  }
+
+  /** Returns the ACL that a znode must have until the work below it is done. Its own parent must exist. */
+  async initialAcl(path: string, acl: Acl, work: ParentWork | undefined, position: Position): Promise<Acl> {
+    if (work === undefined) return acl;
+    if (work === 'children' && (await this.allowsChildren(path, acl))) return acl;
+    if (!needsWriterEntry(acl) || (await ensureIdentity(this.#session))) return temporaryAclOf(acl, position);
+    if (await this.allowsChildren(path, acl)) return acl;
+    throw noIdentity(path);
+  }
+
+  /** Whether the session is known to be able to create children if the znode has this ACL. */
+  async allowsChildren(path: string, acl: Acl): Promise<boolean> {
+    const result = this.#knownPermission(acl) ?? (await this.#probe(path, acl));
+    if (result === undefined) return false;
+    if (this.#probes.size >= REMEMBERED) this.#probes.clear();
+    this.#probes.set(textOf(acl), result);
+    return result;
+  }
+
+  /** Adds the temporary entries to an existing parent. Returns false if the session may not do that. */
+  async unlock(path: string): Promise<boolean> {
+    const found = await readAcl(this.#session, path);
+    if (!found || !isWholeAcl(found.acl) || isTemporaryAcl(found.acl)) return false;
+    if (!this.#session.hasCredentials && !allowsEverybody(found.acl, 'admin')) return false;
+    if (!(await ensureIdentity(this.#session))) return false;
+    try {
+      await this.#session.setAcl(path, temporaryAclOf(found.acl), { version: found.stat.aversion });
+      return true;
+    } catch (error) {
+      if (hasReason(error, 'no-auth', 'no-node', 'bad-version', 'invalid-acl')) return false;
+      throw error;
+    }
+  }
+
+  /** Removes the temporary entries, if the znode has any. Keeps what others have changed in the final ones. */
+  async lock(path: string): Promise<void> {
+    for (let attempt = 1; ; attempt += 1) {
+      // A znode that has temporary entries of this session can be read.
+      const found = await readAcl(this.#session, path);
+      if (!found || !isTemporaryAcl(found.acl)) return;
+      try {
+        await this.#session.setAcl(path, finalAclOf(found.acl), { version: found.stat.aversion });
+        return;
+      } catch (error) {
+        if (attempt === ATTEMPTS || !hasReason(error, 'bad-version', 'no-node', 'connection-lost')) throw error;
+      }
+    }
+  }
+
+  #knownPermission(acl: Acl): boolean | undefined {
+    return allowsEverybody(acl, 'create') || this.#probes.get(textOf(acl));
+  }
+
+  /**
+   * Only the servers know whom an entry matches, and who is a super user. This transaction asks them, and never changes
+   * anything: it creates a sibling with the ACL, and then the same child twice. Returns undefined if it fails otherwise.
+   */
+  async #probe(path: string, acl: Acl): Promise<boolean | undefined> {
+    const sibling = joinPath(parentPath(path) ?? '/', `zkd-probe-${randomBytes(8).toString('hex')}`);
+    const data = Buffer.alloc(0);
+    const child: TransactionStep = { kind: 'create', path: joinPath(sibling, 'child'), data, acl: OPEN_ACL };
+    try {
+      await this.#session.transact([{ kind: 'create', path: sibling, data, acl }, child, child]);
+    } catch (error) {
+      if (isSessionOver(error)) throw error;
+      const isAboutChild = error instanceof ZkdError && error.details['path'] === child.path;
+      if (isAboutChild && hasReason(error, 'node-exists', 'no-auth')) return hasReason(error, 'node-exists');
+    }
+    return undefined;
+  }
+}
+
+/**
+ * Reads an ACL, if necessary with the identity of an interrupted run. Returns undefined if the znode is missing or may
+ * not be read.
+ */
+export async function readAcl(session: ZooKeeperSession, path: string): Promise<NodeAcl | undefined> {
+  const read = (): Promise<NodeAcl | 'denied' | undefined> =>
+    session.getAcl(path).catch((error: unknown) => {
+      if (!hasReason(error, 'no-auth', 'no-node')) throw error;
+      return hasReason(error, 'no-auth') ? 'denied' : undefined;
+    });
+  const first = await read();
+  const isHidden = first === 'denied' || (first !== undefined && isTemporaryAcl(first.acl) && !isWholeAcl(first.acl));
+  const found = isHidden && (await regainImporterIdentity(session)) ? await read() : first;
+  return found === 'denied' ? undefined : found;
+}
+
+const textOf = (acl: Acl): string => acl.map(formatAclEntry).join();

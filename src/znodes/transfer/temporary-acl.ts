@@ -1,0 +1,42 @@
+/**
+ * The ACL of an unfinished parent: its final entries, then a marker, then the entries of the writer. So the znode itself
+ * tells a later run that it is unfinished, and which ACL it must get. Pure.
+ */
+import { OPEN_ACL, type AclEntry, type Permission } from '../../zookeeper/index.js';
+
+/** `above`: the znode is a missing parent of the tree's root. A run finishes no other znode above its tree. */
+export type Position = 'within' | 'above';
+
+const MARKER_USERS: Readonly<Record<Position, string>> = { within: 'zkd-unfinished', above: 'zkd-unfinished-parent' };
+/** The marker grants nothing, because no password is known to have this hash. */
+const NO_HASH = `${'A'.repeat(27)}=`;
+/** The servers replace it by the identities of the session. */
+const WRITER: AclEntry = { scheme: 'auth', id: '', permissions: OPEN_ACL[0]?.permissions ?? [] };
+
+/** Ignores the hash, which the servers hide from clients without the `admin` permission. */
+const isMarkerOf = ({ scheme, id }: AclEntry, position: Position): boolean =>
+  scheme === 'digest' && id.startsWith(`${MARKER_USERS[position]}:`);
+const isMarker = (entry: AclEntry): boolean => isMarkerOf(entry, 'within') || isMarkerOf(entry, 'above');
+
+export function isTemporaryAcl(acl: readonly AclEntry[], position?: Position): boolean {
+  return acl.some((entry) => (position ? isMarkerOf(entry, position) : isMarker(entry)));
+}
+
+export function finalAclOf(acl: readonly AclEntry[]): readonly AclEntry[] {
+  const index = acl.findIndex(isMarker);
+  return index < 1 ? acl : acl.slice(0, index);
+}
+
+export function temporaryAclOf(acl: readonly AclEntry[], position: Position = 'within'): readonly AclEntry[] {
+  const marker: AclEntry = { scheme: 'digest', id: `${MARKER_USERS[position]}:${NO_HASH}`, permissions: ['read'] };
+  return needsWriterEntry(acl) ? [...acl, marker, WRITER] : [...acl, marker];
+}
+
+/** Whether the writer needs an entry of its own to finish a parent with this ACL. */
+export function needsWriterEntry(acl: readonly AclEntry[]): boolean {
+  return !WRITER.permissions.every((permission) => allowsEverybody(acl, permission));
+}
+
+export function allowsEverybody(acl: readonly AclEntry[], permission: Permission): boolean {
+  return acl.some(({ scheme, permissions }) => scheme === 'world' && permissions.includes(permission));
+}
