@@ -12,7 +12,7 @@ import type { TreeRecord } from './record-format.js';
 import { finalAclOf, isTemporaryAcl, type Position } from './temporary-acl.js';
 import type { NodeAccess, NodeAction } from './write-tree-node.js';
 
-/** `failed`: a later run may be able to write the znode. `omitted`: it is not written, now or later. */
+/** `failed`: a later run may be able to create the znode. `omitted`: it is not written for another reason. */
 export type BranchOutcome = NodeAction | 'failed' | 'omitted';
 
 /** A znode, and what is known about its children. */
@@ -162,12 +162,14 @@ export class OpenBranches {
   }
 
   /** Keeps the temporary ACL if a later run needs it for the children that have failed. */
-  async #lock({ path, hasFailedChild }: Branch): Promise<void> {
+  async #lock({ path, hasFailedChild, above }: Branch): Promise<void> {
     const { session, access } = this.#tools;
     const acl = hasFailedChild ? (await readAcl(session, path))?.acl : undefined;
     const isNeeded = acl !== undefined && isTemporaryAcl(acl) && !(await access.allowsChildren(path, finalAclOf(acl)));
-    if (isNeeded) this.#leftTemporary.push(path);
-    else await access.lock(path);
+    if (!isNeeded) return access.lock(path);
+    this.#leftTemporary.push(path);
+    // That run has to get here, through the parents.
+    if (above) above.hasFailedChild = true;
   }
 
   #push(path: string, source: Branch['source']): Branch {

@@ -37,7 +37,10 @@ interface PlanOptions {
   readonly onProgress?: (nodes: number) => void;
 }
 
-interface PutBackOptions extends Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode' | 'onUnfinished' | 'counters' | 'counterLimit'> {
+interface PutBackOptions extends Pick<
+  WriteTreeOptions,
+  'dryRun' | 'signal' | 'onNode' | 'onUnfinished' | 'counters' | 'counterLimit'
+> {
   /** Also writes and removes the planned znodes if they have changed. Ephemeral ones stay in any case. */
   readonly ignoresRevisions?: boolean;
   /**
@@ -66,7 +69,8 @@ export async function planPutBack(
     nodes += 1;
     onProgress?.(nodes);
   }
-  const pastParent = (path: string): TreeRecord | undefined => past.parents.get(absolutePath(session.chroot ?? '/', path));
+  const pastParent = (path: string): TreeRecord | undefined =>
+    past.parents.get(absolutePath(session.chroot ?? '/', path));
   const pastAcl = (path: string): readonly AclEntry[] => pastParent(path)?.acl ?? OPEN_ACL;
   const parents = await findMissingParents(session, root, pastAcl, (path) => pastParent(path)?.nextSequence);
   const { different, records, extras } = plan;

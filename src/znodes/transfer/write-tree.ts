@@ -23,6 +23,7 @@ import { findMissingParents, type MissingParent } from './parents.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 import { parentFailure, reserved, unreadFailure } from './write-tree-errors.js';
 import { writeTreeNode, type NodeAction } from './write-tree-node.js';
+import { readStat } from '../tree/removal-guard.js';
 import { StalePlanError } from '../tree/revision.js';
 import { AT_ONCE, BYTES_AT_ONCE, isSessionOver } from '../tree/batch-limits.js';
 import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
@@ -367,7 +368,8 @@ class TreeWriter {
       // The node exists, so the plan for its children can still be applied.
       if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return { outcome: 'kept', isThere: true };
       this.#blocked.add(path);
-      return { outcome: data && acl && kind ? 'failed' : 'omitted', isThere: false };
+      const isMissing = data && acl && kind && (await readStat(this.#session, path)) === null;
+      return { outcome: isMissing ? 'failed' : 'omitted', isThere: false };
     }
   }
 

@@ -140,9 +140,7 @@ it('undoes a recursive delete with the two commands of the manual', async () => 
 
 it('warns of a copy that can take no sequential znodes', async () => {
   await session.delete('/app/jobs/n-0000000000');
-  expect((await type('zkd znode cp /app/jobs /copy')).said).toContain(
-    '"/copy" (next number 39, was 40)',
-  );
+  expect((await type('zkd znode cp /app/jobs /copy')).said).toContain('"/copy" (next number 39, was 40)');
   await expect(session.create('/copy/n-', X, { mode: 'persistent-sequential' })).rejects.toThrow('exists');
 });
 
