@@ -1,0 +1,129 @@
+/** A leader lacks a write while an application is busy. The short form is test/unit/cluster/actions/disputed-data. */
+import { afterEach, expect, it } from 'vitest';
+import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
+import { damage, DAMAGE, expectCure } from '../support/damage.js';
+import {
+  docker,
+  expectFailure,
+  IMAGE,
+  keep,
+  look,
+  readFrom,
+  run,
+  succeed,
+  up,
+  useEnsembles,
+  WITHOUT_SYNC,
+  type Cluster,
+} from '../support/story.js';
+import { useFolder } from '../support/worlds/backup-world.js';
+import { zkd } from '../support/zkd.js';
+
+const ensembles = useEnsembles();
+const fileOf = useFolder();
+let stopWriter = async (): Promise<void> => undefined;
+afterEach(async () => {
+  await stopWriter();
+  await ensembles.removeAll();
+});
+
+const REFUSED = { exitCode: 12, code: 'refused', says: ['could copy wrong data'] };
+const container = ({ name }: Cluster, id: number): string => `zkd-${name}-${id}`;
+
+/** Member 3 lacks `/precious`, and leads. Of the other members, only `followers` run. */
+async function divergeLeader(...followers: number[]): Promise<Cluster> {
+  const settings = ['--tick-time', '500ms', '--set', 'snapCount=200', '--set', 'autopurge.snapRetainCount=100'];
+  const { cluster } = await up(
+    ensembles.name(),
+    '--image',
+    IMAGE,
+    '--client-port',
+    'auto',
+    ...settings,
+    ...WITHOUT_SYNC,
+  );
+  await keep(cluster, '/precious', 'kept');
+  await succeed(['cluster', 'restart', cluster.name, '--member', '3']);
+  await keep(cluster, '/busy', '');
+  await succeed(['cluster', 'stop', cluster.name]);
+  await damage(DAMAGE.gap, container(cluster, 3));
+  for (const id of followers) {
+    await docker('start', container(cluster, id));
+    const mode = async () => (await look(cluster.name)).cluster.members.find((member) => member.id === id)?.mode;
+    await expect.poll(mode, { timeout: 60_000 }).toBe('follower');
+  }
+  expect((await look(cluster.name)).cluster.leader).toBe(3);
+  return cluster;
+}
+
+/** Writes so fast that a member that is down for a moment gets a snapshot. Resolves after the first 1,000 writes. */
+async function startWriter({ connect }: Cluster): Promise<void> {
+  const session = await openSession({ servers: parseConnectString(connect).servers, sessionTimeoutMs: 10_000 });
+  const burst = () => Promise.allSettled(Array.from({ length: 100 }, () => session.set('/busy', Buffer.from('x'))));
+  for (let count = 0; count < 10; count += 1) await burst();
+  let isWriting = true;
+  const writing = (async () => {
+    while (isWriting) await Promise.all([burst(), new Promise((resolve) => setTimeout(resolve, 100))]);
+  })();
+  stopWriter = async () => {
+    isWriting = false;
+    await writing;
+    await session.close();
+  };
+}
+
+async function holders({ members }: Cluster): Promise<number[]> {
+  const values = await Promise.all(members.map((member) => readFrom(member, '/precious').catch(() => undefined)));
+  return members.filter((_, index) => values[index] === 'kept').map(({ id }) => id);
+}
+
+async function keepDataOf(cluster: Cluster, id: number): Promise<void> {
+  const { suggestions } = await look(cluster.name);
+  const commandAfter = (text: string): string[] =>
+    suggestions
+      .find((line) => line.startsWith(text))
+      ?.split(': zkd ')[1]
+      ?.split(' ') ?? [];
+  expect((await zkd(commandAfter('To compare'))).stdout).toContain('/precious');
+  await succeed(commandAfter(`To keep the data of member ${id}`));
+  expect(await holders(cluster)).toEqual([1, 2, 3]);
+  expect((await look(cluster.name)).causes).toEqual([]);
+}
+
+it('two good followers are not restarted, give a backup that restores, and rebuild the leader', async () => {
+  const cluster = await divergeLeader(1, 2);
+  const { name } = cluster;
+  await startWriter(cluster);
+  await expectFailure(['cluster', 'restart', name], REFUSED);
+  await expectFailure(['cluster', 'up', name, '--heap', '300m'], REFUSED);
+  await expectFailure(['cluster', 'up', name, '--size', '5'], REFUSED);
+
+  const file = fileOf('disputed.tar.gz');
+  await succeed(['cluster', 'backup', file, '--cluster', name]);
+  const copy = ensembles.name();
+  await succeed(['cluster', 'restore', file, copy, '--size', '1']);
+  expect(await holders((await look(copy)).cluster)).toEqual([1]);
+
+  await expectCure(name, /^its data differs from that of the majority/, `zkd cluster up ${name} --rebuild 3`);
+  expect(await holders(cluster)).toEqual([1, 2, 3]);
+  for (let round = 0; round < 2; round += 1)
+    await succeed(['cluster', 'backup', fileOf(`${round}.tar.gz`), '--cluster', name]);
+});
+
+it('a stopped member is not started while one member stands against one', async () => {
+  const cluster = await divergeLeader(1);
+  await startWriter(cluster);
+  for (const verb of ['up', 'start', 'restart']) await expectFailure(['cluster', verb, cluster.name], REFUSED);
+  await keepDataOf(cluster, 1);
+});
+
+it('a fresh copy of the leader does not outvote the last good member', async () => {
+  const cluster = await divergeLeader(1);
+  await startWriter(cluster);
+  await docker('start', container(cluster, 2));
+  const causes = async () => (await look(cluster.name)).causes.map(({ cause }) => cause).join();
+  await expect.poll(causes, { timeout: 60_000 }).toContain('member 2 has a fresh copy');
+  expect((await run(['cluster', 'up', cluster.name, '--rebuild', '1'])).exitCode).toBe(12);
+  expect(await holders(cluster)).toEqual([1]);
+  await keepDataOf(cluster, 1);
+});
