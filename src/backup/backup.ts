@@ -128,7 +128,10 @@ async function copyMember(
       const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
       observer.caution(advice`the logs have ${why}, with which a member may not start again: ${fix}`);
     }
-    const loaded = await checkServer?.load(copy.zxid, observer);
+    const loaded = await checkServer?.load(
+      { zxid: copy.zxid, hasDisputedDigests: member.hasDisputedDigests },
+      observer,
+    );
     if (loaded?.doubt) throw unloadable(loaded.doubt);
     const content = formatManifest({
       createdAt,

@@ -45,6 +45,12 @@ export interface CheckServerSpec {
   readonly signal: AbortSignal;
 }
 
+export interface ExpectedData {
+  readonly zxid: bigint;
+  /** A digest that differs from those in the logs is then no sign of damage. */
+  readonly hasDisputedDigests: boolean | undefined;
+}
+
 export interface LoadedData {
   readonly znodes: number;
   /** Set if the tree is not the one that the files describe. */
@@ -99,7 +105,7 @@ export class CheckServer {
   }
 
   /** Starts the server after the end of the data. Rejects with `failure` if it cannot load all of it. */
-  async load(zxid: bigint, observer: StepObserver): Promise<LoadedData> {
+  async load({ zxid, hasDisputedDigests }: ExpectedData, observer: StepObserver): Promise<LoadedData> {
     const step = 'load the data in a temporary server';
     observer.start(step);
     this.#archive.end();
@@ -117,9 +123,12 @@ export class CheckServer {
     const log = await this.#log();
     const reached = parseServerStatus(answer ?? '').zxid ?? 0n;
     if (reached < zxid) throw unloadable(`it stops at ${formatHex(reached)} of ${formatHex(zxid)}`);
+    const hasMismatch = Number(mismatches) > 0;
+    if (hasMismatch && hasDisputedDigests)
+      observer.caution('the digests in the logs cannot verify the tree, because a leader with other data wrote them');
     const doubt = log.some((line) => line.includes('is not covering the snapshot digest'))
       ? 'transactions are missing at its end'
-      : Number(mismatches) > 0
+      : hasMismatch && !hasDisputedDigests
         ? 'the tree has another digest than the logs say'
         : undefined;
     const znodes = Number(/^Node count: (\d+)/m.exec(answer ?? '')?.[1] ?? 0);

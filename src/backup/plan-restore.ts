@@ -119,7 +119,8 @@ async function planWithNewest(
       };
   // The members of a new ensemble are as good a test of a backup, and a failure costs nothing there.
   const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || !target.exists);
-  const loaded = isTrusted ? {} : await tryInServer(data, { ...request, image, settings }, context);
+  const { hasDisputedDigests } = described;
+  const loaded = isTrusted ? {} : await tryInServer(data, { ...request, image, settings, hasDisputedDigests }, context);
   return { data, backup: { ...described, ...loaded }, state, given, members };
 }
 
@@ -172,6 +173,7 @@ interface Trial extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss' | 'dryRun
   readonly name: string;
   readonly image: string | undefined;
   readonly settings: Settings;
+  readonly hasDisputedDigests: boolean | undefined;
 }
 
 async function tryInServer(
@@ -180,6 +182,7 @@ async function tryInServer(
   context: BackupContext,
 ): Promise<Partial<Pick<BackupManifest, 'znodes' | 'digest'>>> {
   const { engine, observer, signal } = context;
+  const { hasDisputedDigests } = trial;
   const pull = trial.dryRun ? 'never' : trial.pull;
   const image = await temporaryImage(engine, { ...trial, pull }, context).catch((error: unknown) => {
     if (!isPullSkipped(error, trial)) throw error;
@@ -192,7 +195,7 @@ async function tryInServer(
   try {
     const copy = new DataCopy(data);
     for await (const bytes of copy.parts()) await server.write(bytes);
-    const { znodes, digest, doubt } = await server.load(copy.zxid, observer);
+    const { znodes, digest, doubt } = await server.load({ zxid: copy.zxid, hasDisputedDigests }, observer);
     if (doubt && !trial.acceptDataLoss) throw incompleteData(doubt);
     if (doubt) observer.caution(`the data is incomplete: ${doubt}`);
     return { znodes, digest };

@@ -28,6 +28,8 @@ export interface BackupManifest {
   readonly settings: Settings;
   /** The lowest client port of the ensemble. Unknown in backups of earlier versions and for data of other servers. */
   readonly firstPort?: number | undefined;
+  /** Set if the logs may have the digests of a leader with other data, so that these cannot verify the tree. */
+  readonly hasDisputedDigests?: true | undefined;
   /** The last change in the backup. */
   readonly zxid: string;
   readonly lastChangeAt: string | null;

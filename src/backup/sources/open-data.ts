@@ -18,7 +18,10 @@ export type DataOrigin =
   | { readonly places: readonly NamedPlace[] }
   | { readonly cluster: string };
 
-export type EnsembleFacts = Pick<BackupManifest, 'cluster' | 'zookeeper' | 'settings' | 'firstPort'>;
+export type EnsembleFacts = Pick<
+  BackupManifest,
+  'cluster' | 'zookeeper' | 'settings' | 'firstPort' | 'hasDisputedDigests'
+>;
 
 export interface OpenData {
   readonly source: DataSource;
@@ -40,7 +43,8 @@ export async function openData(from: DataOrigin, needed: readonly Folder[], cont
   return { source: backupSource(from.file, backup), ensemble: backup, backup };
 }
 
-export const factsOf = ({ record, version }: BackupMember): EnsembleFacts => ({
+export const factsOf = ({ record, version, hasDisputedDigests }: BackupMember): EnsembleFacts => ({
+  ...(hasDisputedDigests && { hasDisputedDigests }),
   cluster: record.cluster,
   zookeeper: version,
   settings: record.settings,

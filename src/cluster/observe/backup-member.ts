@@ -19,6 +19,8 @@ export interface BackupMember {
   readonly version: string | null;
   /** Its last transaction. All that was acknowledged before the search is at or before it. */
   readonly zxid: bigint;
+  /** It has the majority's data, but has logged transactions with the digests of a leader that had other data. */
+  readonly hasDisputedDigests: boolean;
 }
 
 export interface BackupMemberOptions {
@@ -51,12 +53,12 @@ export async function findBackupMembers(
   const fit = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
   const [first, ...others] = members
     .filter((member) => fit.includes(member.id) && isWithinReach(member))
-    .sort((a, b) => Number(a.id === leader) - Number(b.id === leader))
-    .flatMap(({ id, observed: there, health: { status } }) =>
-      there && status?.zxid != null
-        ? [{ id, containerId: there.container.id, record, version: status.version, zxid: status.zxid }]
-        : [],
-    );
+    .flatMap(({ id, observed: there, health: { status, mismatches } }): BackupMember[] => {
+      if (!there || status?.zxid == null) return [];
+      const { version, zxid } = status;
+      return [{ id, containerId: there.container.id, record, version, zxid, hasDisputedDigests: Boolean(mismatches) }];
+    })
+    .sort((a, b) => Number(a.id === leader) - Number(b.id === leader));
   if (!first) throw noneIsFit(name, inSync.length > 0, causes);
   return [first, ...others];
 }
