@@ -1,5 +1,6 @@
 /** Creates an ensemble from a backup, or replaces the data of one. */
 import { createHash } from 'node:crypto';
+import { join } from 'node:path';
 import {
   AS_STORED,
   bringUp,
@@ -22,7 +23,8 @@ import { epochAfter, restoreLog } from './formats/restore-log.js';
 import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
 import { isPullSkipped, planRestore, refuseOlder, upRequest, type RestorePlan } from './plan-restore.js';
 import type { RestoreRequest, RestoreResult } from './restore-request.js';
-import { checkSavePresent, savePresent, type SaveOptions } from './save-present.js';
+import { checkSavePresent, savePresent, saveSource, type SaveOptions } from './save-present.js';
+import { removeUnusedSource } from './save-source.js';
 import type { DataSource } from './sources/data-source.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
 import { executeChange, type ChangePlan } from '../runtime/change.js';
@@ -56,6 +58,8 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const plan = await planRestore(named, opened, target, reading);
     const { dryRun, yes } = request;
     const { backup } = plan;
+    const sourceFile = isOwn ? (earlier?.source ?? join(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
+    if (sourceFile !== undefined && !dryRun) later(() => removeUnusedSource(engine, name, sourceFile));
     if (earlier?.isFilled) {
       const result = await bringUp({ ...AS_STORED, ...upRequest(named, plan), given: {}, dryRun }, context);
       return { ...result, backup, saved: earlier.saved ?? null };
@@ -69,7 +73,7 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
           await checkSavePresent(name, saveOptions(named, target), context);
         return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
       },
-      apply: () => write(named, { ...plan, id, isOwn, source: opened.source }, target, context),
+      apply: () => write(named, { ...plan, id, sourceFile, source: opened.source }, target, context),
     };
     return executeChange(change, { dryRun, yes, confirm: context.confirm });
   });
@@ -96,11 +100,25 @@ const idOf = (data: object, before: LogPoint | undefined): string =>
 
 const isOwnData = (from: DataOrigin, name: string): boolean => 'cluster' in from && from.cluster === name;
 
-/** A duration means another moment now, and the ensemble's own files are in the backup that was made before. */
-const asBegun = ({ before, saved }: RestoreMark, isOwn: boolean): Partial<Pick<RestoreRequest, 'from' | 'before'>> => ({
-  ...(before !== undefined && { before: parseLogPoint(before) }),
-  ...(isOwn && saved && { from: { file: saved } }),
-});
+/** Returns the data that the first run has chosen: a duration means another time now, and own files may be gone. */
+function asBegun(
+  { before, saved, source }: RestoreMark,
+  isOwn: boolean,
+): Partial<Pick<RestoreRequest, 'from' | 'before'>> {
+  if (source !== undefined) return { from: { file: source }, before: undefined };
+  return {
+    ...(before !== undefined && { before: parseLogPoint(before) }),
+    // An earlier version of zkd has written no source.
+    ...(isOwn && saved && { from: { file: saved } }),
+  };
+}
+
+interface WritePlan extends RestorePlan {
+  readonly id: string;
+  readonly source: DataSource;
+  /** Set if the data comes from the ensemble itself. */
+  readonly sourceFile: string | undefined;
+}
 
 const saveOptions = ({ folder, acceptDataLoss }: Named, { earlier }: RestoreTarget): SaveOptions => ({
   folder,
@@ -124,20 +142,23 @@ function describe({ name, folder }: Named, plan: RestorePlan, { exists }: Restor
 
 async function write(
   request: Named,
-  plan: RestorePlan & { readonly id: string; readonly isOwn: boolean; readonly source: DataSource },
+  plan: WritePlan,
   target: RestoreTarget,
   context: BackupContext,
 ): Promise<RestoreResult> {
   const { exists, earlier, kept } = target;
   const { name } = request;
   const { engine, observer } = context;
-  const { backup, data, state, id, isOwn, source } = plan;
+  const { backup, data, state, id, source, sourceFile } = plan;
   const up = upRequest(request, plan);
   await refuseOlder(engine, await prepareRestoreTarget(up, target, context), backup);
   await restartAfterKill(request, context);
-  // This backup is all that a repeated command has of the ensemble's own files.
-  const since = isOwn ? zxidIn([...data.files.data.keys()].join()) : undefined;
+  // With the logs since then, the user can still choose a later point in time.
+  const since = sourceFile === undefined ? undefined : zxidIn([...data.files.data.keys()].join());
   const saving = { ...saveOptions(request, target), since };
+  const hasSource =
+    sourceFile !== undefined &&
+    (sourceFile === earlier?.source || (await saveSource({ name, file: sourceFile }, plan, saving, context)));
   const present = exists ? await savePresent(name, saving, context) : null;
   const saved = present?.file ?? earlier?.saved ?? null;
   const known = [state.zxid, source.wholeUntil?.zxid ?? 0n, ...[...source.files.datalog.keys()].map(zxidIn)];
@@ -161,7 +182,8 @@ async function write(
     observer.end(step, 'done');
   };
   const before = request.before && formatPoint(request.before);
-  const replacement = { backup: id, epoch, saved, kept, before, write: fill, finalCopy: present?.finalCopy };
+  const mark = { backup: id, epoch, saved, kept, before, source: hasSource ? sourceFile : undefined };
+  const replacement = { ...mark, write: fill, finalCopy: present?.finalCopy };
   const result = await restoreEnsemble(up, target, replacement, context);
   return { ...result, backup, saved };
 }

@@ -5,6 +5,8 @@ import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
 import { backUp, backUpMember, type BackupContext, type BackupRequest, type BackupWriter } from './backup.js';
 import { archivePath, snapshotsIn } from './formats/data-files.js';
 import type { BackupManifest } from './formats/manifest.js';
+import type { RestorePlan } from './plan-restore.js';
+import { writeSource } from './save-source.js';
 import { ContainerShell } from './sources/container-shell.js';
 import { memberSource } from './sources/shell-place.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
@@ -77,6 +79,22 @@ function hasNewSnapshot(
     const [newest = ''] = snapshotsIn([...data.keys()]);
     return !files.some(({ path, sizeBytes }) => path === archivePath('data', newest) && sizeBytes === data.get(newest));
   });
+}
+
+/** Writes the data that is restored into a file. Returns false if that is impossible, and the loss is accepted. */
+export async function saveSource(
+  target: { readonly name: string; readonly file: string },
+  plan: RestorePlan,
+  options: SaveOptions,
+  context: BackupContext,
+): Promise<boolean> {
+  try {
+    await writeSource(target.file, plan);
+    return true;
+  } catch (error) {
+    refuseUnlessAccepted(error, { ...options, ...target }, context);
+    return false;
+  }
 }
 
 /** Rejects like {@link savePresent} if no member can be copied or the folder is not writable, but writes nothing. */

@@ -111,7 +111,7 @@ async function chooseQuorum(
   { engine, ask, observer, signal }: UpContext,
 ): Promise<number[]> {
   const { members } = await viewAfterElection(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
-  const { leader, verdicts } = judge(members, { level: 'in-sync' });
+  const { leader, verdicts } = judge(members);
   // During a change of size, the leader's list differs from the record.
   const listed = members.find(({ id }) => id === leader)?.health.servers;
   const voters = listed?.size
@@ -121,7 +121,9 @@ async function chooseQuorum(
   const needed = quorumOf(voters.length);
   if (!inSync.includes(source) || inSync.length < needed)
     throw unavailable(observed.name, `Member ${source} is no longer in sync with a quorum`);
-  const ranked = new Set([source, ...inSync.filter((id) => id === leader), ...inSync]);
+  // A member with other data stops first, so that it is not elected if the members have to start again.
+  const good = inSync.filter((id) => verdicts.some((verdict) => verdict.id === id && verdict.sameData !== false));
+  const ranked = new Set([source, ...good.filter((id) => id === leader), ...good, ...inSync]);
   return [...ranked].slice(0, needed);
 }
 

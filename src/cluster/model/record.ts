@@ -155,6 +155,8 @@ export interface RestoreMark {
   readonly epoch: number;
   /** The backup of the data that is replaced. The command that finishes the work cannot make it again. */
   readonly saved?: string | null;
+  /** A backup of the data that is restored, if that came from the ensemble itself. */
+  readonly source?: string | undefined;
   /** The zxid or time before which the data is cut. */
   readonly before?: string | undefined;
   /** See `RestoreTarget.kept`. */

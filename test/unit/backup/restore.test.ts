@@ -326,6 +326,7 @@ it('a dry run loads the data, and changes nothing', async () => {
 it('an ensemble goes back to a moment of its own files, also if these are gone after a first try', async () => {
   const world = await createBackupWorld();
   for (const id of [1, 2, 3]) world.put(`zkd-zk-${id}`, '/data/version-2/snapshot.100000006', snapshotOf('newer'));
+  world.zooKeeper.commit('zk', 6);
   const request = (now: number) => ({
     file,
     from: { cluster: 'zk' },
@@ -334,7 +335,11 @@ it('an ensemble goes back to a moment of its own files, also if these are gone a
   });
   failAtDataVolume(world);
   expect((await failureOf(world.restore(request(4000)))).message).toContain('is not finished');
+  const listSources = async (): Promise<string[]> =>
+    (await readdir(inFolder(''))).filter((name) => name.includes('-restoring-'));
+  expect(await listSources()).toHaveLength(1);
   expect((await world.restore(request(7000))).backup.zxid).toBe('0x100000002');
+  expect(await listSources()).toEqual([]);
   expect(await dataOf(world, 'zk')).toEqual(Array(3).fill(RESTORED));
 });
 

@@ -1,0 +1,29 @@
+/**
+ * Keeps the data with which an ensemble goes back to its own past, until the restore is finished. It may come from
+ * several members, so a repeated command could not find it in the backup of one.
+ */
+import { rm } from 'node:fs/promises';
+import { findRestoreTarget } from '../cluster/index.js';
+import type { Engine } from '../engine/index.js';
+import { gzip } from '../runtime/streams/compress.js';
+import { DataCopy, endArchive } from './archive.js';
+import { writeBackupFile } from './backup-file.js';
+import { formatManifest, MANIFEST } from './formats/manifest.js';
+import type { RestorePlan } from './plan-restore.js';
+
+/** Writes the planned data as a backup. */
+export async function writeSource(file: string, { data, backup }: RestorePlan): Promise<void> {
+  const { version: _, ...facts } = backup;
+  const copy = new DataCopy(data);
+  async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
+    yield* copy.parts();
+    yield* endArchive({ name: MANIFEST, content: formatManifest({ ...facts, files: copy.files }) });
+  }
+  await writeBackupFile(file, gzip(archive()));
+}
+
+/** Removes the file, unless an unfinished restore needs it or the engine does not tell. */
+export async function removeUnusedSource(engine: Engine, name: string, file: string): Promise<void> {
+  const target = await findRestoreTarget(engine, name).catch(() => undefined);
+  if (target && target.earlier?.source !== file) await rm(file, { force: true });
+}
