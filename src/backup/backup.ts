@@ -1,5 +1,5 @@
 /** Backs up an ensemble: copies the files of one of its members, and has a temporary server load them. */
-import { findBackupMembers, type BackupMember } from '../cluster/index.js';
+import { findBackupMembers, withCompleteFiles, type BackupMember } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
@@ -58,7 +58,8 @@ export async function backUpMember(
   context: BackupContext,
 ): Promise<{ readonly manifest: BackupManifest; readonly member: BackupMember }> {
   const createdAt = new Date().toISOString();
-  const members = request.members ?? (await findBackupMembers(context.engine, request.name, context));
+  const found = request.members ?? (await findBackupMembers(context.engine, request.name, context));
+  const members = await withCompleteFiles(found, context);
   const [first, ...others] =
     request.since === undefined
       ? members

@@ -1,6 +1,8 @@
 /** Manages ZooKeeper ensembles on a container engine. Commands and other modules import only from here. */
 export type { Cluster, Member } from './observe/describe.js';
 export { findBackupMembers, type BackupMember } from './observe/backup-member.js';
+export { withCompleteFiles } from './actions/complete-members.js';
+export { hasFileProblem } from './observe/progress-problems.js';
 export { removeContainers, takeDown, type RemovalResult } from './actions/down.js';
 export {
   ENVIRONMENT_FORMATS,

@@ -117,6 +117,8 @@ export interface InsideCalls {
    * Returns undefined if it does not exist.
    */
   findFile(id: string, path: string): Promise<FileSummary | undefined>;
+  /** Returns when a file or directory was last changed, in Unix milliseconds; undefined if it does not exist. */
+  findChangeTime(id: string, path: string): Promise<number | undefined>;
   /** Reads a regular file of a container, running or not; undefined if it does not exist. */
   readFile(id: string, path: string): Promise<Buffer | undefined>;
   /** Like `readFile`, with the file's mode and owner. */

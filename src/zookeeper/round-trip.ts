@@ -22,6 +22,8 @@ export interface RoundTripOptions {
    * to ask its leader before it can answer that the session has ended.
    */
   readonly after?: SessionKey | undefined;
+  /** How many empty transactions are sent; one by default. */
+  readonly writes?: number;
 }
 
 const SESSION_TIMEOUT_MS = 10_000;
@@ -30,7 +32,8 @@ const NOT_AUTHENTICATED = -124;
 const CLOSE = 2;
 
 /** Rejects only if the signal aborts. */
-export function roundTrip(address: Address, { timeoutMs, signal, after }: RoundTripOptions): Promise<RoundTrip> {
+export function roundTrip(address: Address, options: RoundTripOptions): Promise<RoundTrip> {
+  const { timeoutMs, signal, after, writes = 1 } = options;
   return new Promise((resolve, reject) => {
     const cutter = new PacketCutter();
     let session: SessionKey | undefined;
@@ -45,7 +48,8 @@ export function roundTrip(address: Address, { timeoutMs, signal, after }: RoundT
       else if (!session) {
         session = readGrant(packet);
         // Opening a session is a write of the quorum, unless sessions are local. A transaction always is one.
-        socket.write(Buffer.concat([transactionPacket(1, [{ kind: 'check', path: '/' }]), closePacket(CLOSE)]));
+        const write = transactionPacket(1, [{ kind: 'check', path: '/' }]);
+        socket.write(Buffer.concat([...Array.from({ length: writes }, () => write), closePacket(CLOSE)]));
       } else if (packet.readInt32BE() === CLOSE || packet.readInt32BE(12) === NOT_AUTHENTICATED)
         end({ outcome: 'done', session });
     };

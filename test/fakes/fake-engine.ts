@@ -467,6 +467,12 @@ export class FakeEngine implements port.Engine {
     });
   }
 
+  findChangeTime(id: string, path: string): Promise<number | undefined> {
+    return this.#call('findChangeTime', [id, path], `read ${path} of container "${id}"`, () =>
+      this.#get(id).files.changeTime(path),
+    );
+  }
+
   readFile(id: string, path: string): Promise<Buffer | undefined> {
     return this.#call(
       'readFile',

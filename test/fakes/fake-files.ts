@@ -24,6 +24,9 @@ export function emptyTree(): FakeTree {
   return new Map([['/', ROOT_DIRECTORY]]);
 }
 
+/** When the entries of each tree were changed. Each change takes a millisecond. */
+const changeTimes = new WeakMap<FakeTree, Map<string, number>>();
+
 /** What a container sees: its own tree, and volumes over it. */
 export class FakeFileSystem {
   readonly #own: FakeTree;
@@ -47,13 +50,21 @@ export class FakeFileSystem {
     if (parent === undefined || parent.content !== undefined) return false;
     const { tree, key } = this.#place(entry.path);
     const { mode, uid, gid, content } = entry;
+    const isNew = !tree.has(key);
+    if (isNew) touch(tree, posix.dirname(key));
+    if (isNew || content !== undefined) touch(tree, key);
     tree.set(key, { mode, uid, gid, ...(content !== undefined && { content: Buffer.from(content) }) });
     return true;
   }
 
   delete(path: string): void {
     const { tree, key } = this.#place(path);
-    tree.delete(key);
+    if (tree.delete(key)) touch(tree, posix.dirname(key));
+  }
+
+  changeTime(path: string): number | undefined {
+    const { tree, key } = this.#place(path);
+    return tree.has(key) ? (changeTimes.get(tree)?.get(key) ?? 0) : undefined;
   }
 
   /** Regular files at or below a path, by absolute path. */
@@ -87,6 +98,13 @@ export class FakeFileSystem {
 export function addFile(tree: FakeTree, path: string, content: string): void {
   makeDirectories(tree, posix.dirname(path));
   tree.set(path, { content: Buffer.from(content), mode: 0o644, uid: 0, gid: 0 });
+}
+
+let changes = 0;
+
+function touch(tree: FakeTree, key: string): void {
+  changes += 1;
+  changeTimes.set(tree, (changeTimes.get(tree) ?? new Map<string, number>()).set(key, changes));
 }
 
 function makeDirectories(tree: FakeTree, path: string): void {

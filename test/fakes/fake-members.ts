@@ -233,7 +233,8 @@ export class FakeMembers {
     }
     if (container.spec.place) writeOwnConfiguration(container);
     container.files.delete('/datalog/initialize');
-    for (const path of [SNAPSHOT, LOG]) {
+    // In this order, as a real server creates their folders.
+    for (const path of [LOG, SNAPSHOT]) {
       container.files.put({ path: posix.dirname(path), mode: 0o755, uid: 1000, gid: 1000 });
       if (!container.files.get(path))
         container.files.put({

@@ -1,5 +1,5 @@
 /** An engine with somebody between it and zkd, who counts the calls and may hold one up, or let it fail. */
-import type { Engine } from '../../src/engine/index.js';
+import type { Engine, ExecOptions } from '../../src/engine/index.js';
 
 /**
  * Called before every call that answers a promise; `index` counts from 1. What it rejects with, the call rejects with.
@@ -13,6 +13,10 @@ export type Interceptor = (call: {
 /** Whether a call only reads: a zkd killed before it leaves the same state as one killed before the next call. */
 export const isLook = (method: string): boolean => /^(info$|identify$|find|list|read)/.test(method);
 
+/** Whether a call lists the files of a running member. That is a program, but it only reads. */
+export const isListing = (method: string, [, options]: readonly unknown[]): boolean =>
+  method === 'exec' && (options as ExecOptions).command.join(' ').includes('/conf/zkd-progress');
+
 export function interceptEngine(engine: Engine, interceptor: Interceptor): Engine {
   let index = 0;
   return new Proxy(engine, {
@@ -23,7 +27,7 @@ export function interceptEngine(engine: Engine, interceptor: Interceptor): Engin
       if (['logs', 'events', 'streamFiles', 'close'].includes(property)) return method;
       return async (...args: unknown[]): Promise<unknown> => {
         index += 1;
-        await interceptor({ index, method: property, args });
+        await interceptor({ index, method: isListing(property, args) ? 'listRunningFiles' : property, args });
         return method(...args);
       };
     },

@@ -63,7 +63,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       summary: 'Keep what was created if the ensemble does not become ready.',
     }),
     'accept-data-loss': boolean({
-      summary: 'Recreate voting members whose data is gone, even if the others are no quorum.',
+      summary: 'Continue with the data that is left, even if no quorum has all that the ensemble had.',
     }),
     ...yesFlag,
     ...rebuildFlag,

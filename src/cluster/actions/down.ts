@@ -1,8 +1,6 @@
 /** `down` and `rm`: remove containers, the network and, only if requested, data volumes. */
 import { isUp, type Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
-import type { ServerProbe } from '../../zookeeper/index.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import { endCuts } from '../apply/cut.js';
 import { chooseVolumes, removeVolumes } from '../apply/remove-volumes.js';
 import { TEMPORARY_LABEL } from '../model/names.js';
@@ -26,13 +24,9 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import { activeCut } from '../observe/faults.js';
 import { nameCut } from '../model/fault.js';
-
-export interface MemberAction {
-  readonly id: number;
-  readonly container: string;
-  readonly action: 'started' | 'stopped' | 'restarted' | 'removed' | 'unchanged';
-  readonly error: string | null;
-}
+import { saveProgress, type ProgressCheck } from '../observe/check-progress.js';
+import type { ActionContext, MemberAction } from './member-actions.js';
+import { checkShutdown } from './remember.js';
 
 export interface RemovalResult {
   readonly cluster: string;
@@ -46,17 +40,14 @@ export interface RemovalResult {
   readonly tookMs: number;
 }
 
-export interface RemovalContext {
-  readonly engine: Engine;
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
+export interface RemovalContext extends ActionContext {
   readonly show?: ChangeOptions['show'];
 }
 
 export interface DownRequest {
   readonly name: string;
   readonly volumes: boolean;
-  /** Disconnects foreign containers from the ensemble's network. */
+  /** Disconnects foreign containers from the ensemble's network, and gives up data that is only in memory. */
   readonly force: boolean;
   readonly dryRun?: boolean;
 }
@@ -81,12 +72,27 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
   if (conflicts.length > 0 && !request.force) throw await foreignOnNetwork(engine, request.name, conflicts);
   const all = [...observed.members.values(), ...observed.orphans];
   const withVolumes = request.volumes ? observed : leftoversOf(observed);
+  const check = await checkRemoval(request, observed, all, context);
   const plan: ChangePlan<RemovalResult> = {
     steps: networkSteps(observed, observed.networks, conflicts),
     preview: () => foresee(observed, all, chooseVolumes(withVolumes, undefined).wanted, observed.networks.length),
-    apply: async () => finish({ ...(await removeAll(request, observed, conflicts, context)), startedAt }),
+    async apply() {
+      await saveProgress(engine, check);
+      return finish({ ...(await removeAll(request, observed, conflicts, context)), startedAt });
+    },
   };
   return executeChange(plan, { dryRun: request.dryRun ?? false, yes: false, show: context.show });
+}
+
+/** Checks the running members, unless their data is removed with them. */
+async function checkRemoval(
+  { volumes, force }: Pick<DownRequest, 'volumes' | 'force'>,
+  observed: ObservedEnsemble,
+  removed: readonly ObservedMember[],
+  context: RemovalContext,
+): Promise<ProgressCheck | undefined> {
+  if (volumes || observed.record?.settings.ephemeral) return undefined;
+  return checkShutdown(observed, { ids: removed.map(({ id }) => id), force }, context);
 }
 
 async function removeAll(
@@ -141,13 +147,8 @@ export interface RemoveRequest {
   readonly dryRun?: boolean;
 }
 
-/** The context of `rm`, which queries the servers to explain a refusal. */
-export interface RemoveContext extends RemovalContext {
-  readonly ask: ServerProbe;
-}
-
 /** Removes stopped containers, and running ones only with `force`. The network is removed with the last container. */
-export async function removeContainers(request: RemoveRequest, context: RemoveContext): Promise<RemovalResult> {
+export async function removeContainers(request: RemoveRequest, context: RemovalContext): Promise<RemovalResult> {
   const startedAt = performance.now();
   const { engine } = context;
   const observed = await observe(engine, request.name);
@@ -159,7 +160,9 @@ export async function removeContainers(request: RemoveRequest, context: RemoveCo
   const isAll = chosen.length === observed.members.size + observed.orphans.length;
   const isNetworkUnused = isAll && (await foreignContainers(engine, observed)).length === 0;
   const unused = isNetworkUnused ? observed.networks : [];
+  const check = await checkRemoval(request, observed, chosen, context);
   const apply = async (): Promise<RemovalResult> => {
+    await saveProgress(engine, check);
     if (!request.volumes) await keepRecord(engine, observed);
     await endCuts(engine, observed.cuts);
     const members = await removeMembers(chosen, [], context).members;
@@ -189,7 +192,7 @@ async function whyNot(
   { name, members: ids, volumes }: RemoveRequest,
   running: readonly ObservedMember[],
   observed: ObservedEnsemble,
-  { engine, ask, observer, signal }: RemoveContext,
+  { engine, ask, observer, signal }: RemovalContext,
 ): Promise<ZkdError> {
   if (ids.length > 0) {
     const { members } = await viewAfterElection(engine, observed, {

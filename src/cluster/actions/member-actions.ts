@@ -4,7 +4,6 @@ import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
-import type { MemberAction } from './down.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The context of commands that act on members. */
@@ -13,6 +12,13 @@ export interface ActionContext {
   readonly ask: ServerProbe;
   readonly observer: StepObserver;
   readonly signal: AbortSignal;
+}
+
+export interface MemberAction {
+  readonly id: number;
+  readonly container: string;
+  readonly action: 'started' | 'stopped' | 'restarted' | 'removed' | 'unchanged';
+  readonly error: string | null;
 }
 
 /** The output of `start` and `stop`. */

@@ -11,6 +11,7 @@ import { demandHosts } from '../placement/regroup.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import type { UpContext } from '../plan/up-request.js';
 import { lookWhenQuiet } from './await-quiet.js';
+import { refuseUnsavedRescue } from './remember.js';
 import { mostRecent, readSurvivor, unknownSurvivor, type Survivor } from './survivors.js';
 
 export interface RescuePlan {
@@ -52,6 +53,7 @@ export async function planRescue(
   if (voters.length - lost.length >= quorumOf(voters.length)) throw quorumCanReturn(name, voters, lost);
   if (alive.length === 0) throw nothingLeft(explained);
   refuseBlind(engine, observed);
+  await refuseUnsavedRescue(engine, view);
   const survivors = await Promise.all(
     alive.map(async (member): Promise<Survivor> => {
       const { id, role } = member;

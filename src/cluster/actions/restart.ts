@@ -18,6 +18,8 @@ import type { EnsembleRecord } from '../model/record.js';
 import type { Outage } from '../apply/roll.js';
 import { neverStarted, notThere } from '../plan/start-plan.js';
 import { rollingStepsOf } from '../apply/rolling-steps.js';
+import { saveProgress } from '../observe/check-progress.js';
+import { checkShutdown } from './remember.js';
 import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, refuseBlind } from '../observe/view.js';
 import { readClusterHealth } from '../plan/cluster-health.js';
@@ -71,6 +73,7 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
     const loss = findQuorumLoss({ name, members: view.members, away: [id], command: 'restart' });
     if (loss) throw loss;
   }
+  await saveProgress(engine, await checkShutdown(observed, { ids: chosen, force }, context));
   const plan = planRestart(observed, observed.record, chosen, seen, force);
   refuseDisputedSync(view, plan.operations);
   const order = plan.operations.flatMap((operation) =>

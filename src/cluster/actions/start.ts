@@ -2,6 +2,7 @@
 import { applyPlan, takenAway } from '../apply/apply.js';
 import { awaitReady } from '../observe/await-ready.js';
 import { actOnMembers, type ActionContext, type ActionResult } from './member-actions.js';
+import { recordProgress } from './remember.js';
 import { quorumOf, type WantedMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { checkDisputedSync } from '../plan/dispute-guard.js';
@@ -89,6 +90,7 @@ export async function awaitStarted(
   observer.end(step, result.ended === 'ready' ? 'done' : 'failed');
   if (result.ended === 'gone') throw takenAway(name);
   if (result.ended !== 'ready') throw notReady(name, timeoutMs, result);
+  await recordProgress(result.ensemble, context);
 }
 
 function waitStep(only: readonly number[]): string {

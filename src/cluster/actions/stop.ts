@@ -4,6 +4,8 @@
  */
 import { isUp } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
+import { saveProgress } from '../observe/check-progress.js';
+import { checkShutdown } from './remember.js';
 import { chooseMembers } from '../observe/choose-members.js';
 import { actOnMembers, type ActionContext, type ActionResult } from './member-actions.js';
 import { viewAfterElection } from '../observe/await-election.js';
@@ -16,13 +18,13 @@ export interface StopRequest {
   readonly name: string;
   /** Only these members; the whole ensemble when empty. */
   readonly members: readonly number[];
-  /** Stops members even if the quorum is lost. */
+  /** Stops members even if the quorum, or data in their memory, is lost. */
   readonly force: boolean;
 }
 
 /**
  * Stops the ensemble or some of its members; safe to repeat, also after an interruption. Rejects with `refused` before
- * any change if stopping selected members would break a healthy quorum; stopping the whole ensemble is always allowed.
+ * any change if stopping selected members would break a healthy quorum, or if data is only in their memory.
  * Partial failure: exit 9.
  */
 export async function stopMembers(request: StopRequest, context: ActionContext): Promise<ActionResult> {
@@ -43,12 +45,18 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
     const loss = findQuorumLoss({ name, members, away: chosen.map(({ id }) => id), command: 'stop' });
     if (loss) throw loss;
   }
+  const check = await checkShutdown(observed, { ids: chosen.map(({ id }) => id), force }, context);
   const tasks = chosen.map((member) => ({
     id: member.id,
     container: member.container.name,
     act: isUp(member.container) ? () => stop(member, context) : undefined,
   }));
-  return actOnMembers(tasks, { cluster: name, action: 'stopped', signal, startedAt });
+  // The engine writes files into stopped containers, too.
+  const [result] = await Promise.all([
+    actOnMembers(tasks, { cluster: name, action: 'stopped', signal, startedAt }),
+    saveProgress(engine, check),
+  ]);
+  return result;
 }
 
 async function stop({ id, container }: ObservedMember, { engine, observer, signal }: ActionContext): Promise<void> {

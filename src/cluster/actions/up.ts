@@ -1,13 +1,15 @@
 /** `up` and `run`: observe the ensemble, plan the changes, have them confirmed, apply them, and wait. */
 import { isDeepStrictEqual } from 'node:util';
-import { hasReason, ZkdError } from '../../errors.js';
+import { hasCode, hasReason, ZkdError } from '../../errors.js';
 import { executeChange } from '../../runtime/change.js';
 import type { Question } from '../../runtime/consent.js';
 import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { anotherIsChanging } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
+import { forceSnapshots } from '../apply/force-snapshots.js';
 import { setAsideUnfit } from '../apply/unfit-data.js';
+import { saveProgress, type Unsaved } from '../observe/check-progress.js';
 import { type Cluster } from '../observe/describe.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { correctMembers } from '../observe/served-members.js';
@@ -21,6 +23,7 @@ import { membersQuestions, resizeQuestions } from './agree.js';
 import { lookWhenQuiet } from './await-quiet.js';
 import { endNetworkFault } from './heal.js';
 import { makeWhole } from './make-whole.js';
+import { checkAfterUp, refuseUnsavedRoll, warnOfProblems } from './remember.js';
 import { resizeAsAgreed } from './resize.js';
 import { awaitMembers, currentCluster, readyCluster } from './up-waits.js';
 
@@ -48,12 +51,39 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
   for (let attempt = 1; ; attempt += 1) {
     try {
       const result = await bringUpOnce(request, { ...context, observer });
+      if (!request.dryRun && (result.changed || request.acceptDataLoss)) await recordAfterUp(request, context);
       return { ...result, dryRun: request.dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
       // Another zkd is working on the same name: start again from the new state. `run` and a restore must create a new
       // ensemble, so they fail.
       const isNew = request.mode === 'run' || context.data !== undefined;
       if (isNew || attempt === RESERVATION_ATTEMPTS || !hasReason(error, 'claimed')) throw error;
+    }
+  }
+}
+
+/** Records the progress. Data that could not be saved before, for lack of a quorum, is saved now. */
+async function recordAfterUp(request: UpRequest, context: UpContext): Promise<void> {
+  let check = await checkAfterUp(request, context);
+  if (request.wait && check && check.unsaved.length > 0) {
+    await saveUnsaved(check.unsaved, request, context);
+    check = await checkAfterUp(request, context);
+  }
+  if (check) warnOfProblems(request.name, check, context);
+}
+
+/**
+ * Gets data that is only in memory onto disk. A rebuilt member gets a snapshot from the leader's memory, which is the
+ * quickest way, but needs a quorum of the others. So members are rebuilt one at a time, the leader last.
+ */
+async function saveUnsaved(unsaved: readonly Unsaved[], request: UpRequest, context: UpContext): Promise<void> {
+  const { name, timeoutMs } = request;
+  for (const { id } of unsaved.toSorted((a, b) => Number(a.leads) - Number(b.leads))) {
+    try {
+      await bringUpOnce({ ...AS_STORED, name, timeoutMs, rebuild: [id] }, context);
+    } catch (error) {
+      if (!hasCode(error, 'refused')) throw error;
+      return forceSnapshots(unsaved, request, context);
     }
   }
 }
@@ -66,6 +96,7 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
   const preparation = await planPreparation(request, observed, context);
   const expected = stateAfter(preparation, observed);
   const plan = await planStages(request, expected, context);
+  refuseUnsavedRoll(request.name, preparation, plan);
   const prepared = formatPreparation(preparation);
   const steps = [...prepared, ...plan.lines];
   const questions = questionsOf(plan, request, expected, context);
@@ -81,7 +112,14 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
     const current = mayBeStale ? await observeAfterPrompt(observed, preparation, request, context) : observed;
     await context.beforeChange?.();
     if (request.mode === 'up') await endNetworkFault(current, context);
+    const saved = saveProgress(context.engine, preparation.running);
+    if (steps.length === 0) {
+      const [outcome] = await Promise.all([applyStages(plan, request, observed, begun), saved]);
+      return outcome;
+    }
+    await saved;
     if (prepared.length === 0) return applyStages(plan, request, observed, begun);
+    await saveUnsaved(preparation.unsaved ?? [], request, context);
     await setAsideUnfit(preparation, request, current, context);
     const rest = await continueAfterPreparation(plan, request, begun);
     return { ...rest, changed: true, plan: [...prepared, ...rest.plan] };
@@ -147,7 +185,8 @@ async function observeAfterPrompt(
   if (observed.record?.ensemble !== before.record?.ensemble) throw otherEnsemble(request.name);
   if (observed.record?.revision !== before.record?.revision) throw anotherIsChanging(request.name);
   const current = await planPreparation(request, observed, context);
-  if (!isDeepStrictEqual(current, shown)) throw anotherIsChanging(request.name);
+  if (!isDeepStrictEqual({ ...current, running: undefined }, { ...shown, running: undefined }))
+    throw anotherIsChanging(request.name);
   return observed;
 }
 

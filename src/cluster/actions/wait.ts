@@ -10,6 +10,7 @@ import { checkServers } from '../observe/foreign-status.js';
 import type { MemberCause } from '../observe/readiness.js';
 import type { StatusResult } from '../observe/status.js';
 import type { ActionContext } from './member-actions.js';
+import { recordProgress } from './remember.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { notReady } from '../apply/up-failure.js';
 import { membersOf } from '../observe/view.js';
@@ -72,7 +73,7 @@ async function awaitReadiness(
     onWait: ({ causes }) =>
       observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
   });
-  if (result.ended === 'ready') return;
+  if (result.ended === 'ready') return recordProgress(result.ensemble, context);
   if (result.ended === 'gone') throw noSuchEnsemble(name);
   throw notReady(name, timeoutMs, result, remedyFor(result.ensemble.observed));
 }

@@ -48,11 +48,11 @@ export async function refuseEmptied(
   context: Pick<UpContext, 'engine' | 'ask' | 'signal'>,
 ): Promise<void> {
   const { name } = observed;
-  const ids = await checkEmptied(observed, context);
+  const { emptied: ids } = await checkEmptied(observed, context);
   if (ids.length === 0) return;
   throw new ZkdError(
     'refused',
-    `The data of member ${ids.join(', ')} of ensemble "${name}" is gone: the others have to form a quorum first`,
+    `The data of member ${ids.join(', ')} of ensemble "${name}" is gone or incomplete: the others have to form a quorum first`,
     {
       suggestions: [cmd`zkd cluster up ${name}`],
       details: { cluster: name, membersWithoutData: ids },

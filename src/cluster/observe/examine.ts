@@ -14,7 +14,7 @@ export async function explainTrouble(engine: Engine, view: EnsembleView, mayCrea
     findEmptied(engine, view, mayCreate),
   ]);
   const marked = members.map((member) =>
-    emptied.includes(member.id)
+    emptied.members.some(({ id }) => id === member.id)
       ? { ...member, evidence: { logTail: [], myid: null, ...member.evidence, isEmptied: true } }
       : member,
   );

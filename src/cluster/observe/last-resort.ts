@@ -3,6 +3,7 @@ import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { containerName, DATA_KINDS, volumeTarget } from '../model/names.js';
 import { isUnloadable, lostMembers } from './examine.js';
 import { isVoter } from './member-view.js';
+import { lossCures } from './progress-problems.js';
 import type { EnsembleView } from './view.js';
 
 /** Leaves room for the suffix within the longest name of an ensemble. */
@@ -12,7 +13,8 @@ const NAME_CHARACTERS_KEPT = 27;
 export function suggestLastResort(view: EnsembleView): Suggestion[] {
   const lost = lostMembers(view);
   const hasObserver = view.members.some((member) => !isVoter(member) && !member.change && !lost.includes(member.id));
-  return hasObserver ? [cmd`zkd cluster rescue ${view.observed.name}`] : suggestRestore(view);
+  if (hasObserver) return [cmd`zkd cluster rescue ${view.observed.name}`];
+  return view.members.some(isUnloadable) ? suggestRestore(view) : lossCures(view.observed.name);
 }
 
 /** Suggests a restore from a backup, or from the intact part of files that a server cannot load. */

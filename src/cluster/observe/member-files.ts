@@ -1,51 +1,54 @@
-/** Finds voting members whose volumes exist, but have lost the files of their data. */
+/** Finds voting members whose volumes exist, but have lost all or some of the files of their data. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
-import { isStandalone, quorumOf } from '../model/members.js';
-import { DATA_KINDS, filesName, INITIALIZE, TEMPORARY_LABEL, volumeName } from '../model/names.js';
-import { isVoter } from './member-view.js';
+import { quorumOf } from '../model/members.js';
+import { DATA_KINDS, filesName, TEMPORARY_LABEL, VOLUME_KINDS, volumeName } from '../model/names.js';
+import { checkProgress } from './check-progress.js';
+import { examineVoters, NONE_EMPTIED, type Emptied, type VoterFiles } from './emptied.js';
+import { isVoter, type MemberView } from './member-view.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble } from './observe.js';
+import { StoredFiles } from './stored-files.js';
 import type { EnsembleView } from './view.js';
 
-/** A container in which a member's folders are below `root`. */
-interface Place {
-  readonly id: number;
-  readonly container: string;
-  readonly root: string;
-  /** A server that begins without data has neither its mark nor a snapshot for a moment. */
-  readonly isStarting?: boolean;
+const votersOf = ({ members }: EnsembleView): MemberView[] =>
+  members.filter((member) => isVoter(member) && !member.change);
+
+export function hasQuorum(view: EnsembleView): boolean {
+  const voters = votersOf(view);
+  return voters.filter(({ health }) => health.status?.mode).length >= quorumOf(voters.length);
 }
 
 /**
  * Looks only if no quorum serves: one that does passes its data on. Volumes without a container are read through a
  * temporary one, if `mayCreate` allows that. On a swarm the files are on other hosts.
  */
-export async function findEmptied(engine: Engine, view: EnsembleView, mayCreate: boolean): Promise<number[]> {
+export async function findEmptied(engine: Engine, view: EnsembleView, mayCreate: boolean): Promise<Emptied> {
   const { observed } = view;
-  const voters = view.members.filter((member) => isVoter(member) && !member.change);
-  const hasQuorum = voters.filter(({ health }) => health.status?.mode).length >= quorumOf(voters.length);
-  if (hasQuorum || !observed.record || observed.record.hosts || observed.restore || isStandalone(observed.record))
-    return [];
-  if (isNeverStarted(observed)) return [];
-  const own = voters.flatMap(({ id, observed: there, health }) => {
-    const isStarting = there?.container.state === 'running' && health.silence !== 'not-serving';
-    return there ? [{ id, container: there.container.id, root: '', isStarting }] : [];
+  const { record } = observed;
+  const voters = votersOf(view);
+  if (hasQuorum(view) || !record || record.hosts || observed.restore || isNeverStarted(observed)) return NONE_EMPTIED;
+  // A server that has the data in its memory can still pass it on.
+  const { unsaved } = await checkProgress(engine, view);
+  const own = voters.flatMap(({ id, observed: there, health }): VoterFiles[] => {
+    if (!there || unsaved.some((member) => member.id === id)) return [];
+    const isStarting = there.container.state === 'running' && health.silence !== 'not-serving';
+    return [{ id, files: new StoredFiles(engine, there.container.id, ''), isStarting }];
   });
   const bare = voters
     .map(({ id }) => id)
     .filter((id) => mayCreate && !observed.members.has(id) && hasVolumes(observed, id));
   try {
-    if (bare.length === 0) return await readPlaces(engine, own);
+    if (bare.length === 0) return await examineVoters(own, record);
     const container = await createReader(engine, observed, bare);
-    const places = [...own, ...bare.map((id) => ({ id, container, root: `/member-${id}` }))];
+    const read = bare.map((id) => ({ id, files: new StoredFiles(engine, container, `/member-${id}`) }));
     try {
-      return await readPlaces(engine, places);
+      return await examineVoters([...own, ...read], record);
     } finally {
       await engine.removeContainer(container, { anonymousVolumes: true });
     }
   } catch (error) {
     // Another zkd is at work, or the image has to be pulled first. Servers without data still do not vote.
-    if (hasReason(error, 'no-such-container', 'name-taken', 'no-such-image')) return [];
+    if (hasReason(error, 'no-such-container', 'name-taken', 'no-such-image')) return NONE_EMPTIED;
     throw error;
   }
 }
@@ -62,7 +65,7 @@ export async function removeFilesContainer(engine: Engine, name: string): Promis
 
 async function createReader(
   engine: Engine,
-  { name, record }: ObservedEnsemble,
+  { name, record, volumes }: ObservedEnsemble,
   ids: readonly number[],
 ): Promise<string> {
   await removeFilesContainer(engine, name);
@@ -72,23 +75,10 @@ async function createReader(
     network: 'none',
     labels: { [TEMPORARY_LABEL]: name },
     mounts: ids.flatMap((id) =>
-      DATA_KINDS.map((kind) => ({ volume: volumeName(name, id, kind), target: `/member-${id}/${kind}` })),
+      VOLUME_KINDS.filter((kind) => volumes.has(volumeKey(id, kind))).map((kind) => ({
+        volume: volumeName(name, id, kind),
+        target: `/member-${id}/${kind}`,
+      })),
     ),
   });
-}
-
-async function readPlaces(engine: Engine, places: readonly Place[]): Promise<number[]> {
-  const found = await Promise.all(
-    places.map(async ({ id, container, root, isStarting = false }) => {
-      const isNew = isStarting || (await engine.findFile(container, `${root}${INITIALIZE}`)) !== undefined;
-      const hasSnapshot = await engine.hasFile(container, `${root}/data/version-2`, 'snapshot.');
-      return { id, isNew, hasSnapshot, hasLog: await engine.hasFile(container, `${root}/datalog/version-2`, 'log.') };
-    }),
-  );
-  // No member has a log before the first write.
-  const wasWritten = found.some(({ hasLog }) => hasLog);
-  const emptied = found.filter(({ isNew, hasSnapshot, hasLog }) =>
-    wasWritten ? !hasSnapshot || !hasLog : !hasSnapshot && !isNew,
-  );
-  return emptied.map(({ id }) => id).sort((a, b) => a - b);
 }

@@ -5,11 +5,13 @@
 import type { Engine } from '../../engine/index.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import type { Cut } from '../model/fault.js';
+import { checkProgress, saveProgress, type ProgressCheck } from './check-progress.js';
 import { describeCluster, type Cluster } from './describe.js';
 import { activeCut } from './faults.js';
 import { noSuchEnsemble, observe } from './observe.js';
 import { curesFor } from './cures.js';
 import { explainTrouble } from './examine.js';
+import { progressCauses, progressCures } from './progress-problems.js';
 import { proveMembers } from './prove.js';
 import { judge, type MemberCause } from './readiness.js';
 import { securityWarnings } from './security.js';
@@ -46,7 +48,21 @@ export const readStatus = async (engine: Engine, name: string, ask: ServerProbe)
 
 export interface StatusCheck {
   readonly status: StatusResult;
-  readonly view: Pick<EnsembleView, 'members'>;
+  readonly view: Pick<EnsembleView, 'members'> & { readonly files?: FilesCheck };
+}
+
+interface FilesCheck extends ProgressCheck {
+  readonly checkedAt: number;
+}
+
+/** How often a watch looks at the members' files. That takes a process in each container. */
+const FILES_EVERY_MS = 30_000;
+
+async function checkFiles(engine: Engine, view: EnsembleView, earlier: FilesCheck | undefined): Promise<FilesCheck> {
+  if (earlier && performance.now() - earlier.checkedAt < FILES_EVERY_MS) return earlier;
+  const check = await checkProgress(engine, view);
+  await saveProgress(engine, check);
+  return { ...check, checkedAt: performance.now() };
 }
 
 /** The same, with what it is based on. With `after`, nothing is written through members that were proven then. */
@@ -59,28 +75,39 @@ export async function checkStatus(
   const observed = await observe(engine, name, { details: true });
   if (!observed.record) throw noSuchEnsemble(name);
   const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, after };
-  const view = await explainTrouble(
-    engine,
-    await proveMembers(engine, await viewMembers(engine, observed, probe), probe),
-  );
+  const queried = await viewMembers(engine, observed, probe);
+  const [proven, files] = await Promise.all([
+    proveMembers(engine, queried, probe),
+    checkFiles(engine, queried, after?.files),
+  ]);
+  const view = await explainTrouble(engine, proven);
+  const ofFiles = progressCauses(files);
   const readiness = judge(view.members);
   const isUnfinished = observed.restore !== undefined && !observed.restore.isFilled;
   const fault = activeCut(observed);
-  const causes = withFault(readiness.causes, fault).map((found) =>
+  const causes = withFault(mergeCauses(ofFiles, readiness.causes), fault).map((found) =>
     isUnfinished ? { ...found, cause: `${found.cause}: ${UNFINISHED}` } : found,
   );
   const cluster = describeCluster(view, engine.endpoint, causes);
   return {
-    view,
+    view: { ...view, files },
     status: {
       cluster,
-      healthy: readiness.ready && !fault,
+      healthy: readiness.ready && !fault && ofFiles.length === 0,
       causes,
-      suggestions: curesFor(view, readiness),
+      suggestions: (fault ? undefined : progressCures(name, files)) ?? curesFor(view, readiness),
       ...(fault && { fault }),
       ...(observed.record.security && { warnings: await securityWarnings(engine, view) }),
     },
   };
+}
+
+/** A member has one cause, which names all that is wrong with it. */
+function mergeCauses(first: readonly MemberCause[], second: readonly MemberCause[]): readonly MemberCause[] {
+  const causes = new Map(first.map(({ member, cause }) => [member, cause]));
+  for (const { member, cause } of second)
+    causes.set(member, causes.has(member) ? `${causes.get(member)}; ${cause}` : cause);
+  return Array.from(causes, ([member, cause]) => ({ member, cause }));
 }
 
 function withFault(causes: readonly MemberCause[], fault: Cut | undefined): readonly MemberCause[] {

@@ -7,7 +7,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { changesServerList, type Outdated } from './change.js';
 import type { ClusterHealth } from './plan-roll.js';
 import { hasAlias } from '../model/alias.js';
-import { quorumOf, type WantedMember } from '../model/members.js';
+import { type WantedMember } from '../model/members.js';
 import { networkName, VOLUME_KINDS, volumeName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -121,31 +121,4 @@ export function refuseConflicts(
       suggestions: [cmd`docker network create ${settings.network}`],
     });
   }
-}
-
-/**
- * Rejects the plan if too many voting members have lost their data. Such a member must not vote before it has the data
- * again: together with another empty or outdated one it could outvote acknowledged writes. So the others must be able
- * to form a quorum without it.
- */
-export function refuseDataLoss(name: string, members: readonly WantedMember[], lost: readonly WantedMember[]): void {
-  const voters = members.filter(({ role }) => role === 'participant');
-  if (voters.length - lost.length >= quorumOf(voters.length)) return;
-  const ids = lost.map(({ id }) => id);
-  throw new ZkdError(
-    'refused',
-    `The data of member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} of ensemble "${name}" is gone, and the other voting members are no quorum: starting without this data may lose acknowledged writes`,
-    {
-      suggestions:
-        lost.length < voters.length
-          ? [
-              'Restore the data volumes, or continue with the most recent data that is left:',
-              cmd`zkd cluster rescue ${name}`,
-              'If the data does not matter:',
-              cmd`zkd cluster up ${name} --accept-data-loss`,
-            ]
-          : ['Restore the data volumes, or start without data:', cmd`zkd cluster up ${name} --accept-data-loss`],
-      details: { membersWithoutData: ids, override: '--accept-data-loss' },
-    },
-  );
 }

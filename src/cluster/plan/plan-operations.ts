@@ -7,8 +7,8 @@ import type { WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import type { Outdated } from './change.js';
+import { refuseDataLoss } from './data-loss.js';
 import type { Operation } from './operations.js';
-import { refuseDataLoss } from './plan-guards.js';
 import { orphanOperations, rollOperations, type ClusterHealth } from './plan-roll.js';
 
 export interface OperationRequest {

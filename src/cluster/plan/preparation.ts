@@ -1,9 +1,12 @@
 /**
- * Plans the stages of `up` that come before all others: it ends a fault of the network, and sets data aside that
- * members must not start with. The other stages are planned for the state that these will leave.
+ * Plans the stages of `up` that come before all others: it ends a fault of the network, saves data that is only in
+ * memory, and sets data aside that members must not start with. The other stages are planned for the state that these
+ * will leave.
  */
 import { nameCut, type Cut } from '../model/fault.js';
+import { nameMembers } from '../model/members.js';
 import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
+import type { ProgressCheck, Unsaved } from '../observe/check-progress.js';
 import { activeCut } from '../observe/faults.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 import { planRebuild, type Rebuild } from './plan-rebuild.js';
@@ -17,6 +20,12 @@ export interface Preparation {
   readonly cut?: Cut | undefined;
   readonly rebuild?: Rebuild | undefined;
   readonly removals: readonly Removal[];
+  /** The members that write the data in their memory to disk first. That takes a quorum. */
+  readonly unsaved?: readonly Unsaved[];
+  /** The ensemble has already started with less data, and the user accepts that. */
+  readonly acceptsLoss?: boolean;
+  /** What was found in the running members. It differs each time. */
+  readonly running?: ProgressCheck;
   /** The member whose host was installed again, and the record that places it there. */
   readonly moved?: ReturnType<typeof reinstalledHost>;
 }
@@ -32,16 +41,32 @@ export async function planPreparation(
   const rebuild = await planRebuild(request, observed, context);
   const cut = activeCut(observed);
   if (!observed.record) return { cut, removals: [] };
-  const unfit = rebuild ? rebuild.ids : await checkEmptied(observed, context, { acceptDataLoss, mayCreate: !dryRun });
+  const data = await checkEmptied(observed, context, { acceptDataLoss, mayCreate: !dryRun });
+  const unfit = rebuild ? rebuild.ids : data.emptied;
   const moved = reinstalledHost(request, observed);
   const affected = new Set(moved ? [...unfit, moved.id] : unfit);
-  return { cut, rebuild, removals: [...affected].flatMap((id) => planRemoval(observed, id) ?? []), moved };
+  // Otherwise the data is saved at the end.
+  const savesFirst = data.hasQuorum && !rebuild && !data.acceptedLoss;
+  return {
+    cut,
+    rebuild,
+    removals: [...affected].flatMap((id) => planRemoval(observed, id) ?? []),
+    moved,
+    unsaved: savesFirst ? data.running.unsaved.filter(({ id }) => !affected.has(id)) : [],
+    acceptsLoss: data.acceptedLoss !== undefined,
+    running: data.running,
+  };
 }
 
+export const formatSaving = (unsaved: readonly Unsaved[]): string =>
+  `write the data in the memory of ${nameMembers(unsaved.map(({ id }) => id))} to disk`;
+
 /** Formats the stages as lines of the plan. Empty if there is nothing to do. */
-export function formatPreparation({ cut, removals, moved }: Preparation): string[] {
+export function formatPreparation({ cut, removals, moved, unsaved = [], acceptsLoss }: Preparation): string[] {
   return [
     ...(cut ? [`end the ${nameCut(cut)}`] : []),
+    ...(acceptsLoss ? ['accept that the ensemble has lost data'] : []),
+    ...(unsaved.length > 0 ? [formatSaving(unsaved)] : []),
     ...removals.map(formatRemoval),
     ...(moved ? [`place member ${moved.id} on the new host of the same name`] : []),
   ];

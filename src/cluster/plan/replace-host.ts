@@ -10,7 +10,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import { lostHosts } from '../observe/lost-hosts.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { memberHost } from '../placement/choose-hosts.js';
-import { refuseDataLoss } from './plan-guards.js';
+import { refuseDataLoss } from './data-loss.js';
 import type { UpRequest } from './up-request.js';
 
 export interface Replacement {

@@ -1,28 +1,41 @@
 /** Finds members whose files were emptied in part or in whole. Checks that the other members can pass their data on. */
+import { quorumOf } from '../model/members.js';
+import type { Progress } from '../model/progress.js';
+import { checkProgress, type ProgressCheck } from '../observe/check-progress.js';
 import { lostVoters } from '../observe/examine.js';
-import { findEmptied } from '../observe/member-files.js';
+import { findEmptied, hasQuorum } from '../observe/member-files.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { membersOf, PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
-import { placementOf } from '../placement/placement-of.js';
-import { refuseDataLoss } from './plan-guards.js';
+import { chooseSetAside, refuseDataLoss, refuseEarlierLoss } from './data-loss.js';
 import type { UpContext } from './up-request.js';
 
-/** Returns the voting members whose files are gone. Throws `refused` if the others are no quorum. */
+export interface DataCheck {
+  /** The voting members whose files have to be set aside. */
+  readonly emptied: readonly number[];
+  /** What was found in the running members. */
+  readonly running: ProgressCheck;
+  /** The record of a loss that the user accepts, if the ensemble has already started with less data. */
+  readonly acceptedLoss: Progress | undefined;
+  readonly hasQuorum: boolean;
+}
+
+/** Compares the members' files with what the ensemble had. Throws `refused` if no quorum has all of that. */
 export async function checkEmptied(
   observed: ObservedEnsemble,
   { engine, ask, signal }: Pick<UpContext, 'engine' | 'ask' | 'signal'>,
   { acceptDataLoss = false, mayCreate = false } = {},
-): Promise<number[]> {
-  if (placementOf(engine, observed.record?.settings).spansHosts) return [];
+): Promise<DataCheck> {
+  const { name } = observed;
   const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const emptied = await findEmptied(engine, view, mayCreate);
-  if (emptied.length === 0 || acceptDataLoss) return emptied;
-  const members = membersOf(observed);
-  const lost = [...emptied, ...lostVoters(view)];
-  refuseDataLoss(
-    observed.name,
-    members,
-    members.filter(({ id }) => lost.includes(id)),
-  );
-  return emptied;
+  const [running, emptied] = await Promise.all([checkProgress(engine, view), findEmptied(engine, view, mayCreate)]);
+  const acceptedLoss = [running.progress, emptied.progress].find((progress) => progress?.loss);
+  if (!acceptDataLoss) refuseEarlierLoss(name, acceptedLoss);
+  const found = { running, acceptedLoss, hasQuorum: hasQuorum(view) };
+  if (emptied.members.length === 0) return { ...found, emptied: [] };
+  const lost = [...emptied.members.map(({ id }) => id), ...lostVoters(view)];
+  const voters = membersOf(observed).filter(({ role }) => role === 'participant');
+  const withoutData = voters.filter(({ id }) => lost.includes(id));
+  if (!acceptDataLoss) refuseDataLoss(name, voters, withoutData, { emptied, unsaved: running.unsaved });
+  const intact = voters.map(({ id }) => id).filter((id) => !lost.includes(id));
+  return { ...found, emptied: chooseSetAside(emptied, intact, quorumOf(voters.length)) };
 }

@@ -13,7 +13,7 @@ export default class ClusterDown extends ClusterCommand<RemovalResult> {
   static override changes = true;
   static override summary = 'Stop and remove an ensemble, but keep its data volumes.';
   static override description = `Removes the containers, and the network if zkd has created it. The next "cluster up" uses the data volumes again; --volumes removes them too.
-If other containers use the network, nothing is removed (exit 12); --force disconnects them. If the ensemble does not exist, the command succeeds.`;
+If other containers use the network, nothing is removed (exit 12); --force disconnects them. The same holds if files were deleted under the servers, so that data is only in their memory. If the ensemble does not exist, the command succeeds.`;
   static override examples = [
     { description: 'Keep the data', command: '<%= config.bin %> cluster down zk' },
     { description: 'Remove everything, including the data', command: '<%= config.bin %> cluster down ci --volumes' },
@@ -21,7 +21,9 @@ If other containers use the network, nothing is removed (exit 12); --force disco
   static override args = clusterArgument;
   static override flags = {
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
-    force: boolean({ summary: 'Disconnect other containers from the network.' }),
+    force: boolean({
+      summary: 'Disconnect other containers from the network, and give up data that is only in memory.',
+    }),
     ...dryRunFlag,
     ...idleYesFlag,
     ...verboseFlag,
@@ -34,7 +36,8 @@ If other containers use the network, nothing is removed (exit 12); --force disco
     const [engine, observer] = await Promise.all([this.engine(parsed.flags), this.observer()]);
     const { volumes, force, 'dry-run': dryRun } = parsed.flags;
     const { show } = this.changeOptions;
-    const result = await takeDown({ name, volumes, force, dryRun }, { engine, observer, signal, show });
+    const ask = this.context.askServer;
+    const result = await takeDown({ name, volumes, force, dryRun }, { engine, ask, observer, signal, show });
     if (dryRun) {
       this.print(renderRemoval(result));
       return result;

@@ -15,6 +15,7 @@ export default class ClusterStart extends ClusterCommand<ActionResult> {
   static override summary = 'Start a stopped ensemble, or some of its members.';
   static override description = `Starts existing containers with their data, and resumes paused ones. Checks each member's configuration first.
 Waits until the ensemble is ready, or with --member until those members are in sync. Members that take longer keep running (exit 7).
+If the members have less data than the ensemble is known to have had, nothing is started (exit 12); "cluster up" repairs that, or accepts it with --accept-data-loss.
 Safe to repeat. For containers that are gone or were never started, use "cluster up".`;
   static override examples = [
     { description: 'The whole ensemble', command: '<%= config.bin %> cluster start zk' },

@@ -15,7 +15,7 @@ export default class ClusterStop extends ClusterCommand<ActionResult> {
   static override changes = true;
   static override summary = 'Stop an ensemble or some of its members, and keep their data.';
   static override description = `Stops all members at the same time. Their containers, data and identity stay, and "cluster start" starts them again. Stopped members stay stopped when the engine restarts.
-If members chosen with --member are needed for a healthy quorum, the command refuses to stop them (exit 12); --force does it anyway. The whole ensemble is stopped without this check.
+If members chosen with --member are needed for a healthy quorum, the command refuses to stop them (exit 12); --force does it anyway. The whole ensemble is stopped without this check. It also refuses if files were deleted under the servers, so that data is only in their memory.
 Safe to repeat: if the members are already stopped, the command succeeds.`;
   static override examples = [
     { description: 'The whole ensemble', command: '<%= config.bin %> cluster stop zk' },
@@ -27,7 +27,7 @@ Safe to repeat: if the members are already stopped, the command succeeds.`;
   static override args = clusterArgument;
   static override flags = {
     ...membersFlag,
-    force: boolean({ summary: 'Stop members even if the quorum is lost.' }),
+    force: boolean({ summary: 'Stop members even if the quorum, or data that is only in their memory, is lost.' }),
     ...idleYesFlag,
     ...verboseFlag,
   };

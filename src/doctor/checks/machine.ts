@@ -1,5 +1,5 @@
 /** Checks of disks, memory and processors. Pure. */
-import { MEMORY_BESIDE_HEAP } from '../../cluster/index.js';
+import { hasFileProblem, MEMORY_BESIDE_HEAP } from '../../cluster/index.js';
 import { formatDurationMs, formatSize } from '../../runtime/text/quantities.js';
 import type { Disk } from '../facts.js';
 import {
@@ -39,8 +39,9 @@ export const disk = eachServer((server) => {
   ]);
 });
 
-export const persistence = eachServer((server) => {
-  const { disks, container } = server;
+export const persistence = eachServer((server, { cures }) => {
+  const { cause, disks, container } = server;
+  if (cause !== undefined && hasFileProblem(cause)) return fail(cause, ...cures);
   if (!disks || !container) return needsContainer(server);
   const whereOf = ({ device, mountPoint }: Disk): string | undefined => {
     if (device === 'tmpfs') return 'in memory';

@@ -69,6 +69,12 @@ export async function findFile(docker: DockerClient, id: string, path: string): 
   return stat && isRegular(stat) ? { sizeBytes: stat.size, mode: stat.mode & 0o777 } : undefined;
 }
 
+export async function findChangeTime(docker: DockerClient, id: string, path: string): Promise<number | undefined> {
+  const answer = await openArchive(docker, 'infoArchive', id, path);
+  answer?.resume();
+  return answer && Date.parse(pathStat(answer).mtime);
+}
+
 /** Returns the content of a regular file; undefined if there is none. */
 export async function readFile(docker: DockerClient, id: string, path: string): Promise<Buffer | undefined> {
   return (await readEntry(docker, id, path))?.content;
@@ -146,6 +152,7 @@ interface PathStat {
   /** A Go file mode: type bits high, permission bits low. */
   readonly mode: number;
   readonly size: number;
+  readonly mtime: string;
 }
 
 const isRegular = ({ mode }: PathStat): boolean => (mode & NOT_REGULAR) === 0;

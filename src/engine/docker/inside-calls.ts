@@ -14,6 +14,7 @@ export const insideCalls = (link: DockerLink): InsideCalls => ({
   writeArchive: (id, folder, tar) => link.act(writing(id), (docker) => files.writeArchive(docker, id, folder, tar)),
   findFile: (id, path) =>
     link.attempt(`look at ${path} of container "${id}"`, (docker) => files.findFile(docker, id, path)),
+  findChangeTime: (id, path) => link.attempt(reading(id, path), (docker) => files.findChangeTime(docker, id, path)),
   readFile: (id, path) => link.attempt(reading(id, path), (docker) => files.readFile(docker, id, path)),
   readEntry: (id, path) => link.attempt(reading(id, path), (docker) => files.readEntry(docker, id, path)),
   readFiles: (id, path) => link.attempt(reading(id, path), (docker) => files.readFiles(docker, id, path)),

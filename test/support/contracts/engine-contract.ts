@@ -271,6 +271,8 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         expect(await engine.findFile(next, '/elsewhere/zoo.cfg')).toMatchObject({ sizeBytes: 14 });
         expect(await engine.findFile(next, '/elsewhere/other')).toBeUndefined();
         expect(await engine.findFile(next, '/elsewhere')).toBeUndefined();
+        expect(await engine.findChangeTime(next, '/elsewhere')).toBeGreaterThan(0);
+        expect(await engine.findChangeTime(next, '/nowhere')).toBeUndefined();
         expect(await engine.hasFile(next, '/elsewhere', 'zoo.')).toBe(true);
         expect(await engine.hasFile(next, '/elsewhere', 'snapshot.')).toBe(false);
         expect(await engine.hasFile(next, '/nowhere', 'zoo.')).toBe(false);

@@ -95,7 +95,7 @@ export function createWorld(through: (engine: Engine) => Engine = (engine) => en
         { ...context, signal, confirm },
       ),
     down: (request = {}) =>
-      takeDown({ name: 'zk', volumes: false, force: false, ...request }, { engine: seen, observer, signal: never }),
+      takeDown({ name: 'zk', volumes: false, force: false, ...request }, { ...context, signal: never }),
     rm: (request = {}) =>
       removeContainers(
         { name: 'zk', members: [], force: false, volumes: false, ...request },

@@ -64,11 +64,10 @@ describe('stop', () => {
     expect(await world.stop()).toMatchObject({ changed: true });
   });
 
-  it('asks no server where the whole ensemble is meant', async () => {
+  it('stops the whole ensemble although no server answers', async () => {
     const world = await upWorld();
-    world.zooKeeper.questions.length = 0;
-    await world.stop();
-    expect(world.zooKeeper.questions).toEqual([]);
+    for (const id of [1, 2, 3]) world.zooKeeper.tell(`zkd-zk-${id}`, { silence: 'silent' });
+    expect(await world.stop()).toMatchObject({ changed: true });
   });
 
   it('is a success that changed nothing where nothing runs, containers or not', async () => {

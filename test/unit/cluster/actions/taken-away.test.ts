@@ -73,11 +73,13 @@ describe('an interruption of down', () => {
       if (method === 'removeContainer') stop.abort(new ZkdError('interrupted', 'Interrupted by SIGINT'));
     });
     const request = { name: 'zk', volumes: true, force: false };
-    expect(await failureOf(takeDown(request, { engine, observer: world.observer, signal: stop.signal }))).toMatchObject(
-      {
-        code: 'interrupted',
-      },
-    );
+    expect(
+      await failureOf(
+        takeDown(request, { engine, ask: world.zooKeeper.ask, observer: world.observer, signal: stop.signal }),
+      ),
+    ).toMatchObject({
+      code: 'interrupted',
+    });
     expect(await world.inventory()).toEqual([
       'network zkd-zk',
       'volume zkd-zk-1-conf',
@@ -96,11 +98,13 @@ describe('an interruption of down', () => {
       return new Promise(() => undefined);
     });
     const request = { name: 'zk', volumes: false, force: false };
-    expect(await failureOf(takeDown(request, { engine, observer: world.observer, signal: stop.signal }))).toMatchObject(
-      {
-        code: 'terminated',
-      },
-    );
+    expect(
+      await failureOf(
+        takeDown(request, { engine, ask: world.zooKeeper.ask, observer: world.observer, signal: stop.signal }),
+      ),
+    ).toMatchObject({
+      code: 'terminated',
+    });
   });
 });
 

@@ -29,7 +29,9 @@ describe('a failure at any engine call of a fresh up', () => {
   it('leaves nothing behind', async () => {
     const methods = await callsOfUp();
     expect(methods.length).toBeGreaterThan(15);
-    for (const [position, method] of methods.entries()) {
+    // The last step records the progress, and fails no command. It starts with a look at the containers.
+    const required = methods.slice(0, methods.lastIndexOf('listContainers'));
+    for (const [position, method] of required.entries()) {
       const world = intercepted(({ index }) => {
         if (index === position + 1) throw broken();
       });

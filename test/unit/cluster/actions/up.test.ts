@@ -105,7 +105,7 @@ describe('up, where nothing is there', () => {
 });
 
 describe('up, where it is there already', () => {
-  it('is a success that changed nothing, and touches nothing', async () => {
+  it('is a success that changed nothing, and only looks', async () => {
     const world = createWorld();
     const created = await world.up();
     world.engine.calls.length = 0;
@@ -113,7 +113,7 @@ describe('up, where it is there already', () => {
     const again = await world.up({ given: { size: 3 } });
     expect(again).toMatchObject({ changed: false, plan: [], cluster: created.cluster });
     expect(new Set(world.engine.calls.map(({ method }) => method))).toEqual(
-      new Set(['listContainers', 'listNetworks', 'listVolumes']),
+      new Set(['exec', 'listContainers', 'listNetworks', 'listVolumes']),
     );
     expect(world.said).toEqual([]);
   });

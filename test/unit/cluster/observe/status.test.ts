@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { readStatus, type StatusResult } from '../../../../src/cluster/observe/status.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
+import { isListing } from '../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
 
@@ -26,7 +27,7 @@ describe('the status of an ensemble', () => {
     expect((await statusOf(world)).cluster.members[0]?.zxid).toBe('0x100000006');
   });
 
-  it('asks every member over its client port, and nothing inside its container', async () => {
+  it('asks every member over its client port, and only lists the files inside its container', async () => {
     const world = await upWorld();
     world.zooKeeper.questions.length = 0;
     world.engine.calls.length = 0;
@@ -34,7 +35,7 @@ describe('the status of an ensemble', () => {
     expect([...new Set(world.zooKeeper.questions)].sort()).toEqual(
       ['conf', 'mntr', 'srvr'].flatMap((word) => [1, 2, 3].map((id) => `${word} 127.0.0.1:${2180 + id}`)),
     );
-    expect(world.engine.calls.map(({ method }) => method)).not.toContain('exec');
+    expect(world.engine.calls.filter(({ method, args }) => method === 'exec' && !isListing(method, args))).toEqual([]);
   });
 
   it('tells the lag of a member that is behind', async () => {

@@ -1,0 +1,28 @@
+/** Keeps a backup from copying a member whose files were deleted under its server. */
+import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import type { BackupMember } from '../observe/backup-member.js';
+import { checkProgress } from '../observe/check-progress.js';
+import { observe } from '../observe/observe.js';
+import { describeUnsaved } from '../observe/progress-problems.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import type { ActionContext } from './member-actions.js';
+
+/** Returns the members whose files are complete, in the same order. Rejects with `refused` if there is none. */
+export async function withCompleteFiles(
+  members: readonly [BackupMember, ...BackupMember[]],
+  { engine, ask, observer, signal }: ActionContext,
+): Promise<[BackupMember, ...BackupMember[]]> {
+  const name = members[0].record.cluster;
+  const view = await viewMembers(engine, await observe(engine, name), { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  const { unsaved } = await checkProgress(engine, view);
+  const causes = unsaved.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
+  const [first, ...others] = members.filter(({ id }) => unsaved.every((member) => member.id !== id));
+  if (!first)
+    throw new ZkdError('refused', [`A backup of ensemble "${name}" would miss data`, ...causes].join('\n  '), {
+      suggestions: ['Save the data first:', cmd`zkd cluster up ${name}`],
+      details: { cluster: name, unsaved: unsaved.map(({ id }) => id) },
+    });
+  for (const cause of causes) observer.caution(cause);
+  return [first, ...others];
+}

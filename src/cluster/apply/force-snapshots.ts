@@ -1,0 +1,69 @@
+/**
+ * Makes running servers write the data in their memory to disk, after their files were deleted. ZooKeeper has no
+ * command for that, but it takes a snapshot and starts a new log after at most `snapCount` transactions. So zkd sends
+ * empty ones. They change no znode, and the ensemble serves all the time.
+ */
+import { ZkdError } from '../../errors.js';
+import { retryUntil } from '../../runtime/async/retry-until.js';
+import { formatDurationMs } from '../../runtime/text/quantities.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
+import { nameMembers } from '../model/members.js';
+import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../observe/check-progress.js';
+import { observe } from '../observe/observe.js';
+import { addressOf, membersOf, PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { formatSaving } from '../plan/preparation.js';
+import type { UpContext, UpRequest } from '../plan/up-request.js';
+
+const WRITES_AT_ONCE = 5000;
+const WRITES_TIMEOUT_MS = 30_000;
+
+/** Safe to repeat: the servers keep counting. Rejects with `timeout` if files are still missing. */
+export async function forceSnapshots(
+  unsaved: readonly Unsaved[],
+  { name, timeoutMs }: Pick<UpRequest, 'name' | 'timeoutMs'>,
+  context: UpContext,
+): Promise<void> {
+  const { engine, ask, observer, signal } = context;
+  const step = formatSaving(unsaved);
+  observer.start(step);
+  const observed = await observe(engine, name);
+  const containers = unsaved.flatMap(({ id }) => observed.members.get(id)?.container ?? []);
+  const running = containers.filter(({ state }) => state === 'running');
+  const runInside = (...command: string[]): Promise<unknown> =>
+    Promise.all(running.map(({ id }) => engine.exec(id, { command })));
+  // A server exits if it cannot create a file.
+  await runInside('mkdir', '-p', SNAPSHOT_FOLDER, LOG_FOLDER);
+  let left = unsaved;
+  const attempt = async (): Promise<ProgressCheck | undefined> => {
+    const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+    const check = await checkProgress(engine, view);
+    left = check.unsaved;
+    if (left.length === 0) return check;
+    observer.update(step, `waiting for a snapshot of ${nameMembers(left.map(({ id }) => id))}`);
+    await sendEmptyWrites(view, context);
+    return undefined;
+  };
+  const check = await retryUntil(attempt, { timeoutMs, intervalMs: 100, signal });
+  observer.end(step, check ? 'done' : 'failed');
+  if (!check) throw notSaved(name, left, timeoutMs);
+  // A server does not wait for the disk when it takes a snapshot, because it relies on its logs.
+  await runInside('sync', '-f', SNAPSHOT_FOLDER);
+  await saveProgress(engine, check);
+}
+
+async function sendEmptyWrites({ observed, members }: EnsembleView, { engine, ask, signal }: UpContext): Promise<void> {
+  const leader = members.find(({ health }) => ['leader', 'standalone'].includes(health.status?.mode ?? ''));
+  const member = membersOf(observed).find(({ id }) => id === leader?.id);
+  const address = member && (await addressOf(engine, observed, member));
+  if (address) await ask.roundTrip(address, { writes: WRITES_AT_ONCE, timeoutMs: WRITES_TIMEOUT_MS, signal });
+}
+
+function notSaved(name: string, left: readonly Unsaved[], timeoutMs: number): ZkdError {
+  const ids = left.map(({ id }) => id);
+  const what = `The data of ${nameMembers(ids)} of ensemble "${name}" is still only in memory`;
+  return new ZkdError('timeout', `${what} after ${formatDurationMs(timeoutMs)}`, {
+    suggestions: ['Keep the servers running. This continues the work:', cmd`zkd cluster up ${name} --timeout 10m`],
+    details: { cluster: name, unsaved: ids },
+  });
+}

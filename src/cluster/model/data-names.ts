@@ -1,0 +1,33 @@
+/** What the names of a member's snapshots and logs say about its data. Pure. */
+
+export const SNAPSHOT_FOLDER = '/data/version-2';
+export const LOG_FOLDER = '/datalog/version-2';
+
+const NAME = /^(snapshot|log)\.([0-9a-f]{1,16})(?:\.gz|\.snappy)?$/;
+
+/** The last transaction before a snapshot, or the first one in a log; 0 without a file. */
+export const zxidOfFile = (name: string | null | undefined): bigint => BigInt(`0x${NAME.exec(name ?? '')?.[2] ?? 0}`);
+
+/** Returns the snapshots or the logs among these names, oldest first. */
+export const filesOfKind = (kind: 'snapshot' | 'log', names: readonly string[]): string[] =>
+  [...new Set(names)]
+    .filter((name) => NAME.exec(name)?.[1] === kind)
+    .sort((a, b) => Number(zxidOfFile(a) - zxidOfFile(b)));
+
+const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
+
+/** A new leader reports the first zxid of its epoch, which belongs to no transaction. */
+export const isTransaction = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
+
+/** Whether transactions are certainly missing between two. The first one of an epoch can follow any other. */
+export const isGap = (last: bigint, next: bigint): boolean => next > last + 1n && counterOf(next) !== 1n;
+
+/** Returns the logs that are certainly needed to get from a snapshot to a transaction. */
+export function logsBetween(names: readonly string[], snapshot: bigint, zxid: bigint): string[] {
+  if (zxid <= snapshot) return [];
+  const logs = filesOfKind('log', names).filter((name) => zxidOfFile(name) <= zxid);
+  const earlier = logs.filter((name) => zxidOfFile(name) <= snapshot);
+  const later = logs.slice(earlier.length);
+  const needsEarlier = later[0] === undefined || isGap(snapshot, zxidOfFile(later[0]));
+  return needsEarlier ? [...earlier.slice(-1), ...later] : later;
+}

@@ -1,0 +1,94 @@
+/**
+ * The record of how far an ensemble is known to have got (docs/adr/0005). Each member has a copy that describes all
+ * members, so it outlives the loss of single volumes. Pure.
+ */
+import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { epochOf } from '../../zookeeper/index.js';
+import { memberIds } from './members.js';
+import type { EnsembleRecord } from './record.js';
+
+export const PROGRESS_FILE = '/conf/zkd-progress';
+const VERSION = 1;
+/** A restore or rescue skips at least twice as many epochs. An election skips none. */
+const EPOCH_JUMP = 500;
+const ZXID = /^0x[0-9a-f]{1,16}$/;
+
+export interface MemberProgress {
+  /** A committed transaction that the member had applied, in hex. */
+  readonly zxid: string;
+  /** The files that it needed to get there: the newest snapshot, and the logs in their order. */
+  readonly snapshot: string | null;
+  readonly logs: readonly string[];
+  /** Identifies the server's process. As long as it runs, the data is in its memory. */
+  readonly process: string;
+}
+
+/** A member has started with less than the ensemble had committed, and has served that. */
+export interface Loss {
+  readonly member: number;
+  /** What it started with, in hex; null if unknown. */
+  readonly zxid: string | null;
+}
+
+export interface Progress {
+  readonly version: number;
+  readonly ensemble: string;
+  /** Of several copies, the one with the highest revision is valid. */
+  readonly revision: number;
+  /** By the engine's clock. */
+  readonly recordedAt: string;
+  readonly members: Readonly<Record<number, MemberProgress>>;
+  /** Stays until the user accepts it. */
+  readonly loss?: Loss | undefined;
+}
+
+export const emptyProgress = (ensemble: string, revision: number): Progress => ({
+  version: VERSION,
+  ensemble,
+  revision,
+  recordedAt: new Date(0).toISOString(),
+  members: {},
+});
+
+export const formatProgress = (progress: Progress): string => `${JSON.stringify(progress)}\n`;
+
+/** Whether a copy was written by a newer zkd, and so must not be overwritten. */
+export const isNewerProgress = (copy: Uint8Array | string): boolean =>
+  newerFormat(PROGRESS_FILE, { version: storedFields(copy)?.['version'], known: VERSION }) !== undefined;
+
+/**
+ * Returns the valid record, without former members. Ignores copies that are damaged or of another ensemble. Undefined
+ * if none is left, or if a newer zkd keeps the record.
+ */
+export function latestProgress(copies: readonly (Uint8Array | string)[], record: EnsembleRecord): Progress | undefined {
+  if (copies.some(isNewerProgress)) return undefined;
+  const [latest] = copies
+    .map((copy): unknown => storedFields(copy))
+    .filter(isProgress)
+    .filter(({ ensemble }) => ensemble === record.ensemble)
+    .sort((a, b) => b.revision - a.revision);
+  if (!latest) return undefined;
+  const ids = memberIds(record);
+  const members = Object.entries(latest.members).filter(([id]) => ids.includes(Number(id)));
+  return { ...latest, members: Object.fromEntries(members) };
+}
+
+function isProgress(stored: unknown): stored is Progress {
+  const { revision, recordedAt, members } = (stored ?? {}) as Partial<Record<keyof Progress, unknown>>;
+  if (!Number.isInteger(revision) || Number.isNaN(Date.parse(String(recordedAt)))) return false;
+  return typeof members === 'object' && members !== null && Object.values(members).every(isMemberProgress);
+}
+
+function isMemberProgress(stored: unknown): boolean {
+  const { zxid, snapshot, logs } = (stored ?? {}) as Partial<Record<keyof MemberProgress, unknown>>;
+  const hasLogs = Array.isArray(logs) && logs.every((name) => typeof name === 'string');
+  return hasLogs && ZXID.test(String(zxid)) && (snapshot === null || typeof snapshot === 'string');
+}
+
+/** The last transaction that is known to be committed; 0 if there is none. */
+export const committedZxid = ({ members }: Progress): bigint =>
+  Object.values(members).reduce((last, { zxid }) => (BigInt(zxid) > last ? BigInt(zxid) : last), 0n);
+
+/** Whether data of this epoch comes from a restore or rescue after the record was written. */
+export const isSuperseded = (progress: Progress, epoch: number): boolean =>
+  epoch >= epochOf(committedZxid(progress)) + EPOCH_JUMP;

@@ -1,0 +1,146 @@
+/** Compares the running members with the record of the ensemble's progress, and keeps that record up to date. */
+import type { Engine } from '../../engine/index.js';
+import { unlessAborted } from '../../runtime/process/interruption.js';
+import { epochOf, formatHex } from '../../zookeeper/index.js';
+import { isTransaction } from '../model/data-names.js';
+import { isStandalone } from '../model/members.js';
+import {
+  committedZxid,
+  emptyProgress,
+  formatProgress,
+  isNewerProgress,
+  isSuperseded,
+  latestProgress,
+  PROGRESS_FILE,
+  type Loss,
+  type MemberProgress,
+  type Progress,
+} from '../model/progress.js';
+import { readLaterStarts, type Start } from './later-starts.js';
+import { isVoter, type MemberView } from './member-view.js';
+import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from './running-files.js';
+import type { EnsembleView } from './view.js';
+
+/** A member whose data is complete in the memory of its server only. */
+export interface Unsaved {
+  readonly id: number;
+  readonly leads: boolean;
+  readonly missing: readonly string[];
+}
+
+export interface ProgressCheck {
+  readonly unsaved: readonly Unsaved[];
+  /** The record as it is now; it has the `loss`, if there is one. Undefined if zkd can keep none. */
+  readonly progress: Progress | undefined;
+  /** The containers that get the record. */
+  readonly containers: readonly string[];
+}
+
+interface RunningMember {
+  readonly view: MemberView;
+  readonly container: string;
+  readonly files: RunningFiles;
+}
+
+interface CheckedMember extends RunningMember {
+  readonly recorded: MemberProgress | undefined;
+  readonly loss: Loss | undefined;
+}
+
+const NOTHING: ProgressCheck = { unsaved: [], progress: undefined, containers: [] };
+const ENGINE_TIMEOUT_MS = 10_000;
+const SERVING_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
+
+/** No command fails or hangs because of the record. */
+const ifPossible = <T>(work: Promise<T>): Promise<T | undefined> =>
+  unlessAborted(work, AbortSignal.timeout(ENGINE_TIMEOUT_MS)).catch(() => undefined);
+
+const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
+  SERVING_MODES.includes(status?.mode) ? (status?.zxid ?? undefined) : undefined;
+
+/** Changes nothing. `forgets`: the user has accepted a loss, so the record starts again from the present data. */
+export async function checkProgress(
+  engine: Engine,
+  { observed, members }: EnsembleView,
+  { forgets = false } = {},
+): Promise<ProgressCheck> {
+  const { record, restore } = observed;
+  if (!record) return NOTHING;
+  const running = (await Promise.all(members.map((view) => listMember(engine, view)))).flat();
+  if (running.length === 0) return NOTHING;
+  const copies = running.map(({ files }) => files.progress);
+  const stored = latestProgress(copies, record) ?? emptyProgress(record.ensemble, 0);
+  const isReplaced = members.some((view) => isSuperseded(stored, epochOf(zxidOf(view) ?? 0n)));
+  const known = forgets || restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
+  const checked = await Promise.all(running.map((member) => checkStarts(engine, member, known, isStandalone(record))));
+  const progress = advance(known, checked);
+  const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
+  if (record.hosts || copies.some(isNewerProgress)) return { ...NOTHING, unsaved };
+  return { unsaved, progress, containers: running.map(({ container }) => container) };
+}
+
+/** Writes the record to all running members. Never rejects. */
+export async function saveProgress(engine: Engine, { progress, containers }: ProgressCheck = NOTHING): Promise<void> {
+  if (!progress) return;
+  const file = { path: PROGRESS_FILE, content: formatProgress(progress), mode: 0o644, uid: 0, gid: 0 };
+  await Promise.all(containers.map((container) => ifPossible(engine.writeFiles(container, [file]))));
+}
+
+async function listMember(engine: Engine, view: MemberView): Promise<RunningMember[]> {
+  const container = view.observed?.container;
+  if (container?.state !== 'running' || container.trouble !== undefined || view.change) return [];
+  const files = await ifPossible(listRunningFiles(engine, container.id));
+  return files ? [{ view, container: container.id, files }] : [];
+}
+
+/** Finds out whether a server has started with less data since the record was written, and what became of that. */
+async function checkStarts(
+  engine: Engine,
+  member: RunningMember,
+  known: Progress,
+  isAlone: boolean,
+): Promise<CheckedMember> {
+  const { view, container, files } = member;
+  const recorded = known.members[view.id];
+  const committed = committedZxid(known);
+  if (committed === 0n || recorded?.process === files.process) return { ...member, recorded, loss: undefined };
+  const starts = (await ifPossible(readLaterStarts(engine, container, known.recordedAt))) ?? [];
+  const missesFiles = missingFiles(files, recorded).length > 0;
+  const isShort = ({ zxid, hasMismatch }: Start): boolean => zxid < committed || (hasMismatch && missesFiles);
+  const short = starts.filter(isShort);
+  // A leader has all committed transactions, unless they were lost.
+  const led = short.find(({ role }) => isAlone || role === 'leading');
+  const leads = isAlone || view.health.status?.mode === 'leader';
+  const isBehind = leads && (zxidOf(view) ?? committed) < committed;
+  const zxid = led ? formatHex(led.zxid < 0n ? 0n : led.zxid) : null;
+  const loss = led || isBehind ? { member: view.id, zxid } : undefined;
+  // What it has got from a leader may be in other files than before.
+  const hasCaughtUp = short.some(({ role, hasMismatch }) => role === 'following' && !hasMismatch);
+  return { ...member, recorded: hasCaughtUp ? undefined : recorded, loss };
+}
+
+function findUnsaved({ view, files, recorded }: CheckedMember, isLost: boolean): Unsaved[] {
+  const hasData = zxidOf(view) !== undefined || recorded?.process === files.process || files.deletedLogs.length > 0;
+  const missing = hasData ? missingFiles(files, isLost ? undefined : recorded) : [];
+  return missing.length > 0 ? [{ id: view.id, leads: view.health.status?.mode === 'leader', missing }] : [];
+}
+
+/** Returns the next revision of the record. It does not advance past a loss. Pure. */
+function advance(known: Progress, checked: readonly CheckedMember[]): Progress {
+  const revision = known.revision + 1;
+  const loss = known.loss ?? checked.find((member) => member.loss)?.loss;
+  if (loss) return { ...known, revision, loss };
+  const serving = checked.flatMap((member) => {
+    const zxid = zxidOf(member.view);
+    return zxid !== undefined && isTransaction(zxid) ? [{ ...member, zxid }] : [];
+  });
+  // The slowest voter's, so that all have the same and have had time to log it.
+  const [slowest] = serving.filter(({ view }) => isVoter(view)).sort((a, b) => Number(a.zxid - b.zxid));
+  if (!slowest) return { ...known, revision };
+  const entries = serving.map(({ view, files, recorded, zxid }): [number, MemberProgress] => {
+    const reached = zxid < slowest.zxid ? zxid : slowest.zxid;
+    return [view.id, { zxid: formatHex(reached), ...neededFiles(files, recorded, reached), process: files.process }];
+  });
+  const members = { ...known.members, ...Object.fromEntries(entries) };
+  return { ...known, revision, recordedAt: slowest.files.listedAt, members };
+}

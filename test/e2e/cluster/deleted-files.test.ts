@@ -1,0 +1,174 @@
+/** Files of real members are deleted or put back, and the ways out that zkd names are followed. */
+import { afterEach, expect, it } from 'vitest';
+import { damage, expectCure } from '../../support/damage.js';
+import { itInSoak } from '../../support/run/long-forms.js';
+import {
+  docker,
+  expectFailure,
+  IMAGE,
+  keep,
+  look,
+  succeed,
+  up,
+  useEnsembles,
+  WITHOUT_SYNC,
+  type Cluster,
+} from '../../support/story.js';
+import { zkd } from '../../support/zkd.js';
+
+const ensembles = useEnsembles();
+afterEach(() => ensembles.removeAll());
+
+const ALL = [1, 2, 3];
+const REMOVE_LOGS = 'rm /datalog/version-2/log.*';
+const REMOVE_NEWEST_LOG = 'rm $(ls -t /datalog/version-2/log.* | head -n 1)';
+const FORGET = 'rm /conf/zkd-progress';
+
+let name = '';
+const containers = (ids: readonly number[]): string[] => ids.map((id) => `zkd-${name}-${id}`);
+const cluster = (verb: string, ...flags: string[]): Promise<unknown> => succeed(['cluster', verb, name, ...flags]);
+const expectRefusal = (verb: string, ...says: string[]): Promise<unknown> =>
+  expectFailure(['cluster', verb, name], { exitCode: 12, code: 'refused', says });
+
+async function start(...settings: string[]): Promise<Cluster> {
+  name = ensembles.name();
+  const usual = ['--image', IMAGE, '--client-port', 'auto', '--tick-time', '1s', ...WITHOUT_SYNC];
+  const { cluster: created } = await up(name, ...usual, ...settings);
+  await keep(created, '/first', 'precious');
+  return created;
+}
+
+async function inside(ids: readonly number[], script: string): Promise<void> {
+  for (const container of containers(ids)) await docker('exec', container, 'sh', '-c', script);
+}
+
+async function inVolumes(ids: readonly number[], script: string): Promise<void> {
+  for (const container of containers(ids)) {
+    const mounts = ['conf', 'data', 'datalog'].flatMap((kind) => ['--volume', `${container}-${kind}:/${kind}`]);
+    await docker(
+      'run',
+      '--rm',
+      '--network',
+      'none',
+      '--user',
+      '1000',
+      ...mounts,
+      '--entrypoint',
+      'sh',
+      IMAGE,
+      '-c',
+      script,
+    );
+  }
+}
+
+async function expectZnodes(...names: string[]): Promise<void> {
+  expect((await look(name)).causes).toEqual([]);
+  const { stdout } = await zkd(['znode', 'ls', '/', '--cluster', name]);
+  expect(stdout.split('\n').sort()).toEqual([...names, 'zookeeper']);
+}
+
+it('a single server saves its memory after its log was deleted, and does not start without the next one', async () => {
+  const created = await start('--size', '1', '--set', 'snapCount=1000');
+  await inside([1], REMOVE_LOGS);
+  await expectRefusal('stop', 'only in memory', 'log.1');
+  await expectCure(name, /only in memory/, `zkd cluster up ${name}`);
+  await keep(created, '/second', 'precious');
+  await cluster('down');
+  await inVolumes([1], REMOVE_NEWEST_LOG);
+  await expectRefusal('up', 'had committed');
+  await cluster('up', '--accept-data-loss');
+  await expectZnodes('first');
+});
+
+itInSoak('members save their memory after the files of one, and then of all were deleted', async () => {
+  await start();
+  await inside([1], 'rm /data/version-2/snapshot.*');
+  await expectCure(name, /all snapshots/, `zkd cluster up ${name}`);
+  await inside(ALL, REMOVE_LOGS);
+  for (const verb of ['stop', 'down', 'restart']) await expectRefusal(verb, 'only in memory');
+  await expectFailure(['cluster', 'backup', '--cluster', name], { exitCode: 12, code: 'refused', says: ['miss data'] });
+  expect((await zkd(['doctor', '--cluster', name])).stdout).toContain('only in memory');
+  await expectCure(name, /only in memory/, `zkd cluster up ${name}`);
+  await cluster('down');
+  await cluster('up');
+  await expectZnodes('first');
+});
+
+itInSoak('the last running member passes on data that is only in its memory', async () => {
+  await start();
+  await inside(ALL, REMOVE_LOGS);
+  await docker('stop', '--time', '0', ...containers([2, 3]));
+  await expect.poll(async () => (await look(name)).cluster.leader, { timeout: 60_000 }).toBeNull();
+  await expectRefusal('up', 'members 2, 3');
+  await expectRefusal('rescue', 'only in memory');
+  await cluster('up', '--accept-data-loss');
+  await cluster('stop');
+  await cluster('start');
+  await expectZnodes('first');
+});
+
+itInSoak('older files are repaired for one member, and need consent for all', async () => {
+  const created = await start();
+  await inside(ALL, 'cp -a /datalog/version-2 /datalog/older');
+  await keep(created, '/second', 'precious');
+  await cluster('stop');
+  const putBack = 'rm -r /datalog/version-2; cp -a /datalog/older /datalog/version-2';
+  await inVolumes(ALL, `cp -a /datalog/version-2 /datalog/newer; ${putBack}`);
+  for (const verb of ['up', 'start', 'restart']) await expectRefusal(verb, 'members 1, 2, 3', 'had committed');
+  await inVolumes([1], 'rm -r /datalog/version-2; cp -a /datalog/newer /datalog/version-2');
+  await expectRefusal('up', 'members 2, 3');
+  await inVolumes([2], 'rm -r /datalog/version-2; cp -a /datalog/newer /datalog/version-2');
+  await inVolumes([3], REMOVE_LOGS);
+  await cluster('up');
+  await expectZnodes('first', 'second');
+});
+
+for (const ids of [[1], ALL])
+  itInSoak(`a reboot of ${ids.length} servers without their logs is reported until it is accepted`, async () => {
+    await start('--size', String(ids.length));
+    await damage('true', ...containers(ids));
+    await cluster('wait');
+    await expectZnodes('first');
+    await damage(REMOVE_LOGS, ...containers(ids));
+    await cluster('wait');
+    expect((await look(name)).causes[0]?.cause).toContain('writes are lost');
+    await cluster('down');
+    await expectRefusal('up', 'has lost data');
+    await cluster('up', '--accept-data-loss');
+    await cluster('restart');
+    await expectZnodes();
+  });
+
+itInSoak('without a record, the removal of the newest log is noticed, but an unused ensemble starts', async () => {
+  name = ensembles.name();
+  const { cluster: created } = await up(name, '--image', IMAGE, '--client-port', 'auto', '--no-wait');
+  const hasEpoch = (): Promise<unknown> =>
+    inside(ALL, 'grep -q 1 /data/version-2/currentEpoch').then(
+      () => true,
+      () => false,
+    );
+  await expect.poll(hasEpoch, { timeout: 60_000, interval: 1000 }).toBe(true);
+  await docker('stop', '--time', '0', ...containers(ALL));
+  await cluster('start');
+  await keep(created, '/first', 'precious');
+  await cluster('stop');
+  await cluster('start');
+  await keep(created, '/second', 'precious');
+  await cluster('stop');
+  await inVolumes(ALL, `${FORGET}; ${REMOVE_NEWEST_LOG}`);
+  await expectRefusal('up', 'members 1, 2, 3');
+  await cluster('up', '--accept-data-loss');
+  await expectZnodes('first');
+});
+
+itInSoak('an intact ensemble starts after purges, resizes and a member that was behind', async () => {
+  const created = await start('--set', 'snapCount=10');
+  await cluster('stop', '--member', '1');
+  for (let count = 0; count < 20; count += 1) await keep(created, `/first/${count}`, 'precious');
+  for (const size of ['3', '1', '3']) {
+    await cluster('down');
+    await cluster('up', '--size', size, '--yes');
+    await expectZnodes('first');
+  }
+});
