@@ -3,17 +3,16 @@
  * user can read that file. It has no name, so that nothing stays if zkd is killed.
  */
 import { randomUUID } from 'node:crypto';
-import { appendFileSync, closeSync, openSync, read, unlinkSync } from 'node:fs';
+import { appendFileSync, closeSync, openSync, readSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { setImmediate } from 'node:timers/promises';
 import { messageOf, ZkdError } from '../../errors.js';
 
 /** The bytes themselves, or their location in the file. */
 export type Block = Buffer | { readonly position: number; readonly length: number };
 
 const MEMORY_BYTES = 16 * 1024 ** 2;
-const readAt = promisify(read);
 
 export class Scratch {
   #heldBytes = 0;
@@ -41,13 +40,14 @@ export class Scratch {
     return { position, length: bytes.length };
   }
 
-  /** Is asynchronous, so that signals and the session's heartbeat are handled during a long read. */
   async load(block: Block): Promise<Buffer> {
     if (Buffer.isBuffer(block)) return block;
+    // Lets signals and the session's heartbeat through. An asynchronous read would, too, but takes much longer.
+    await setImmediate();
     const bytes = Buffer.allocUnsafe(block.length);
     try {
       if (this.#descriptor === undefined) throw new Error('it is closed');
-      const { bytesRead } = await readAt(this.#descriptor, bytes, 0, block.length, block.position);
+      const bytesRead = readSync(this.#descriptor, bytes, 0, block.length, block.position);
       if (bytesRead < block.length) throw new Error('it is too short');
     } catch (error) {
       throw fileFailure(error);

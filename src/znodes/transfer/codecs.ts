@@ -44,7 +44,11 @@ export const PLANNED_RECORD_CODEC: Codec<PlannedRecord> = {
     writeRevision(writer, record.planned ?? null);
     writer.bool(record.isCounterOnly === true);
   },
-  read: (reader) => ({ ...RECORD_CODEC.read(reader), planned: readRevision(reader), isCounterOnly: reader.bool() }),
+  read(reader) {
+    const record = RECORD_CODEC.read(reader);
+    // Several times faster than a spread with additional fields.
+    return Object.assign(record, { planned: readRevision(reader), isCounterOnly: reader.bool() });
+  },
 };
 
 export const DIFFERENCE_CODEC: Codec<Difference> = {

@@ -3,7 +3,7 @@
  * sort: whenever the items in memory reach the limit, they are stored as a sorted run.
  */
 import { pair } from './pair.js';
-import { comparePaths } from '../tree/tree-path.js';
+import { sortKeyOf } from '../tree/tree-path.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool, type Codec } from '../spool/spool.js';
 
@@ -22,6 +22,7 @@ type Items<Item> = AsyncGenerator<Item, void, undefined>;
 const MAX_RUNS = 64;
 
 export class PathSorter<Item extends { readonly path: string }> {
+  /** By the sort keys of their paths. */
   readonly #held = new Map<string, Item>();
   #heldBytes = 0;
   /** The oldest run comes first. */
@@ -33,14 +34,15 @@ export class PathSorter<Item extends { readonly path: string }> {
   ) {}
 
   add(item: Item): void {
-    const earlier = this.#held.get(item.path);
+    const key = sortKeyOf(item.path);
+    const earlier = this.#held.get(key);
     const combined = earlier ? this.rules.combine(earlier, item) : item;
     if (earlier) this.#heldBytes -= this.rules.sizeOf(earlier);
     if (this.#runs.length === 0 && this.rules.isVoid(combined)) {
-      this.#held.delete(item.path);
+      this.#held.delete(key);
       return;
     }
-    this.#held.set(item.path, combined);
+    this.#held.set(key, combined);
     this.#heldBytes += this.rules.sizeOf(combined);
     if (this.#heldBytes > this.scratch.memoryBytes) this.#storeRun();
   }
@@ -53,9 +55,8 @@ export class PathSorter<Item extends { readonly path: string }> {
   }
 
   #storeRun(): void {
-    const items = [...this.#held.values()].sort((one, other) => comparePaths(one.path, other.path));
     const run = new Spool(this.scratch, this.rules);
-    for (const item of items) run.add(item);
+    for (const key of [...this.#held.keys()].sort()) run.add(this.#held.get(key) as Item);
     run.flush();
     this.#runs.push(run);
     this.#held.clear();

@@ -131,7 +131,7 @@ class Plan {
     if (past?.kind === 'ephemeral') {
       this.records.add(past);
     } else if (past && difference) {
-      this.records.add({ ...(revision ? plain(past) : past), planned: revision });
+      this.records.add({ planned: revision, ...(revision ? plain(past) : past) });
       this.writeCount += 1;
     } else if (past) {
       this.unchangedCount += 1;

@@ -339,6 +339,11 @@ class TreeWriter {
     try {
       if (this.#isReserved(path)) throw reserved(path);
       if (!data || !acl || !kind) throw unreadFailure(path, { data, kind });
+      if (dryRun && planned === null) {
+        // The plan has just found that the node is missing.
+        this.#count(path, 'created');
+        return { outcome: 'created', isThere: true };
+      }
       const wanted = {
         data,
         acl,

@@ -42,6 +42,11 @@ export function comparePaths(one: string, other: string): number {
   return a.length - b.length;
 }
 
+/** Returns a text whose default order is that of {@link comparePaths}. Many paths are sorted faster by it. */
+export function sortKeyOf(path: string): string {
+  return path.replaceAll('/', '\0');
+}
+
 /** A separator sorts before any other character, so that a node's children come before siblings with longer names. */
 const rank = (unit: number): number => (unit === SEPARATOR ? -1 : unit);
 const SEPARATOR = 0x2f;
