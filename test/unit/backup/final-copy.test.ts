@@ -84,7 +84,7 @@ describe('a restore that replaces data', () => {
     const world: BackupWorld = await createBusy(
       atFinalCopy(async () => {
         const restart = { name: 'zk', members: [], force: false, timeoutMs: 300 };
-        for (const command of [world.up, world.start, () => restartMembers(restart, world.context)])
+        for (const command of [() => world.up(), () => world.start(), () => restartMembers(restart, world.context)])
           failures.push(await failureOf(command()));
       }),
     );
@@ -101,20 +101,20 @@ describe('a restore that replaces data', () => {
   it('saves them too if it is killed before it removes a member, and run again', { timeout: 60_000 }, async () => {
     for (let point = 0; ; point += 1) {
       let left: number | undefined;
-      let isRemoving = false;
+      const calls: string[] = [];
       let isArmed = true;
       const world = await createBusy(({ method, args }) => {
         if (method === 'createVolume' && String(args[0]).includes('-restore-')) left ??= point;
         if (!isArmed || left === undefined) return;
         if (!isLook(method)) left -= 1;
         if (left < 0) throw new Error('killed');
-        isRemoving ||= method === 'removeVolume';
+        calls.push(method);
       });
       await failureOf(replace(world));
       isArmed = false;
       const { saved } = await replace(world);
       expect((await readBackup(saved ?? '')).zxid, `killed before change ${point}`).toBe(LAST_ZXID);
-      if (isRemoving) break;
+      if (calls.includes('removeVolume')) break;
     }
   });
 });
