@@ -7,6 +7,7 @@ import {
   DEFAULT_CLUSTER,
   findRestoreTarget,
   prepareRestoreTarget,
+  readLastEpoch,
   restartAfterKill,
   restoreEnsemble,
   type RestoreMark,
@@ -162,9 +163,11 @@ async function write(
   const present = exists ? await savePresent(name, saving, context) : null;
   const saved = present?.file ?? earlier?.saved ?? null;
   const known = [state.zxid, source.wholeUntil?.zxid ?? 0n, ...[...source.files.datalog.keys()].map(zxidIn)];
+  // A rescue or another restore may have raised it since the backup.
+  const presentEpoch = present ? epochOf(BigInt(present.zxid)) : await readLastEpoch(engine, name);
   const epoch = Math.max(
     epochAfter(Math.max(...known.map(epochOf)), Date.now() - Date.parse(backup.lastChangeAt ?? backup.createdAt)),
-    present ? epochAfter(epochOf(BigInt(present.zxid)), 0) : 0,
+    epochAfter(presentEpoch, 0),
     earlier?.epoch ?? 0,
   );
   const last = restoreLog(epoch, state.sessions, Date.now());

@@ -34,6 +34,7 @@ export { findVotingSources, restartAfterKill, type FinalCopy } from './actions/f
 export { rescueEnsemble, type RescueRequest, type RescueResult } from './actions/rescue.js';
 export type { PlanEpoch } from './actions/start-epoch.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
+export { readLastEpoch } from './observe/last-epoch.js';
 export { noSuchEnsemble } from './observe/observe.js';
 export { findMemberByContainer, selectCluster, saidName } from './observe/select.js';
 export { compareVersions, imageVersion } from './model/image-version.js';

@@ -2,9 +2,8 @@
 import { readdir, rm } from 'node:fs/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
-import { killAfter } from '../support/machines/kill-after.js';
 import { IMAGE, keep, succeed, up, useEnsembles, type Cluster } from '../support/story.js';
-import { zkd } from '../support/zkd.js';
+import { endOf, startZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
@@ -39,23 +38,37 @@ function startWriter({ connect }: Cluster): () => Promise<string[]> {
   };
 }
 
+/** Runs the command, and kills it when it reports this step. */
+async function killAt(args: readonly string[], step: RegExp): Promise<void> {
+  const child = startZkd([...args, '--verbose']);
+  child.stderr.on('data', (chunk: Buffer) => step.test(chunk.toString()) && child.kill('SIGKILL'));
+  const { exitCode, stderr } = endOf(await child);
+  expect(exitCode, stderr).toBe(137);
+}
+
 it.each([
   { what: 'three members and an observer', flags: ['--observers', '1'], kills: [] },
   { what: 'an ephemeral server', flags: ['--size', '1', '--ephemeral'], kills: [] },
-  { what: 'three members, if it is killed again and again', flags: [], kills: [18, 21, 24, 27, 30] },
+  {
+    what: 'three members, if it is killed again and again',
+    flags: [],
+    kills: [/stop(ping)? member \d/i, /stop(ping)? members/i, /remov\w+ the present data/i],
+  },
 ])('going back saves every acknowledged write of $what', { timeout: 900_000 }, async ({ flags, kills }) => {
   const name = ensembles.name();
   onTestFinished(async () => {
-    for (const file of await readdir('.')) if (file.startsWith(`${name}-before-restore-`)) await rm(file);
+    for (const file of await readdir('.')) if (file.startsWith(`${name}-`)) await rm(file);
   });
   const { cluster } = await up(name, ...HOW, ...flags);
   await keep(cluster, '/first', 'precious');
   await keep(cluster, '/orders', '');
   const { stat } = await succeed<{ stat: { czxid: string } }>(['znode', 'stat', '/orders', '--cluster', name]);
   const stopWriter = startWriter(cluster);
-  onTestFinished(async () => void (await stopWriter()));
+  onTestFinished(async () => {
+    await stopWriter();
+  });
   const args = ['cluster', 'restore', name, '--from-cluster', name, '--before', stat.czxid, '--replace'];
-  for (const change of kills) expect(await killAfter(args, change)).toBe(true);
+  for (const step of kills) await killAt(args, step);
   const { saved } = await succeed<{ saved: string }>(args);
   const acknowledged = await stopWriter();
   expect((await zkd(['znode', 'ls', '/orders', '--cluster', name])).exitCode).toBe(3);

@@ -70,7 +70,9 @@ it('a single server that crashes at its newest snapshot gets all data back by th
   expect((await expectFailure(['cluster', 'up', name, '--rebuild', '1'], refusal)).suggestions).toEqual(suggestions);
 
   const commands = suggestions.slice(1).map((line) => line.slice(line.indexOf('cluster ')).split(' '));
-  onTestFinished(async () => void (await zkd(['cluster', 'down', commands[0]?.[2] ?? '', '--volumes'])));
+  onTestFinished(async () => {
+    await zkd(['cluster', 'down', commands[0]?.[2] ?? '', '--volumes']);
+  });
   for (const command of commands) await succeed(command);
   const { healthy, cluster: cured } = await look(name);
   expect(healthy).toBe(true);

@@ -4,12 +4,36 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { SAMPLE_BACKUP } from '../support/worlds/backup-world.js';
-import { killAfter } from '../support/machines/kill-after.js';
+import { openCountingEngine } from '../support/machines/counting-engine.js';
 import { docker, IMAGE, look, up, useEnsembles } from '../support/story.js';
 import { endOf, startZkd, zkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 const HOW = '--pull never --client-port auto --heap 64m --tick-time 500ms --timeout 120s'.split(' ');
+
+/**
+ * Kills it when the engine has made this change, before zkd has the answer. Answers false where it ended before. A kill
+ * after a call that only reads would leave the same behind.
+ */
+async function killAfter(args: readonly string[], change: number): Promise<boolean> {
+  const engine = await openCountingEngine();
+  try {
+    const child = startZkd(args, { env: { DOCKER_HOST: engine.url } });
+    const killed = { isSo: false };
+    let changes = 0;
+    engine.onAnswer = async ({ what }) => {
+      if (!/^(GET|HEAD) /.test(what)) changes += 1;
+      if (changes === change && !killed.isSo) killed.isSo = child.kill('SIGKILL');
+      // What was asked at the same time gets no answer either.
+      if (killed.isSo) await child;
+    };
+    const { exitCode, stderr } = endOf(await child);
+    expect(exitCode, stderr).toBe(killed.isSo ? 137 : 0);
+    return killed.isSo;
+  } finally {
+    await engine.close();
+  }
+}
 
 it('a new ensemble is whole, after whichever change the restore was killed', async () => {
   let change = 1;

@@ -29,9 +29,9 @@ export interface FinalCopy {
   /** One of {@link findVotingSources}. */
   readonly source: BackupMember;
   /** Copies the files. The member has the id of a container in which they can be read. */
-  copy(member: BackupMember): Promise<void>;
+  readonly copy: (member: BackupMember) => Promise<void>;
   /** Throws unless the restore may continue after this failure. */
-  onFailure(error: unknown): void;
+  readonly onFailure: (error: unknown) => void;
 }
 
 interface Target {
@@ -99,7 +99,11 @@ export async function restartAfterKill({ name, timeoutMs }: Target, context: UpC
   const stopped = (await observe(engine, name)).restore?.stopped;
   if (!stopped) return;
   // If they do not start, the user needs `up`, which the mark would refuse.
-  await startStopped(name, stopped.members, context).finally(() => removeMark(engine, name));
+  try {
+    await startStopped(name, stopped.members, context);
+  } finally {
+    await removeMark(engine, name);
+  }
   const observed = await observe(engine, name, { details: true });
   await awaitReady(engine, observed, { timeoutMs, signal, ask, only: stopped.quorum, level: 'in-sync' });
 }

@@ -90,6 +90,15 @@ describe('a restore', () => {
     expect(epochs[1]).toBeGreaterThan(epochs[0] ?? 0n);
   });
 
+  it('begins above the epoch of members that have no quorum', async () => {
+    const world = await createBackupWorld();
+    world.put('zkd-zk-1', '/data/version-2/acceptedEpoch', '900000000');
+    for (const id of [1, 2]) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
+    await world.restore({ file, replace: true, acceptDataLoss: true });
+    const logs = [...world.engine.container('zkd-zk-1').files.files('/datalog').keys()];
+    expect(BigInt(`0x${logs.at(-1)?.split('log.')[1] ?? ''}`) >> 32n).toBeGreaterThan(900_000_000n);
+  });
+
   it('takes the settings of the backup, except for those of its place', async () => {
     const world = await createBackupWorld();
     const given: unknown[] = [];
