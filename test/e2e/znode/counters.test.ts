@@ -1,0 +1,118 @@
+/** Sequence counters, restrictive ACLs and null data on a real server, as another client sees them. */
+// @module-tag kazoo
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { retryUntil } from '../../../src/runtime/async/retry-until.js';
+import {
+  nextSequenceOf,
+  NULL_DATA,
+  OPEN_ACL,
+  openSession,
+  parseAcl,
+  parseConnectString,
+  type TransactionStep,
+  type ZooKeeperSession,
+} from '../../../src/zookeeper/index.js';
+import { openKazoo, type KazooClient } from '../../support/clients/foreign-clients.js';
+import { succeed, useEnsembles, type Cluster } from '../../support/story.js';
+import { startZkd, zkd } from '../../support/zkd.js';
+
+const ensembles = useEnsembles();
+const EMPTY = Buffer.alloc(0);
+let cluster: Cluster;
+let session: ZooKeeperSession;
+let kazoo: KazooClient;
+let folder: string;
+let env: Record<string, string>;
+
+beforeAll(async () => {
+  ({ cluster } = await ensembles.share());
+  folder = await mkdtemp(join(tmpdir(), 'zkd-counters-'));
+  env = { ZKD_CONNECT: cluster.connect, XDG_STATE_HOME: folder };
+  session = await openSession({ servers: parseConnectString(cluster.connect).servers });
+  kazoo = await openKazoo(cluster.connect);
+});
+afterAll(async () => {
+  await Promise.all([session.close(), kazoo.end()]);
+  await rm(folder, { recursive: true });
+});
+
+/** Creates an empty parent that has handed out so many thousand numbers. */
+async function createUsedParent(path: string, thousands: number): Promise<void> {
+  await session.create(path, EMPTY);
+  const pair: TransactionStep[] = [
+    { kind: 'create', path: `${path}/x`, data: EMPTY, acl: OPEN_ACL },
+    { kind: 'delete', path: `${path}/x` },
+  ];
+  const steps = Array.from({ length: 1000 }, () => pair).flat();
+  for (let round = 0; round < thousands; round += 1) await session.transact(steps);
+}
+
+async function takeNumber(parent: string): Promise<number> {
+  const node = { path: `${parent}/n-`, data: EMPTY, acl: ['world:anyone:cdrwa'] };
+  const [path = ''] = await kazoo.create([{ ...node, mode: 'persistent-sequential' }]);
+  return Number(path.slice(-10));
+}
+
+const aclOf = async (path: string): Promise<unknown> => (await kazoo.read([path]))[0]?.acl;
+
+it('a copy warns of an empty parent with a used counter, and continues its numbers with --keep-counters', async () => {
+  await createUsedParent('/blocks', 2);
+  const copy = ['znode', 'cp', '/blocks', '/blocks-copy'];
+  expect((await zkd(copy, { env })).stderr).toContain('"/blocks-copy" (next number 0, was 2000). To raise');
+  const { stderr } = await zkd([...copy, '--keep-counters', '--dry-run'], { env });
+  expect(stderr).toContain('Would raise the sequence counter of "/blocks-copy" from 0 to 2000');
+  expect(await succeed([...copy, '--keep-counters'], { env })).toMatchObject({ counters: { raised: 1 } });
+  expect(await takeNumber('/blocks-copy')).toBe(2000);
+});
+
+it('a restore that was killed while it raised a counter is finished by the same command', async () => {
+  await createUsedParent('/queue', 20);
+  await takeNumber('/queue');
+  await session.sync('/');
+  const { czxid } = await session.createWithStat('/before-the-mistake', EMPTY);
+  await succeed(['znode', 'rm', '/queue', '--recursive', '--yes'], { env });
+  const restore = ['znode', 'restore', '/queue', '--before', czxid, '--yes', '--cluster', cluster.name];
+  const killed = startZkd(restore);
+  const isRaising = async (): Promise<true | undefined> => {
+    const stat = await session.exists('/queue');
+    return (stat !== null && nextSequenceOf(stat) > 1) || undefined;
+  };
+  await retryUntil(isRaising, { timeoutMs: 60_000, intervalMs: 5 });
+  killed.kill('SIGKILL');
+  await killed;
+  await succeed(restore);
+  expect([await takeNumber('/queue'), await aclOf('/queue')]).toEqual([20_001, ['world:anyone:cdrwa']]);
+});
+
+async function expectImportBelowReadOnlyParent(root: string, more: Record<string, string>): Promise<void> {
+  const options = { env: { ...env, ...more } };
+  const readOnly = parseAcl('world:anyone:r');
+  await createUsedParent(root, 1);
+  await session.create(`${root}/null`, NULL_DATA);
+  await session.create(`${root}/empty`, EMPTY);
+  await session.create(`${root}/locked`, NULL_DATA);
+  await session.create(`${root}/locked/child`, Buffer.from('x'), { acl: readOnly });
+  for (const path of [root, `${root}/locked`]) await session.setAcl(path, readOnly);
+  const file = join(folder, 'tree.jsonl');
+  const copy = `${root}-copy`;
+  for (const args of [
+    ['export', root, file],
+    ['import', file, copy, '--keep-counters'],
+    ['diff', root, copy],
+  ])
+    expect(await startZkd(['znode', ...args], options)).toMatchObject({ exitCode: 0 });
+  const nodes = await kazoo.read([copy, `${copy}/locked`, `${copy}/null`, `${copy}/empty`]);
+  expect(nodes.map(({ acl }) => acl.join()).slice(0, 2)).toEqual(['world:anyone:r', 'world:anyone:r']);
+  expect(await kazoo.findNullData(nodes.map(({ path }) => path))).toEqual([`${copy}/locked`, `${copy}/null`]);
+  expect(nextSequenceOf((await session.get(copy)).stat)).toBe(1003);
+}
+
+it('an import without credentials writes below read-only parents, and keeps null data', () =>
+  expectImportBelowReadOnlyParent('/anonymous', {}));
+
+it('the client of the npm package does the same', { tags: ['npm-client'] }, () =>
+  expectImportBelowReadOnlyParent('/npm', { ZKD_CLIENT: 'zookeeper' }),
+);
