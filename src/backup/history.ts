@@ -1,6 +1,6 @@
 /** The changes of a znode or a tree, from transaction logs. */
 import { readDeclaration, type DeclaredOwner } from '../sessions/index.js';
-import { isWithin } from '../znodes/index.js';
+import { COUNTER_CHILD, isWithin } from '../znodes/index.js';
 import { formatHex, type AclEntry, type NodeKind } from '../zookeeper/index.js';
 import { DeletionTracker, type Deletion } from './deletions.js';
 import { changesOf, type LoggedChange } from './formats/changes.js';
@@ -94,6 +94,8 @@ export class History {
       const declared = change.type === 'created' && change.owner !== null && readDeclaration(change.data);
       if (declared) this.#declared.set(session, declared);
       if (recursive ? !isWithin(path, change.path) : change.path !== path) continue;
+      // Thousands of these raise a sequence counter, and none outlives its transaction.
+      if (type === OP.multi && change.path.endsWith(`/${COUNTER_CHILD}`)) continue;
       this.#noteOwner(change);
       if (this.#isLate(transaction)) continue;
       const isListed = !this.#isEarly(transaction);

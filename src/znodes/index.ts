@@ -24,7 +24,13 @@ export type { WatchContext, ZnodeEvent } from './watch/watch-request.js';
 export { watchTree } from './watch/watch.js';
 export { previewWrite, writeNode, type WriteResult } from './write.js';
 export { absolutePath, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';
-export { COUNTER_LIMIT, type CounterOutcome, type CounterReport, type LowCounter } from './transfer/counters.js';
+export {
+  COUNTER_CHILD,
+  COUNTER_LIMIT,
+  type CounterOutcome,
+  type CounterReport,
+  type LowCounter,
+} from './transfer/counters.js';
 export { planPutBack, type PutBack } from './transfer/put-back.js';
 export type { PastTree } from './transfer/compare-past.js';
 export { RECORD_CODEC } from './transfer/codecs.js';

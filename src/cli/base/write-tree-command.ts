@@ -17,7 +17,7 @@ export interface WriteTreeCommandResult extends WriteTreeResult {
   readonly plan?: readonly Step[];
 }
 
-type WriteHooks = Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode' | 'onUnfinished'>>;
+type WriteHooks = Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode' | 'onCounter' | 'onUnfinished'>>;
 type Write = (options: WriteHooks) => Promise<WriteTreeResult>;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
@@ -75,6 +75,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
         onProgress(nodes);
         onNode?.(path, action);
       },
+      onCounter: (path, current, expected) => onProgress(nodes, `counter of ${path} at ${current} of ${expected}`),
       onUnfinished: (paths) =>
         this.caution(
           `these unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ` +

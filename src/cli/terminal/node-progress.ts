@@ -11,28 +11,31 @@ const STANDSTILL_MS = 2000;
 /**
  * Shows a step with count and rate once it takes longer than a second. Call `onProgress` with the number of nodes so
  * far, and `done` at the end; without `done` the step is shown as stopped. `total`: the expected number, if known.
+ * `activity` replaces the rate while something other than znodes makes progress.
  */
 export function trackNodes(
   progress: Progress,
   step: string,
   total?: number,
-): { onProgress: (nodes: number) => void; done: () => void } {
+): { onProgress: (nodes: number, activity?: string) => void; done: () => void } {
   const startedAt = performance.now();
   let isShown = false;
   let nodes = 0;
+  let activity: string | undefined;
   let movedAt = startedAt;
   const note = (): string => {
     const now = performance.now();
     const rate = `${Math.round(nodes / ((now - startedAt) / 1000))}/s`;
     const stands = now - movedAt < STANDSTILL_MS ? '' : `, none for ${formatDurationMs(now - movedAt)}`;
-    return `${nodes}${total === undefined ? '' : ` of ${total}`} znodes, ${rate}${stands}`;
+    return `${nodes}${total === undefined ? '' : ` of ${total}`} znodes, ${activity ?? rate}${stands}`;
   };
   // Update the rate even while there is no progress.
   const timer = setInterval(() => {
     if (isShown) progress.update(step, note());
   }, 1000).unref();
   return {
-    onProgress(count) {
+    onProgress(count, current) {
+      activity = current;
       nodes = count;
       movedAt = performance.now();
       if (!isShown) {
@@ -44,6 +47,7 @@ export function trackNodes(
     },
     done() {
       clearInterval(timer);
+      activity = undefined;
       if (isShown) progress.end(step, 'done', note());
     },
   };

@@ -17,7 +17,9 @@ import { concernsNodeOnly } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
 
 /** By how much the counter of one parent is raised at most, by default. */
-export const COUNTER_LIMIT = 1_000_000;
+export const COUNTER_LIMIT = 100_000;
+/** The child that is created and deleted in the same transaction. */
+export const COUNTER_CHILD = 'zkd-counter';
 
 /** Whose counters are raised: those of no parents, of the ones that the command creates, or of existing ones, too. */
 export type CounterScope = 'none' | 'created' | 'all';
@@ -55,6 +57,7 @@ interface CounterOptions {
   readonly limit: number;
   readonly dryRun: boolean;
   readonly signal: AbortSignal | undefined;
+  readonly onCounter: ((path: string, current: number, expected: number) => void) | undefined;
 }
 
 /** Maximum number of listed parents for each outcome. */
@@ -102,8 +105,11 @@ export class Counters {
     const wasUsed = origin === 'created' && found > createdChildren;
     if (found >= expected && !wasUsed) return;
     const counter = { path, found, expected };
-    if (expected - found > limit) return this.#add({ ...counter, outcome: 'overLimit' });
-    if (!isInScope && found < expected) return this.#add({ ...counter, outcome: 'skipped' });
+    const isOverLimit = expected - found > limit;
+    if (isOverLimit || (!isInScope && found < expected)) {
+      this.#add({ ...counter, outcome: isOverLimit ? 'overLimit' : 'skipped' });
+      return;
+    }
     try {
       const isUndisturbed = dryRun || (await this.#raise(path, found, expected));
       this.#add({ ...counter, outcome: isUndisturbed && !wasUsed ? 'raised' : 'overtaken' });
@@ -130,7 +136,7 @@ export class Counters {
 
   /** Returns false if another client may have created children meanwhile. */
   async #raise(path: string, found: number, expected: number): Promise<boolean> {
-    const child = joinPath(path, `zkd-counter-${this.#session.id}`);
+    const child = joinPath(path, COUNTER_CHILD);
     const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE };
     const pair: readonly TransactionStep[] = [create, { kind: 'delete', path: child }];
     const maxPairs = await this.#pairsAtOnce(pair, expected - found);
@@ -148,6 +154,7 @@ export class Counters {
       if (stat === null) break;
       isUndisturbed &&= nextSequenceOf(stat) <= current + count;
       current = nextSequenceOf(stat);
+      if (current < expected) this.#options.onCounter?.(path, current, expected);
     }
     return isUndisturbed;
   }

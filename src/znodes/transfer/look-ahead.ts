@@ -5,11 +5,8 @@
 import { parentPath } from '../../zookeeper/index.js';
 import { isWithin } from '../tree/tree-path.js';
 import { numberAfter } from './counters.js';
-import { allowsEverybody } from './temporary-acl.js';
+import { allowsEverybody, type ParentWork } from './temporary-acl.js';
 import type { PlannedRecord } from './write-tree-options.js';
-
-/** `children`: children have to be created. `counter`: the sequence counter may have to be raised, too. */
-export type ParentWork = 'children' | 'counter';
 
 export interface AnnotatedRecord extends PlannedRecord {
   /** Absent for a leaf, and for an ordinary parent below which everybody may create children. */

@@ -6,11 +6,11 @@ import { parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeepe
 import { concernsNodeOnly, type Failures } from '../tree/failures.js';
 import { isWithin } from '../tree/tree-path.js';
 import { numberAfter, type Counters } from './counters.js';
-import type { ParentWork } from './look-ahead.js';
+import type { NodeAccess } from './create-node.js';
 import { readAcl, type ParentAccess } from './parent-access.js';
 import type { TreeRecord } from './record-format.js';
-import { finalAclOf, isTemporaryAcl, type Position } from './temporary-acl.js';
-import type { NodeAccess, NodeAction } from './write-tree-node.js';
+import { finalAclOf, isTemporaryAcl, type ParentWork, type Position } from './temporary-acl.js';
+import type { NodeAction } from './write-tree-node.js';
 
 /** `failed`: a later run may be able to create the znode. `omitted`: it is not written for another reason. */
 export type BranchOutcome = NodeAction | 'failed' | 'omitted';

@@ -14,13 +14,13 @@ import {
 } from '../../zookeeper/index.js';
 import { isSessionOver } from '../tree/batch-limits.js';
 import { ensureIdentity, regainImporterIdentity } from './importer-key.js';
-import type { ParentWork } from './look-ahead.js';
 import {
   allowsEverybody,
   finalAclOf,
   isTemporaryAcl,
   needsWriterEntry,
   temporaryAclOf,
+  type ParentWork,
   type Position,
 } from './temporary-acl.js';
 import { noIdentity } from './write-tree-errors.js';
@@ -103,7 +103,8 @@ export class ParentAccess {
 
   /**
    * Only the servers know whom an entry matches, and who is a super user. This transaction asks them, and never changes
-   * anything: it creates a sibling with the ACL, and then the same child twice. Returns undefined if it fails otherwise.
+   * anything: it creates a sibling with the ACL, and then the same child twice. Returns undefined if it fails
+   * for another reason.
    */
   async #probe(path: string, acl: Acl): Promise<boolean | undefined> {
     const sibling = joinPath(parentPath(path) ?? '/', `zkd-probe-${randomBytes(8).toString('hex')}`);

@@ -37,10 +37,7 @@ interface PlanOptions {
   readonly onProgress?: (nodes: number) => void;
 }
 
-interface PutBackOptions extends Pick<
-  WriteTreeOptions,
-  'dryRun' | 'signal' | 'onNode' | 'onUnfinished' | 'counters' | 'counterLimit'
-> {
+interface PutBackOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
   /** Also writes and removes the planned znodes if they have changed. Ephemeral ones stay in any case. */
   readonly ignoresRevisions?: boolean;
   /**

@@ -1,8 +1,11 @@
 /**
- * The ACL of an unfinished parent: its final entries, then a marker, then the entries of the writer. So the znode itself
- * tells a later run that it is unfinished, and which ACL it must get. Pure.
+ * The ACL of an unfinished parent: its final entries, then a marker, then the entries of the writer. So the znode
+ * itself tells a later run that it is unfinished, and which ACL it must get. Pure.
  */
 import { OPEN_ACL, type AclEntry, type Permission } from '../../zookeeper/index.js';
+
+/** `children`: children have to be created. `counter`: the sequence counter may have to be raised, too. */
+export type ParentWork = 'children' | 'counter';
 
 /** `above`: the znode is a missing parent of the tree's root. A run finishes no other znode above its tree. */
 export type Position = 'within' | 'above';

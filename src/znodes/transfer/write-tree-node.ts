@@ -2,37 +2,18 @@
  * Writes a single node from a record. Every step can be repeated: after a lost connection, the node is read again, so
  * that nothing is lost or written twice, and no change of another client is overwritten.
  */
-import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
-import {
-  type AclEntry,
-  type CreateMode,
-  isOpenAcl,
-  isReadByAll,
-  type NodeKind,
-  type Stat,
-  type ZooKeeperSession,
-} from '../../zookeeper/index.js';
+import { isOpenAcl, isReadByAll, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { deniedFailure } from '../tree/failures.js';
-import { readStat } from '../tree/removal-guard.js';
 import { findChange, StalePlanError, type Revision } from '../tree/revision.js';
+import { CreateUnknown, isCreated, withInitialAcl, type NodeAccess, type Wanted } from './create-node.js';
 import { regainImporterIdentity } from './importer-key.js';
-import type { TreeRecord } from './record-format.js';
 import { differingFields, type Field } from './same-node.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
 
 /** `kept`: the node exists, differs or may not be read, and must not be overwritten. */
 export type NodeAction = 'created' | 'changed' | 'unchanged' | 'kept';
-
-/** Lets the writer create children, whatever the ACL of their parent is. */
-export interface NodeAccess {
-  /** Returns the ACL to write. It is the wanted one, or a temporary form of it. */
-  readonly initialAcl: () => Promise<readonly AclEntry[]>;
-  /** Called if the node has a temporary ACL already. */
-  readonly onUnfinished: () => void;
-  /** Called if the node may not be created. Returns whether its parent allows that now. */
-  readonly unlockParent: () => Promise<boolean>;
-}
 
 export interface WriteTreeNodeOptions {
   readonly access: NodeAccess;
@@ -49,15 +30,6 @@ export interface WriteTreeNodeOptions {
   readonly signal?: AbortSignal | undefined;
   readonly clock?: Clock;
 }
-
-/** The wanted state of a node. */
-export type Wanted = Pick<TreeRecord, 'ttlMs'> & {
-  readonly kind: NodeKind;
-  readonly data: Buffer;
-  readonly acl: readonly AclEntry[];
-  /** The ACL is only for a new node; an existing one keeps its own. */
-  readonly isAclKept?: boolean;
-};
 
 /** Delay before each retry. */
 const PAUSES_MS: readonly number[] = [50, 200, 500, 1000, 2000];
@@ -91,12 +63,6 @@ export async function writeTreeNode(
     }
   }
 }
-
-/**
- * Thrown if it is unknown whether a create was executed or completed. Only then does an existing node count as created
- * by this run.
- */
-class CreateUnknown extends ZkdError {}
 
 const isWorthAnotherTry = (error: unknown): boolean =>
   !(error instanceof StalePlanError) && hasReason(error, 'connection-lost', 'timeout', 'bad-version', 'vanished');
@@ -171,60 +137,6 @@ async function recreate(
   await session.delete(path, { version });
   if (await isCreated(session, path, wanted, access)) return 'recreated';
   throw vanished(path);
-}
-
-/** Returns false if the node exists already. */
-async function isCreated(
-  session: ZooKeeperSession,
-  path: string,
-  wanted: Wanted,
-  access: NodeAccess,
-): Promise<boolean> {
-  const attempt = (): Promise<boolean> =>
-    withInitialAcl(wanted, access, (acl) => create(session, path, { ...wanted, acl }));
-  try {
-    return await attempt();
-  } catch (error) {
-    if (!hasReason(error, 'no-auth')) throw error;
-    // Servers check the parent's ACL before they look for the node.
-    if ((await readStat(session, path)) !== null) return false;
-    if (!(await access.unlockParent())) throw error;
-    return attempt();
-  }
-}
-
-/** Falls back to the final ACL if the servers reject the temporary one, as those without the scheme `digest` do. */
-async function withInitialAcl<T>(
-  wanted: Wanted,
-  access: NodeAccess,
-  writeAcl: (acl: readonly AclEntry[]) => Promise<T>,
-): Promise<T> {
-  const acl = await access.initialAcl();
-  try {
-    return await writeAcl(acl);
-  } catch (error) {
-    if (!isTemporaryAcl(acl) || !hasReason(error, 'invalid-acl')) throw error;
-    return writeAcl(wanted.acl);
-  }
-}
-
-async function create(session: ZooKeeperSession, path: string, { data, acl, kind, ttlMs }: Wanted): Promise<boolean> {
-  try {
-    // An ephemeral node would disappear with this session.
-    const mode: CreateMode = kind === 'ephemeral' ? 'persistent' : kind;
-    await session.create(path, data, { mode, ...(ttlMs !== null && { ttlMs }), ...(!isOpenAcl(acl) && { acl }) });
-    return true;
-  } catch (error) {
-    if (hasReason(error, 'node-exists')) return false;
-    if (error instanceof ZkdError && (mayBeDone(error) || error.details['left'] !== undefined)) {
-      throw new CreateUnknown(error.code, error.message, {
-        cause: error,
-        suggestions: error.suggestions,
-        details: error.details,
-      });
-    }
-    throw error;
-  }
 }
 
 interface Found extends Wanted {

@@ -46,6 +46,8 @@ export interface WriteTreeOptions {
   readonly counters?: CounterScope | undefined;
   /** By how much the counter of one parent is raised at most. */
   readonly counterLimit?: number | undefined;
+  /** Called between the transactions that raise a counter. */
+  readonly onCounter?: (path: string, current: number, expected: number) => void;
   /** Called before a failure is reported, with the parents that may still have a temporary ACL. */
   readonly onUnfinished?: (paths: readonly string[]) => void;
   /** The rest of the plan to which the records belong. */

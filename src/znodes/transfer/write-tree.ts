@@ -5,19 +5,14 @@
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import {
-  OPEN_ACL,
-  parentPath,
-  type NodeKind,
-  type TransactionStep,
-  type ZooKeeperSession,
-} from '../../zookeeper/index.js';
+import { OPEN_ACL, parentPath, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, Failures } from '../tree/failures.js';
 import { COUNTER_LIMIT, Counters, type CounterScope } from './counters.js';
+import { createParent } from './create-parent.js';
 import { Extras } from './extras.js';
-import { lookAhead, type AnnotatedRecord, type ParentWork } from './look-ahead.js';
+import { lookAhead, type AnnotatedRecord } from './look-ahead.js';
+import { collectExtras } from './mirror.js';
 import { OpenBranches, type Branch, type BranchOutcome } from './open-branches.js';
-import { pair } from './pair.js';
 import { ParentAccess } from './parent-access.js';
 import { findMissingParents, type MissingParent } from './parents.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
@@ -26,8 +21,8 @@ import { writeTreeNode, type NodeAction } from './write-tree-node.js';
 import { readStat } from '../tree/removal-guard.js';
 import { StalePlanError } from '../tree/revision.js';
 import { AT_ONCE, BYTES_AT_ONCE, isSessionOver } from '../tree/batch-limits.js';
-import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
-import { CONCURRENCY, walk } from '../tree/walk.js';
+import { absolutePath, isReserved } from '../tree/tree-path.js';
+import { CONCURRENCY } from '../tree/walk.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 
 /**
@@ -109,9 +104,9 @@ class TreeWriter {
     this.#pool = new WorkPool(CONCURRENCY, options.signal);
     this.#done.unchanged = options.plan?.unchanged ?? 0;
     this.#extras = options.plan?.extras ?? new Extras();
-    const { dryRun = false, ignoreAcl = false, counterLimit: limit = COUNTER_LIMIT, signal } = options;
+    const { dryRun = false, ignoreAcl = false, counterLimit: limit = COUNTER_LIMIT, signal, onCounter } = options;
     this.#counterScope = options.counters ?? (options.plan ? 'created' : 'none');
-    this.#counters = new Counters(session, { scope: this.#counterScope, limit, dryRun, signal });
+    this.#counters = new Counters(session, { scope: this.#counterScope, limit, dryRun, signal, onCounter });
     this.#access = new ParentAccess(session);
     const tools = { session, access: this.#access, counters: this.#counters, failures: this.#failures };
     this.#branches = new OpenBranches({ ...tools, dryRun, ignoreAcl });
@@ -173,40 +168,16 @@ class TreeWriter {
 
   /** If a record cannot be read, those before it are still written. */
   async #writeRecords(given: AsyncGenerator<PlannedRecord, void, undefined>): Promise<void> {
-    const { ephemerals = false, plan } = this.#options;
+    const { ephemerals = false, mode, plan, signal } = this.#options;
     const records = lookAhead(given, { raisesCounters: this.#counterScope !== 'none', ephemerals });
+    const mirror = { session: this.#session, target: this.#target, extras: this.#extras, signal };
+    const toWrite = mode === 'mirror' ? collectExtras(records, mirror) : records;
     try {
       // A plan may consist only of a parent that an interrupted run has not finished.
       if (plan) await (this.#parentsReady ??= this.#createParents());
-      if (this.#options.mode === 'mirror') await this.#mirror(records);
-      else for await (const record of records) await this.#begin(record);
+      for await (const record of toWrite) await this.#begin(record);
     } finally {
       await this.#flush();
-    }
-  }
-
-  async #mirror(records: AsyncGenerator<AnnotatedRecord, void, undefined>): Promise<void> {
-    let unseen: string | undefined;
-    for await (const { path, left, right } of pair(records, this.#existing())) {
-      // If the source node could not be read, its children are unknown, so nothing below it counts as extra.
-      if (left?.data === null) unseen = path;
-      if (left) await this.#begin(left);
-      else if (unseen === undefined || !isWithin(unseen, path))
-        this.#extras.add(absolutePath(this.#target, path), right.kind);
-    }
-  }
-
-  async *#existing(): AsyncGenerator<{ readonly path: string; readonly kind: NodeKind | null }, void, undefined> {
-    const { signal } = this.#options;
-    try {
-      for await (const { path, stat } of walk(this.#session, this.#target, {
-        skip: this.#isReserved,
-        ...(signal && { signal }),
-      })) {
-        yield { path: relativePath(this.#target, path), kind: stat?.kind ?? null };
-      }
-    } catch (error) {
-      if (!hasReason(error, 'no-node')) throw error;
     }
   }
 
@@ -386,20 +357,14 @@ class TreeWriter {
   /** Creates the missing parents of the target. If one fails, nothing is written below it. */
   async #createParents(): Promise<void> {
     const { dryRun = false, plan, parentAcl = () => OPEN_ACL, signal } = this.#options;
-    const options = { overwrite: false, dryRun, planned: plan?.checksRevisions ? null : undefined, signal };
+    const planned = plan?.checksRevisions ? null : undefined;
+    const options = { dryRun, planned, signal, raisesCounters: this.#counterScope !== 'none' };
     for (const parent of plan?.parents ?? (await findMissingParents(this.#session, this.#target, parentAcl))) {
-      const wanted = { data: Buffer.alloc(0), acl: parent.acl, kind: 'persistent', ttlMs: null } as const;
-      const branch = this.#branches.enter(parent.path, parent);
-      const hasGap = this.#counterScope !== 'none' && branch.nextSequence > 1;
-      const work: ParentWork = hasGap ? 'counter' : 'children';
-      const access = this.#branches.accessFor(branch, parent.acl, work, 'above');
       try {
-        const action = await writeTreeNode(this.#session, parent.path, wanted, { ...options, access });
-        this.#branches.settle(branch, action);
+        const action = await createParent(this.#session, parent, this.#branches, options);
         if (action === 'created') this.#createdParents.push(parent);
       } catch (error) {
         if (!concernsNodeOnly(error)) throw error;
-        this.#branches.settle(branch, 'failed');
         this.#failures.add(parent.path, error);
         this.#blocked.add(parentPath(this.#target) ?? '/');
         this.#hasParentFailed = true;

@@ -85,6 +85,10 @@ it('a restore that was killed while it raised a counter is finished by the same 
   await killed;
   await succeed(restore);
   expect([await takeNumber('/queue'), await aclOf('/queue')]).toEqual([20_001, ['world:anyone:cdrwa']]);
+  const history = ['znode', 'history', '/queue', '--recursive', '--since', czxid, '--cluster', cluster.name];
+  const { stdout } = await zkd(history);
+  expect(stdout).toContain('created /queue');
+  expect(stdout).not.toContain('zkd-counter');
 });
 
 async function expectImportBelowReadOnlyParent(root: string, more: Record<string, string>): Promise<void> {

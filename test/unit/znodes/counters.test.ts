@@ -89,7 +89,10 @@ async function restored(root: string, options: Options = {}, given?: ZooKeeperSe
 }
 
 /** Ends a run at each of its requests in turn, and expects that a second run completes the tree. */
-async function expectRerunsToFinish(run: (session: ZooKeeperSession) => Promise<unknown>, user?: string): Promise<void> {
+async function expectRerunsToFinish(
+  run: (session: ZooKeeperSession) => Promise<unknown>,
+  user?: string,
+): Promise<void> {
   for (let last = 1; ; last += 1) {
     target = new FakeZooKeeper();
     const session = await connect(target, user);
@@ -99,7 +102,10 @@ async function expectRerunsToFinish(run: (session: ZooKeeperSession) => Promise<
       if (requests === last) target.expire(session);
     };
     await run(session).catch(() => undefined);
-    if (requests < last) return expect(last).toBeGreaterThan(5);
+    if (requests < last) {
+      expect(last).toBeGreaterThan(5);
+      return;
+    }
     await run(await connect(target, user));
     expect(stateOf(target), `after a kill at request ${last}`).toEqual(stateOf(source));
   }
@@ -164,14 +170,14 @@ describe('sequence counters', () => {
 
   it('are exact after a lost reply', async () => {
     const session = await connect(target);
-    target.failNext('transact', 'connection-lost', { path: `/app/empty/zkd-counter-${session.id}`, applied: true });
+    target.failNext('transact', 'connection-lost', { path: '/app/empty/zkd-counter', applied: true });
     await restored('/app', {}, session);
     expect(stateOf(target)).toEqual(stateOf(source));
   });
 
   it('are reported if the servers refuse to raise them, or another client took a number first', async () => {
     const session = await connect(target);
-    target.failNext('transact', 'no-auth', { path: `/app/empty/zkd-counter-${session.id}` });
+    target.failNext('transact', 'no-auth', { path: '/app/empty/zkd-counter' });
     target.onRequest = ({ path }) => {
       if (path.startsWith('/app/queue/zkd-counter')) target.put('/app/queue/n-', { mode: 'persistent-sequential' });
     };

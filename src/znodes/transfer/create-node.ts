@@ -1,0 +1,91 @@
+/** Creates a single node of a tree, if necessary with a temporary ACL or below one. */
+import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
+import {
+  isOpenAcl,
+  type AclEntry,
+  type CreateMode,
+  type NodeKind,
+  type ZooKeeperSession,
+} from '../../zookeeper/index.js';
+import { readStat } from '../tree/removal-guard.js';
+import type { TreeRecord } from './record-format.js';
+import { isTemporaryAcl } from './temporary-acl.js';
+
+/** The wanted state of a node. */
+export type Wanted = Pick<TreeRecord, 'ttlMs'> & {
+  readonly kind: NodeKind;
+  readonly data: Buffer;
+  readonly acl: readonly AclEntry[];
+  /** The ACL is only for a new node; an existing one keeps its own. */
+  readonly isAclKept?: boolean;
+};
+
+/** Lets the writer create children, whatever the ACL of their parent is. */
+export interface NodeAccess {
+  /** Returns the ACL to write. It is the wanted one, or a temporary form of it. */
+  readonly initialAcl: () => Promise<readonly AclEntry[]>;
+  /** Called if the node has a temporary ACL already. */
+  readonly onUnfinished: () => void;
+  /** Called if the node may not be created. Returns whether its parent allows that now. */
+  readonly unlockParent: () => Promise<boolean>;
+}
+
+/**
+ * Thrown if it is unknown whether a create was executed or completed. Only then does an existing node count as created
+ * by this run.
+ */
+export class CreateUnknown extends ZkdError {}
+
+/** Returns false if the node exists already. */
+export async function isCreated(
+  session: ZooKeeperSession,
+  path: string,
+  wanted: Wanted,
+  access: NodeAccess,
+): Promise<boolean> {
+  const attempt = (): Promise<boolean> =>
+    withInitialAcl(wanted, access, (acl) => create(session, path, { ...wanted, acl }));
+  try {
+    return await attempt();
+  } catch (error) {
+    if (!hasReason(error, 'no-auth')) throw error;
+    // Servers check the parent's ACL before they look for the node.
+    if ((await readStat(session, path)) !== null) return false;
+    if (!(await access.unlockParent())) throw error;
+    return attempt();
+  }
+}
+
+/** Falls back to the final ACL if the servers reject the temporary one, as those without the scheme `digest` do. */
+export async function withInitialAcl<T>(
+  wanted: Wanted,
+  access: NodeAccess,
+  writeAcl: (acl: readonly AclEntry[]) => Promise<T>,
+): Promise<T> {
+  const acl = await access.initialAcl();
+  try {
+    return await writeAcl(acl);
+  } catch (error) {
+    if (!isTemporaryAcl(acl) || !hasReason(error, 'invalid-acl')) throw error;
+    return writeAcl(wanted.acl);
+  }
+}
+
+async function create(session: ZooKeeperSession, path: string, { data, acl, kind, ttlMs }: Wanted): Promise<boolean> {
+  try {
+    // An ephemeral node would disappear with this session.
+    const mode: CreateMode = kind === 'ephemeral' ? 'persistent' : kind;
+    await session.create(path, data, { mode, ...(ttlMs !== null && { ttlMs }), ...(!isOpenAcl(acl) && { acl }) });
+    return true;
+  } catch (error) {
+    if (hasReason(error, 'node-exists')) return false;
+    if (error instanceof ZkdError && (mayBeDone(error) || error.details['left'] !== undefined)) {
+      throw new CreateUnknown(error.code, error.message, {
+        cause: error,
+        suggestions: error.suggestions,
+        details: error.details,
+      });
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,31 @@
+/** Creates a missing parent of a tree's root. It is finished like any other branch, after everything below it. */
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import type { OpenBranches } from './open-branches.js';
+import type { MissingParent } from './parents.js';
+import { writeTreeNode, type NodeAction, type WriteTreeNodeOptions } from './write-tree-node.js';
+
+interface CreateParentOptions extends Pick<WriteTreeNodeOptions, 'dryRun' | 'planned' | 'signal'> {
+  readonly raisesCounters: boolean;
+}
+
+export async function createParent(
+  session: ZooKeeperSession,
+  parent: MissingParent,
+  branches: OpenBranches,
+  { raisesCounters, ...options }: CreateParentOptions,
+): Promise<NodeAction> {
+  const { path, acl, nextSequence = 0 } = parent;
+  const wanted = { data: Buffer.alloc(0), acl, kind: 'persistent', ttlMs: null } as const;
+  const branch = branches.enter(path, parent);
+  // It gets exactly one child.
+  const work = raisesCounters && nextSequence > 1 ? 'counter' : 'children';
+  const access = branches.accessFor(branch, acl, work, 'above');
+  try {
+    const action = await writeTreeNode(session, path, wanted, { ...options, access, overwrite: false });
+    branches.settle(branch, action);
+    return action;
+  } catch (error) {
+    branches.settle(branch, 'failed');
+    throw error;
+  }
+}

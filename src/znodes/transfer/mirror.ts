@@ -1,0 +1,44 @@
+/** Finds the znodes that only the target of a mirror has, while the records are written. */
+import { hasReason } from '../../errors.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { absolutePath, isReserved, isWithin, relativePath } from '../tree/tree-path.js';
+import { walk } from '../tree/walk.js';
+import type { Extras } from './extras.js';
+import { pair } from './pair.js';
+import type { TreeRecord } from './record-format.js';
+
+interface Mirror {
+  readonly session: ZooKeeperSession;
+  readonly target: string;
+  readonly extras: Extras;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Yields the records, and adds the other znodes of the target to `extras`. */
+export async function* collectExtras<T extends TreeRecord>(
+  records: AsyncGenerator<T, void, undefined>,
+  mirror: Mirror,
+): AsyncGenerator<T, void, undefined> {
+  let unseen: string | undefined;
+  for await (const { path, left, right } of pair(records, readExisting(mirror))) {
+    // If the source node could not be read, its children are unknown, so nothing below it counts as extra.
+    if (left?.data === null) unseen = path;
+    if (left) yield left;
+    else if (right && (unseen === undefined || !isWithin(unseen, path)))
+      mirror.extras.add(absolutePath(mirror.target, path), right.kind);
+  }
+}
+
+async function* readExisting({
+  session,
+  target,
+  signal,
+}: Mirror): AsyncGenerator<Pick<TreeRecord, 'path' | 'kind'>, void, undefined> {
+  const skip = (path: string): boolean => isReserved(path, session.chroot);
+  try {
+    for await (const { path, stat } of walk(session, target, { skip, ...(signal && { signal }) }))
+      yield { path: relativePath(target, path), kind: stat?.kind ?? null };
+  } catch (error) {
+    if (!hasReason(error, 'no-node')) throw error;
+  }
+}
