@@ -44,10 +44,6 @@ interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor> {
   readonly isBlurred: boolean;
 }
 
-const MAY_BE_FUZZY =
-  'this snapshot may not be exact: if the server took writes meanwhile, it mixes older and newer znodes. ' +
-  'zkd can check that only if the file is named snapshot.ZXID, with the zxid at which the server started it';
-
 /**
  * Takes the newest snapshot that fits, each with a new visitor. Rejects with `refused` if data is damaged or missing,
  * or does not cover the moment.
@@ -75,7 +71,7 @@ export async function loadData<Visitor extends DataVisitor>(
   const torn = best.faults.filter(({ kind }) => kind === 'torn').map(({ message }) => message);
   for (const text of [...damaged.map((one) => `${one}; taking an older snapshot`), ...torn, ...(loss ? [loss] : [])])
     observer.caution(text);
-  if (source.isStartUnknown) observer.caution(MAY_BE_FUZZY);
+  if (source.warning !== undefined) observer.caution(source.warning);
   observer.end(step, 'done', `up to ${formatStamp(best)}`);
   return best;
 }

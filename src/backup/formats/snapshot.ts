@@ -9,6 +9,7 @@ import type { StoredNode } from './changes.js';
 import { Damage, unpacked } from './compressed.js';
 import { isChange } from './log-chain.js';
 import { LARGEST_BYTES } from './transaction-log.js';
+import { STAT_BYTES, type TreeDigest } from './tree-digest.js';
 
 export interface Snapshot {
   /** The last change that it may contain: it was written while the tree changed. */
@@ -16,6 +17,8 @@ export interface Snapshot {
   readonly sessions: ReadonlySet<bigint>;
   /** Without compression. */
   readonly sizeBytes: number;
+  /** The digest that the server's tree had when the snapshot ended, if it is recorded. */
+  readonly digest: bigint | undefined;
 }
 
 export const CONFIG_NODE = '/zookeeper/config';
@@ -26,8 +29,12 @@ const CONTAINER = 1n << 63n;
 const TTL_MARK = 0xff0000n;
 const OPEN: readonly RawAclEntry[] = [{ permissions: 31, scheme: 'world', id: 'anyone' }];
 
-/** Rejects with {@link Damage}; what `onNode` has got is then worthless. */
-export async function readSnapshot(bytes: Bytes, onNode?: (node: StoredNode) => void): Promise<Snapshot> {
+/** Rejects with {@link Damage}; what `onNode` has got is then worthless. Adds the znodes to `computed`. */
+export async function readSnapshot(
+  bytes: Bytes,
+  onNode?: (node: StoredNode) => void,
+  computed?: TreeDigest,
+): Promise<Snapshot> {
   const chunks = unpacked(bytes);
   const input = new RecordInput(chunks);
   try {
@@ -36,10 +43,11 @@ export async function readSnapshot(bytes: Bytes, onNode?: (node: StoredNode) => 
     const sessions = new Set((await input.map((record) => record.int())).keys());
     const acls = await input.map((record) => record.aclEntries());
     let reach = 0n;
-    await input.each((record) => {
+    await input.each((record, held) => {
       const path = record.string();
       if (path === '/') return false;
       const { data, aclId, owner, zxid, nextSequence } = readNode(record);
+      computed?.add(path, data, held.subarray(record.offset - STAT_BYTES, record.offset));
       // Its zxid is the version of the list of members.
       if (path !== CONFIG_NODE && zxid > reach) reach = zxid;
       const kind = kindOfOwner(owner, sessions);
@@ -49,14 +57,17 @@ export async function readSnapshot(bytes: Bytes, onNode?: (node: StoredNode) => 
       return true;
     });
     await input.seal();
+    let digest: bigint | undefined;
     for (let left = await input.fill(64); left > 0; left = await input.fill(64)) {
       const hasDigest = left !== 8 + SEAL_RECORD_BYTES;
       const zxid = await input.one((record) => record.long());
-      if (hasDigest) await input.one((record) => [record.int(), record.long()]);
+      const [, value] = hasDigest ? await input.one((record) => [record.int(), record.long()] as const) : [];
+      // A server that has applied no transaction since its start writes zeros.
+      if (zxid !== 0n) digest ??= value;
       await input.seal();
       if (isChange(zxid) && zxid > reach) reach = zxid;
     }
-    return { reach, sessions, sizeBytes: input.offset };
+    return { reach, sessions, sizeBytes: input.offset, digest };
   } finally {
     await chunks.return();
   }
@@ -103,7 +114,7 @@ class RecordInput {
   constructor(private readonly chunks: AsyncIterator<Uint8Array>) {}
 
   /** Calls `read` until it returns false. If it reads past the bytes at hand, it is called again with more. */
-  async each(read: (record: PacketReader) => boolean): Promise<void> {
+  async each(read: (record: PacketReader, held: Buffer) => boolean): Promise<void> {
     while (!this.#readHeld(read)) {
       const { length } = this.#held;
       if (length > LARGEST_BYTES || (await this.fill(2 * length + 1)) === length)
@@ -151,12 +162,12 @@ class RecordInput {
     return this.#held.length;
   }
 
-  #readHeld(read: (record: PacketReader) => boolean): boolean {
+  #readHeld(read: (record: PacketReader, held: Buffer) => boolean): boolean {
     const record = new PacketReader(this.#held);
     let [used, goesOn] = [0, true];
     try {
       while (goesOn) {
-        goesOn = read(record);
+        goesOn = read(record, this.#held);
         used = record.offset;
       }
     } catch (error) {

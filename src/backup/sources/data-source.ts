@@ -15,8 +15,8 @@ export interface DataSource {
   read(folder: Folder, name: string): Bytes;
   /** Known of a backup and of a running member: up to this time, the files have all changes, and at least this one. */
   readonly wholeUntil?: { readonly timeMs: number; readonly zxid: bigint };
-  /** Set for a single snapshot whose file name does not have the zxid at which the server started to write it. */
-  readonly isStartUnknown?: boolean;
+  /** What is doubtful about the state in these files, although loading them shows no fault. */
+  readonly warning?: string | undefined;
   /** Set for an ensemble. `files` then has the snapshots of all members, and the logs of the first. */
   readonly ensemble?: EnsembleLogs;
 }

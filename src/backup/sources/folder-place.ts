@@ -8,6 +8,7 @@ import type { Bytes } from '../../runtime/streams/tar.js';
 import { unpacked } from '../formats/compressed.js';
 import { isAnyDataFile, isDataFile, VERSION_FOLDER } from '../formats/data-files.js';
 import { readSnapshot } from '../formats/snapshot.js';
+import { TreeDigest } from '../formats/tree-digest.js';
 import { beginningOf, type DataPlace, type DataSource } from './data-source.js';
 
 const unreadable = (path: string, cause: unknown): ZkdError =>
@@ -53,11 +54,23 @@ export async function folderPlace(root: string): Promise<DataPlace> {
 export async function snapshotSource(path: string): Promise<DataSource | undefined> {
   const beginning = await buffer(beginningOf(unpacked(read(path)), 4)).catch(() => undefined);
   if (beginning?.toString() !== 'ZKSN') return undefined;
-  let name = basename(path);
-  // ZooKeeper takes the zxid from the name. Damage is reported when the data is examined.
-  const isStartUnknown = !isDataFile('data', name);
-  if (isStartUnknown)
-    name = `snapshot.${((await readSnapshot(read(path)).catch(() => undefined))?.reach ?? 0n).toString(16)}`;
+  // ZooKeeper's own name has the zxid at which the snapshot was started, so loading it shows whether it is exact.
+  const { name, warning } = isDataFile('data', basename(path)) ? { name: basename(path) } : await examineRenamed(path);
   const data = new Map([[name, (await stat(path)).size]]);
-  return { files: { data, datalog: new Map() }, read: () => read(path), isStartUnknown };
+  return { files: { data, datalog: new Map() }, read: () => read(path), warning };
+}
+
+/** Returns the name that ZooKeeper needs for a snapshot, and a warning unless its digest shows that it is exact. */
+async function examineRenamed(path: string): Promise<{ readonly name: string; readonly warning?: string }> {
+  const computed = new TreeDigest();
+  // Damage is reported when the data is loaded.
+  const snapshot = await readSnapshot(read(path), undefined, computed).catch(() => undefined);
+  const name = `snapshot.${(snapshot?.reach ?? 0n).toString(16)}`;
+  if (snapshot?.digest === computed.value) return { name };
+  const risk = 'mixes older and newer znodes, even of one transaction';
+  const warning =
+    snapshot?.digest === undefined
+      ? `the snapshot may not be exact, and has no digest to check that: one that was written during changes ${risk}`
+      : `the snapshot is not exact: it was written during changes, and ${risk}. The server's logs would correct that`;
+  return { name, warning };
 }

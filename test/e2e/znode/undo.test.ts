@@ -192,7 +192,10 @@ it('works as the examples of the help say', async () => {
 it('goes back to a moment, and ends the sessions of that time', async () => {
   await session.create('/held', X, { mode: 'ephemeral' });
   const { mzxid } = await session.set('/app/config', Buffer.from('mistake'));
+  const discarded = new Date().toISOString();
   await type(`zkd cluster restore --from-cluster ${cluster.name} --before ${mzxid} --replace`);
+  expect((await type('zkd znode history /app/config')).said).toContain('the data was restored or rescued at');
+  expect(await typing.type(`zkd znode restore /app --before ${discarded} --dry-run`)).toMatchObject({ exitCode: 12 });
   expect((await type('zkd znode get /app/config')).stdout).toBe('x');
   expect(await typing.type('zkd znode get /held')).toMatchObject({ exitCode: 3 });
   await expect.poll(() => session.state).toBe('expired');
@@ -238,6 +241,19 @@ for (const image of [IMAGE_3_8, IMAGE])
       index > 0 && begun.includes((BigInt(zxid) - 2n).toString(16)) ? [[zxid, index] as const] : [],
     );
     expect(moments.length).toBeGreaterThan(3);
+    // Under another name, only its digest shows whether a snapshot is exact.
+    await docker('cp', `zkd-${cluster.name}-1:/data/version-2`, `${typing.folder}/${cluster.name}`);
+    const fuzzy: boolean[] = [];
+    for (const zxid of begun.filter((one) => BigInt.asUintN(32, BigInt(`0x${one}`)) > 100n)) {
+      const named = await typing.type(`zkd znode restore /n --dry-run --backup ${cluster.name}/snapshot.${zxid}`);
+      const renamed = await type(
+        `cp ${cluster.name}/snapshot.${zxid} copy && zkd znode restore /n --dry-run --backup copy`,
+      );
+      const isWarned = renamed.said.includes('the snapshot is not exact');
+      if (isWarned) expect(named.exitCode).toBe(12);
+      fuzzy.push(isWarned);
+    }
+    expect(fuzzy).toContain(true);
     const from = `--from-volume zkd-${cluster.name}-1-data --from-volume zkd-${cluster.name}-1-datalog`;
     for (const [zxid, count] of moments.slice(-4)) {
       const past = await type(`zkd znode restore /n --before ${zxid} --prune --dry-run --json`);
