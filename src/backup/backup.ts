@@ -9,12 +9,13 @@ import type { Bytes } from '../runtime/streams/tar.js';
 import { formatHex, type ServerProbe } from '../zookeeper/index.js';
 import { DataCopy, endArchive } from './archive.js';
 import { CheckServer, unloadable } from './check-server.js';
+import { findCoveringMember } from './covering-member.js';
 import { isChange } from './formats/log-chain.js';
 import { formatManifest, MANIFEST, parseManifest, type BackupManifest } from './formats/manifest.js';
 import { missingSettings } from './needed-settings.js';
 import { ContainerShell } from './sources/container-shell.js';
 import { watchedSource } from './sources/data-source.js';
-import { factsOf, withOldestLogs } from './sources/open-data.js';
+import { factsOf } from './sources/open-data.js';
 import { memberSource } from './sources/shell-place.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
 
@@ -61,13 +62,7 @@ export async function backUpMember(
   const found = request.members ?? (await findBackupMembers(context.engine, request.name, context));
   const members = await withCompleteFiles(found, context);
   const [first, ...others] =
-    request.since === undefined
-      ? members
-      : [
-          await withCleanUp(
-            async (later) => (await withOldestLogs(context.engine, members, { ...context, later })).member,
-          ),
-        ];
+    request.since === undefined ? members : [await findCoveringMember(members, request.since, context)];
   for (let member = first; ;) {
     try {
       return { manifest: await copyMember({ ...request, member, createdAt }, write, context), member };

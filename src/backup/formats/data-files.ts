@@ -32,7 +32,7 @@ export const snapshotsIn = (names: readonly string[]): string[] =>
     .sort(byZxid)
     .reverse();
 
-/** Returns the zxids of the snapshots in a listing. */
+/** Returns the zxids of the snapshots in a listing, newest first. */
 export const snapshotZxids = (listing: ReadonlyMap<string, number>): bigint[] =>
   snapshotsIn([...listing.keys()]).map(zxidIn);
 

@@ -77,7 +77,7 @@ interface OpenMember {
 }
 
 /** Lists the files of members. The one whose logs reach back farthest comes first: one that joined late has few. */
-async function openMembers(
+export async function openMembers(
   engine: Engine,
   members: readonly BackupMember[],
   { signal, later }: Pick<SourceContext, 'signal' | 'later'>,
@@ -92,13 +92,4 @@ async function openMembers(
     }),
   );
   return opened.sort((a, b) => Number(a.since - b.since));
-}
-
-/** Returns the member whose logs reach back farthest. */
-export async function withOldestLogs(
-  engine: Engine,
-  members: readonly BackupMember[],
-  context: Pick<SourceContext, 'signal' | 'later'>,
-): Promise<OpenMember> {
-  return (await openMembers(engine, members, context)).reduce((first) => first);
 }

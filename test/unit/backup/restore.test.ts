@@ -334,6 +334,7 @@ it('a dry run loads the data, and changes nothing', async () => {
 
 it('an ensemble goes back to a moment of its own files, also if these are gone after a first try', async () => {
   const world = await createBackupWorld();
+  world.zooKeeper.commit('zk', 6);
   for (const id of [1, 2, 3]) world.put(`zkd-zk-${id}`, '/data/version-2/snapshot.100000006', snapshotOf('newer'));
   world.zooKeeper.commit('zk', 6);
   const request = (now: number) => ({
@@ -350,6 +351,23 @@ it('an ensemble goes back to a moment of its own files, also if these are gone a
   expect((await world.restore(request(7000))).backup.zxid).toBe('0x100000002');
   expect(await listSources()).toEqual([]);
   expect(await dataOf(world, 'zk')).toEqual(Array(3).fill(RESTORED));
+});
+
+it('finishes a restore from its own files although the first member has a gap', async () => {
+  const world = await createBackupWorld();
+  world.zooKeeper.commit('zk', 6);
+  for (const id of [1, 2, 3]) world.put(`zkd-zk-${id}`, '/data/version-2/snapshot.100000006', snapshotOf('newer'));
+  world.put('zkd-zk-1', '/datalog/version-2/log.1', logOf(0x1_0000_0001n, 1));
+  world.put('zkd-zk-1', '/datalog/version-2/log.100000007', logOf(0x1_0000_0007n, 1));
+  const request = {
+    file: inFolder('gap.tar.gz'),
+    from: { cluster: 'zk' },
+    replace: true,
+    before: parseLogPoint('0x100000003'),
+  };
+  failAtDataVolume(world);
+  expect((await failureOf(world.restore(request))).message).toContain('is not finished');
+  expect((await world.restore(request)).backup.zxid).toBe('0x100000002');
 });
 
 describe('the data of other servers', () => {

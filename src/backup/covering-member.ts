@@ -1,0 +1,39 @@
+/** Chooses the member for a backup that has to reach back to an earlier state. */
+import type { BackupMember } from '../cluster/index.js';
+import type { Engine } from '../engine/index.js';
+import { withCleanUp } from '../runtime/async/clean-up.js';
+import { snapshotZxids } from './formats/data-files.js';
+import { readLogs } from './read-logs.js';
+import type { DataSource, ReadContext } from './sources/data-source.js';
+import { openMembers } from './sources/open-data.js';
+
+/**
+ * Returns a member that has a snapshot at or before the zxid `since`, and all changes after it. If there is none, it
+ * warns and returns the member with the oldest logs.
+ */
+export async function findCoveringMember(
+  members: readonly [BackupMember, ...BackupMember[]],
+  since: bigint,
+  { engine, observer, signal }: ReadContext & { readonly engine: Engine },
+): Promise<BackupMember> {
+  if (members.length === 1) return members[0];
+  return withCleanUp(async (later) => {
+    const opened = await openMembers(engine, members, { signal, later });
+    for (const { member, source } of opened) {
+      const wholeUntil = { zxid: member.zxid, timeMs: Date.now() };
+      if (await hasAllSince({ ...source, wholeUntil }, since)) return member;
+    }
+    observer.caution(
+      'no single member has all changes since the restored state, so the backup of the present data has a gap. ' +
+        'If this restore is killed, it may be possible to restore only that backup',
+    );
+    return opened[0]?.member ?? members[0];
+  });
+}
+
+async function hasAllSince(source: DataSource, since: bigint): Promise<boolean> {
+  const start = snapshotZxids(source.files.data).find((zxid) => zxid <= since);
+  if (start === undefined) return false;
+  for await (const { fault } of readLogs(source, start)) if (fault?.kind === 'loss') return false;
+  return true;
+}
