@@ -64,7 +64,8 @@ it('has the committed changes only, whichever member is read first', async () =>
 
   // The former leader is now the only follower, and so is read first.
   const status = JSON.parse(await run(`zkd cluster status ${name} --json`)) as UpDocument;
-  const spare = status.cluster.members.find(({ id, mode }) => id !== leader.id && mode === 'follower') ?? expect.unreachable();
+  const spare =
+    status.cluster?.members.find(({ id, mode }) => id !== leader.id && mode === 'follower') ?? expect.unreachable();
   await run(`zkd cluster stop ${name} --member ${spare.id}`);
   expect(await changes()).toEqual(expected);
 

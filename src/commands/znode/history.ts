@@ -48,7 +48,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     recursive: boolean({ char: 'r', summary: 'Also list the changes of all znodes below it.' }),
     since: momentFlag({ summary: 'Only changes from this moment on.' }),
     until: momentFlag({ summary: 'Only changes up to this moment.' }),
-    data: boolean({ summary: 'Show the values and ACLs.' }),
+    data: boolean({ summary: 'Show the values and ACLs. In JSON, "isNull" tells null data from empty data.' }),
     ...filesFlags,
   };
   protected override isStream = true;

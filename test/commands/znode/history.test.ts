@@ -1,6 +1,11 @@
+import { buffer } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { adler32 } from '../../../src/backup/formats/adler32.js';
+import { backupSource, readBackup } from '../../../src/backup/sources/read-backup.js';
+import { PacketWriter } from '../../../src/zookeeper/jute/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
-import { flipped, logOf, snapshotOf, stepsOf, writeFolder } from '../../support/data-files.js';
+import { flipped, logOf, snapshotOf, stepsOf, writeFolder, type Step } from '../../support/data-files.js';
 import { SAMPLE_BACKUP, useFolder } from '../../support/worlds/backup-world.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
@@ -62,6 +67,17 @@ describe('znode history', () => {
     expect(JSON.stringify(await documents(...period))).not.toMatch(/green|anyone/);
   });
 
+  it('tells null data from empty data', async () => {
+    const setNull: Step = { ...app.set('/app', ''), writeBody: (body) => body.string('/app').int(-1).int(1) };
+    const folder = await writeFolder(inFolder('null'), { 'log.1': logOf(1n, [app.set('/app', ''), setNull]) });
+    const argv = ['/app', '--data', '--from-dir', folder];
+    expect(await documents(...argv)).toMatchObject([
+      { data: '', sizeBytes: 0, isNull: false },
+      { data: '', sizeBytes: 0, isNull: true },
+    ]);
+    expect((await world.run('history', argv)).stdout).toMatch(/0 bytes.*\n.*null data/);
+  });
+
   it('reads a backup of the first release', async () => {
     expect((await documents('/app/config', '--data', '--backup', SAMPLE_BACKUP)).at(-1)).toMatchObject({
       data: '{"color":"green"}',
@@ -116,6 +132,23 @@ describe('znode restore', () => {
       '+ /app  parent, empty, ACL world:anyone:r\n+ /app/config\n/app/config: 2 znodes would be changed',
     );
     expect(world.znodes.text('/app')).toBeUndefined();
+  });
+
+  it('warns of a snapshot under another name unless its digest shows that it is exact', async () => {
+    const backup = fileURLToPath(new URL('../../released/v3/secure-backup.tar.gz', import.meta.url));
+    const exact = await buffer(backupSource(backup, await readBackup(backup)).read('data', 'snapshot.9'));
+    const plain = snapshotOf('old');
+    const unsealed = Buffer.concat([plain, new PacketWriter().long(1n).int(2).long(7n).packet().subarray(4)]);
+    const seal = new PacketWriter()
+      .long(BigInt(adler32(unsealed, 0)))
+      .string('/')
+      .packet()
+      .subarray(4);
+    const folder = await writeFolder(inFolder('renamed'), { exact, plain, fuzzy: Buffer.concat([unsealed, seal]) });
+    const run = (name: string) => world.run('restore', ['/', '--dry-run', '--backup', `${folder}/${name}`]);
+    expect(await run('exact')).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('exact') as string });
+    expect((await run('plain')).stderr).toContain('Warning: the snapshot may not be exact');
+    expect((await run('fuzzy')).stderr).toContain('Warning: the snapshot is not exact');
   });
 
   it('neither shows nor removes the parent of an ephemeral znode', async () => {
