@@ -119,6 +119,9 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const counters = counterOptions(flags);
     const lowCounters = flags['keep-counters'] ? plan.lowCounterCount : 0;
     if (lowCounters > 0) this.talk(`Unchanged, but with a lower sequence counter: ${counted(lowCounters)}`);
+    // A dry run names the counters afterwards.
+    if (plan.hasCounterGaps && !this.isDryRun)
+      this.talk('To bring back sequence counters, zkd creates and deletes temporary children, up to --counter-limit');
     const count = changeCount + parents.length + lowCounters;
     const newer = prune ? 0 : differentCount - changeCount;
     if (newer > 0) this.talk(`Newer, and kept without --prune: ${counted(newer)}`);

@@ -2,7 +2,7 @@
 import { OPEN_ACL, parentPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Scratch } from '../spool/scratch.js';
 import { Spool } from '../spool/spool.js';
-import { absolutePath } from '../tree/tree-path.js';
+import { absolutePath, isWithin } from '../tree/tree-path.js';
 import { DIFFERENCE_CODEC, PLANNED_RECORD_CODEC } from './codecs.js';
 import { compareWithPast, plain, type ComparedNode, type PastTree } from './compare-past.js';
 import type { Difference } from './diff.js';
@@ -23,6 +23,8 @@ export interface PutBack {
   readonly changeCount: number;
   /** The number of znodes that differ only by a lower sequence counter. */
   readonly lowCounterCount: number;
+  /** Whether a znode that comes back had a higher sequence counter than its restored children give it. */
+  readonly hasCounterGaps: boolean;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are left alone, and listed at the end (`partial`, 9). */
   readonly write: (options: PutBackOptions) => Promise<WriteTreeResult>;
@@ -77,6 +79,7 @@ export async function planPutBack(
     changes: { [Symbol.asyncIterator]: () => plan.readChanges() },
     changeCount: plan.writeCount + extras.removableCount,
     lowCounterCount: plan.lowCounterCount,
+    hasCounterGaps: plan.counterGap > 0 || parents.some(({ nextSequence = 0 }) => nextSequence > 1),
     parents,
     write: async ({ ignoresRevisions = false, onDrift, ...options }) => {
       const drift = onDrift && (await plan.findDrift(compare()));
@@ -112,6 +115,10 @@ class Plan {
   writeCount = 0;
   unchangedCount = 0;
   lowCounterCount = 0;
+  /** The sum of the counters of the znodes that come back, less the number of their children. */
+  counterGap = 0;
+  /** The last of the topmost znodes that come back. */
+  #lastMissingRoot: string | undefined;
 
   constructor(
     scratch: Scratch,
@@ -130,6 +137,7 @@ class Plan {
     } else if (past && difference) {
       this.records.add({ planned: revision, ...(revision ? plain(past) : past) });
       this.writeCount += 1;
+      if (!current) this.#noteMissing(path, past);
     } else if (past) {
       this.unchangedCount += 1;
       if (current && hasLowerCounter(current, past)) {
@@ -139,6 +147,12 @@ class Plan {
     }
     const isRestored = past !== undefined && past.kind !== 'ephemeral';
     if (this.prune && current && !isRestored) this.extras.add(path, current.kind, revision);
+  }
+
+  #noteMissing(path: string, { nextSequence = 0 }: TreeRecord): void {
+    this.counterGap += nextSequence;
+    if (this.#lastMissingRoot !== undefined && isWithin(this.#lastMissingRoot, path)) this.counterGap -= 1;
+    else this.#lastMissingRoot = path;
   }
 
   async *readChanges(): AsyncGenerator<Difference, void, undefined> {

@@ -151,6 +151,22 @@ describe('znode restore', () => {
     expect((await run('fuzzy')).stderr).toContain('Warning: the snapshot is not exact');
   });
 
+  it.each([
+    ['/app', 7],
+    ['/app/job', 7],
+    ['/app', 1],
+  ])('announces and restores a counter with gaps, for %s and the counter %i', async (path, counter) => {
+    const files = { 'snapshot.0': snapshotOf(''), 'log.1': logOf(1n, [app.create('/app/job', '', false, counter)]) };
+    const argv = [path, '--from-dir', await writeFolder(inFolder(`counter-${counter}`), files)];
+    world.znodes.remove('/app');
+    const { stderr } = await world.run('restore', argv);
+    expect(stderr.includes('sequence counters')).toBe(counter > 1);
+    await world.run('restore', [...argv, '--yes']);
+    const session = await openFakeSession(world.znodes);
+    const next = await session.create('/app/n-', Buffer.alloc(0), { mode: 'persistent-sequential' });
+    expect(next).toBe(`/app/n-000000000${counter}`);
+  });
+
   it('neither shows nor removes the parent of an ephemeral znode', async () => {
     const holder = await openFakeSession(world.znodes);
     await holder.create('/app/newer/lock', Buffer.alloc(0), { mode: 'ephemeral' });
