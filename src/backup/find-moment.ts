@@ -61,8 +61,11 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
       const from = transactions.find(({ zxid }) => zxid > snapshot.reach);
       const to = transactions.at(-1);
       if (!from || !to) continue;
-      if (range) range.to = to;
-      else ranges.push((range = { from, to }));
+      if (!range) {
+        range = { from, to };
+        ranges.push(range);
+      }
+      range.to = to;
     }
   }
   return { ranges, gaps: [...gaps] };

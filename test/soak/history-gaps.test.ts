@@ -1,4 +1,4 @@
-/** History and restores from an ensemble in which a former leader has a gap, and proposals that were never committed. */
+/** History and restores when a former leader has a gap, and proposals that were never committed. */
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { useTyping } from '../support/stories/help-examples.js';
@@ -74,5 +74,5 @@ it('has the committed changes only, whichever member is read first', async () =>
     await docker('exec', containerOf(member), 'sh', '-c', 'rm -f /data/version-2/snapshot.[1-9]*');
   const copy = ensembles.name();
   await run(`zkd cluster restore ${copy} --from-cluster ${name} --before ${mzxid} --size 1 --heap 64m`);
-  expect(await run(`zkd znode ls /app --cluster ${copy}`)).toBe('missed\n');
+  expect(await run(`zkd znode ls /app --cluster ${copy}`)).toBe('missed');
 });

@@ -12,6 +12,9 @@ export type Folder = (typeof FOLDERS)[number];
 /** Both folders have their files in this one. */
 export const VERSION_FOLDER = 'version-2';
 
+/** The znode with the list of members. */
+export const CONFIG_NODE = '/zookeeper/config';
+
 const SNAPSHOT = /^snapshot\.([0-9a-f]{1,16})(?:\.(?:gz|snappy))?$/;
 const LOG = /^log\.([0-9a-f]{1,16})$/;
 

@@ -3,13 +3,12 @@
  * received a snapshot lacks the end of the old epoch, or has proposals that were never committed. Pure.
  */
 import { OP, PacketReader } from '../../zookeeper/jute/index.js';
+import { CONFIG_NODE } from './data-files.js';
 import { TRANSACTION_HEADER_BYTES, type Transaction } from './transaction-log.js';
 
 /** How certain it is that one transaction directly precedes another in the ensemble's history. */
 export const CONFIDENCE = { none: 0, plausible: 1, sameTree: 2, certain: 3 } as const;
 export type Confidence = (typeof CONFIDENCE)[keyof typeof CONFIDENCE];
-
-const CONFIG_NODE = '/zookeeper/config';
 
 const DIGEST_VERSION = 2;
 /** The version and the value. */
@@ -22,7 +21,7 @@ type Predecessor = Pick<Transaction, 'zxid'> & Partial<Pick<Transaction, 'bytes'
 
 export const counterOf = (zxid: bigint): bigint => BigInt.asUintN(32, zxid);
 
-/** `next` is the first transaction of a later epoch in the logs. `snapshots` are the zxids of the server's snapshots. */
+/** `next` is the first logged transaction of a later epoch. `snapshots` are the zxids of the server's snapshots. */
 export function rateEpochChange(last: Predecessor, next: Transaction, snapshots: readonly bigint[]): Confidence {
   const between = snapshots.filter((zxid) => zxid > last.zxid && zxid < next.zxid);
   if (counterOf(next.zxid) !== 1n || between.some((zxid) => counterOf(zxid) !== 0n)) return CONFIDENCE.none;

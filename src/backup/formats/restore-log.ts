@@ -1,6 +1,6 @@
 /** The log that a restore or a rescue puts behind the data. Pure. */
 import { OP } from '../../zookeeper/jute/index.js';
-import { CONFIG_NODE } from './snapshot.js';
+import { CONFIG_NODE } from './data-files.js';
 import { formatLog, type NewTransaction } from './transaction-log.js';
 
 /**

@@ -7,6 +7,7 @@ import { PacketReader, type RawAclEntry } from '../../zookeeper/jute/index.js';
 import { adler32 } from './adler32.js';
 import type { StoredNode } from './changes.js';
 import { Damage, unpacked } from './compressed.js';
+import { CONFIG_NODE } from './data-files.js';
 import { isChange } from './log-chain.js';
 import { LARGEST_BYTES } from './transaction-log.js';
 import { STAT_BYTES, type TreeDigest } from './tree-digest.js';
@@ -21,7 +22,6 @@ export interface Snapshot {
   readonly digest: bigint | undefined;
 }
 
-export const CONFIG_NODE = '/zookeeper/config';
 /** "ZKSN" */
 const MAGIC = 0x5a4b534e;
 const SEAL_RECORD_BYTES = 13;

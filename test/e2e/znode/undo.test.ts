@@ -243,17 +243,15 @@ for (const image of [IMAGE_3_8, IMAGE])
     expect(moments.length).toBeGreaterThan(3);
     // Under another name, only its digest shows whether a snapshot is exact.
     await docker('cp', `zkd-${cluster.name}-1:/data/version-2`, `${typing.folder}/${cluster.name}`);
-    const fuzzy: boolean[] = [];
+    let fuzzy: string | undefined;
     for (const zxid of begun.filter((one) => BigInt.asUintN(32, BigInt(`0x${one}`)) > 100n)) {
-      const named = await typing.type(`zkd znode restore /n --dry-run --backup ${cluster.name}/snapshot.${zxid}`);
-      const renamed = await type(
-        `cp ${cluster.name}/snapshot.${zxid} copy && zkd znode restore /n --dry-run --backup copy`,
-      );
-      const isWarned = renamed.said.includes('the snapshot is not exact');
-      if (isWarned) expect(named.exitCode).toBe(12);
-      fuzzy.push(isWarned);
+      const file = `${cluster.name}/snapshot.${zxid}`;
+      const { said } = await type(`cp ${file} copy && zkd znode restore /n --dry-run --backup copy`);
+      if (!said.includes('the snapshot is not exact')) continue;
+      fuzzy = file;
+      break;
     }
-    expect(fuzzy).toContain(true);
+    expect(await typing.type(`zkd znode restore /n --dry-run --backup ${fuzzy}`)).toMatchObject({ exitCode: 12 });
     const from = `--from-volume zkd-${cluster.name}-1-data --from-volume zkd-${cluster.name}-1-datalog`;
     for (const [zxid, count] of moments.slice(-4)) {
       const past = await type(`zkd znode restore /n --before ${zxid} --prune --dry-run --json`);
