@@ -124,10 +124,11 @@ function refuseUnlessAccepted(
     return;
   }
   const isUnwritable = error instanceof ZkdError && error.details['file'] === file;
+  const isUnsaved = error instanceof ZkdError && error.details['unsaved'] !== undefined;
   throw new ZkdError('refused', message, {
     cause: error,
     suggestions: [
-      ...(hasNoQuorum ? [cmd`zkd cluster up ${name}`] : []),
+      ...(hasNoQuorum || isUnsaved ? [cmd`zkd cluster up ${name}`] : []),
       ...(isUnwritable ? ['Change to a folder with more space, and run the same command there'] : []),
       'The same command with --accept-data-loss',
     ],

@@ -7,6 +7,7 @@ import { observe } from '../observe/observe.js';
 import { describeUnsaved } from '../observe/progress-problems.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
 import type { ActionContext } from './member-actions.js';
+import { warnOfProblems } from './remember.js';
 
 /** Returns the members whose files are complete, in the same order. Rejects with `refused` if there is none. */
 export async function withCompleteFiles(
@@ -15,7 +16,8 @@ export async function withCompleteFiles(
 ): Promise<[BackupMember, ...BackupMember[]]> {
   const name = members[0].record.cluster;
   const view = await viewMembers(engine, await observe(engine, name), { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const { unsaved } = await checkProgress(engine, view);
+  const check = await checkProgress(engine, view);
+  const { unsaved } = check;
   const causes = unsaved.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
   const [first, ...others] = members.filter(({ id }) => unsaved.every((member) => member.id !== id));
   if (!first)
@@ -23,6 +25,6 @@ export async function withCompleteFiles(
       suggestions: ['Save the data first:', cmd`zkd cluster up ${name}`],
       details: { cluster: name, unsaved: unsaved.map(({ id }) => id) },
     });
-  for (const cause of causes) observer.caution(cause);
+  warnOfProblems(name, check, { observer });
   return [first, ...others];
 }

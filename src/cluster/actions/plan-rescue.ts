@@ -9,9 +9,9 @@ import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/obser
 import { PROBE_TIMEOUT_MS, refuseBlind, viewMembers, type EnsembleView } from '../observe/view.js';
 import { demandHosts } from '../placement/regroup.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
+import { refuseUnsavedRescue } from '../plan/unsaved-guards.js';
 import type { UpContext } from '../plan/up-request.js';
 import { lookWhenQuiet } from './await-quiet.js';
-import { refuseUnsavedRescue } from './remember.js';
 import { mostRecent, readSurvivor, unknownSurvivor, type Survivor } from './survivors.js';
 
 export interface RescuePlan {

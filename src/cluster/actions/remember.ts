@@ -1,24 +1,23 @@
 /** Records the ensemble's progress before servers are ended, and after they were found healthy. */
-import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { nameMembers, quorumOf } from '../model/members.js';
 import { checkProgress, saveProgress, type ProgressCheck } from '../observe/check-progress.js';
 import { isVoter } from '../observe/member-view.js';
-import { observe, type ObservedEnsemble } from '../observe/observe.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
 import { describeUnsaved, progressCauses } from '../observe/progress-problems.js';
 import { viewMembers, type EnsembleView } from '../observe/view.js';
-import type { Preparation } from '../plan/preparation.js';
-import type { UpPlan } from '../plan/up-plan.js';
-import type { UpRequest } from '../plan/up-request.js';
 import type { ActionContext } from './member-actions.js';
 
 /** A server that hangs must not delay its own stop. */
 const QUICK_PROBE_MS = 500;
 
 /** Has no members if they cannot be queried, because that must not fail the command. */
-const viewQuickly = (observed: ObservedEnsemble, { engine, ask, signal }: ActionContext): Promise<EnsembleView> =>
+export const viewQuickly = (
+  observed: ObservedEnsemble,
+  { engine, ask, signal }: ActionContext,
+): Promise<EnsembleView> =>
   viewMembers(engine, observed, { ask, timeoutMs: QUICK_PROBE_MS, signal }).catch(() => ({ observed, members: [] }));
 
 export interface Shutdown {
@@ -78,42 +77,4 @@ export function warnOfProblems(
 ): void {
   for (const { member, cause } of progressCauses(check))
     observer.caution(advice`member ${member}: ${cause}; see ${cmd`zkd cluster status ${name}`}`);
-}
-
-/** Checks the running members after a change, and records their progress. Undefined if the engine does not answer. */
-export async function checkAfterUp(request: UpRequest, context: ActionContext): Promise<ProgressCheck | undefined> {
-  const { engine } = context;
-  const observed = await observe(engine, request.name).catch(() => undefined);
-  if (!observed) return undefined;
-  const check = await checkProgress(engine, await viewQuickly(observed, context), { forgets: request.acceptDataLoss });
-  await saveProgress(engine, check);
-  return check;
-}
-
-/** Without a quorum, data in memory is saved only after the members have started. None may be replaced before. */
-export function refuseUnsavedRoll(name: string, { running, unsaved = [], removals }: Preparation, plan: UpPlan): void {
-  const handled = [...unsaved, ...removals].map(({ id }) => id);
-  const ids = (running?.unsaved ?? []).map(({ id }) => id).filter((id) => !handled.includes(id));
-  const [{ plan: first }] = plan.stages;
-  const isReplacing = first.operations.some((operation) => 'position' in operation) || plan.stages.length > 1;
-  if (ids.length === 0 || !isReplacing) return;
-  throw new ZkdError('refused', `The data of ${nameMembers(ids)} of ensemble "${name}" is only in memory`, {
-    suggestions: [
-      'Start the other members, and save the data first:',
-      cmd`zkd cluster start ${name}`,
-      cmd`zkd cluster up ${name}`,
-    ],
-    details: { cluster: name, unsaved: ids },
-  });
-}
-
-/** A rescue restarts the members that are left, and so would end the only copy of their data. */
-export async function refuseUnsavedRescue(engine: Engine, view: EnsembleView): Promise<void> {
-  const { name } = view.observed;
-  const ids = (await checkProgress(engine, view)).unsaved.map(({ id }) => id);
-  if (ids.length === 0) return;
-  throw new ZkdError('refused', `The data of ${nameMembers(ids)} of ensemble "${name}" is only in memory`, {
-    suggestions: ['This passes it on without a restart:', cmd`zkd cluster up ${name} --accept-data-loss`],
-    details: { cluster: name, unsaved: ids },
-  });
 }

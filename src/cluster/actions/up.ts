@@ -1,15 +1,14 @@
 /** `up` and `run`: observe the ensemble, plan the changes, have them confirmed, apply them, and wait. */
 import { isDeepStrictEqual } from 'node:util';
-import { hasCode, hasReason, ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { executeChange } from '../../runtime/change.js';
 import type { Question } from '../../runtime/consent.js';
 import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { anotherIsChanging } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
-import { forceSnapshots } from '../apply/force-snapshots.js';
 import { setAsideUnfit } from '../apply/unfit-data.js';
-import { saveProgress, type Unsaved } from '../observe/check-progress.js';
+import { saveProgress } from '../observe/check-progress.js';
 import { type Cluster } from '../observe/describe.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { correctMembers } from '../observe/served-members.js';
@@ -17,14 +16,15 @@ import { PROBE_TIMEOUT_MS } from '../observe/view.js';
 import { refuseUnreachableChange } from '../plan/make-plan.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { formatPreparation, planPreparation, stateAfter, type Preparation } from '../plan/preparation.js';
+import { refuseUnsavedRoll } from '../plan/unsaved-guards.js';
 import { planUp, type Stage, type UpPlan } from '../plan/up-plan.js';
 import { changeOptionsOf, sayOtherPorts, withoutPort, type UpContext, type UpRequest } from '../plan/up-request.js';
 import { membersQuestions, resizeQuestions } from './agree.js';
 import { lookWhenQuiet } from './await-quiet.js';
 import { endNetworkFault } from './heal.js';
 import { makeWhole } from './make-whole.js';
-import { checkAfterUp, refuseUnsavedRoll, warnOfProblems } from './remember.js';
 import { resizeAsAgreed } from './resize.js';
+import { recordAfterUp, saveUnsaved, type SaveContext } from './save-unsaved.js';
 import { awaitMembers, currentCluster, readyCluster } from './up-waits.js';
 
 export interface UpResult {
@@ -51,7 +51,8 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
   for (let attempt = 1; ; attempt += 1) {
     try {
       const result = await bringUpOnce(request, { ...context, observer });
-      if (!request.dryRun && (result.changed || request.acceptDataLoss)) await recordAfterUp(request, context);
+      if (!request.dryRun && (result.changed || request.acceptDataLoss))
+        await recordAfterUp(request, withRebuild(request, context));
       return { ...result, dryRun: request.dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
       // Another zkd is working on the same name: start again from the new state. `run` and a restore must create a new
@@ -62,31 +63,10 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
   }
 }
 
-/** Records the progress. Data that could not be saved before, for lack of a quorum, is saved now. */
-async function recordAfterUp(request: UpRequest, context: UpContext): Promise<void> {
-  let check = await checkAfterUp(request, context);
-  if (request.wait && check && check.unsaved.length > 0) {
-    await saveUnsaved(check.unsaved, request, context);
-    check = await checkAfterUp(request, context);
-  }
-  if (check) warnOfProblems(request.name, check, context);
-}
-
-/**
- * Gets data that is only in memory onto disk. A rebuilt member gets a snapshot from the leader's memory, which is the
- * quickest way, but needs a quorum of the others. So members are rebuilt one at a time, the leader last.
- */
-async function saveUnsaved(unsaved: readonly Unsaved[], request: UpRequest, context: UpContext): Promise<void> {
-  const { name, timeoutMs } = request;
-  for (const { id } of unsaved.toSorted((a, b) => Number(a.leads) - Number(b.leads))) {
-    try {
-      await bringUpOnce({ ...AS_STORED, name, timeoutMs, rebuild: [id] }, context);
-    } catch (error) {
-      if (!hasCode(error, 'refused')) throw error;
-      return forceSnapshots(unsaved, request, context);
-    }
-  }
-}
+const withRebuild = ({ name, timeoutMs }: UpRequest, context: UpContext): SaveContext => ({
+  ...context,
+  rebuild: (id) => bringUpOnce({ ...AS_STORED, name, timeoutMs, rebuild: [id] }, context),
+});
 
 type Outcome = Omit<UpResult, 'dryRun' | 'tookMs'>;
 
@@ -119,7 +99,7 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
     }
     await saved;
     if (prepared.length === 0) return applyStages(plan, request, observed, begun);
-    await saveUnsaved(preparation.unsaved ?? [], request, context);
+    await saveUnsaved(preparation.unsaved ?? [], request, withRebuild(request, context));
     await setAsideUnfit(preparation, request, current, context);
     const rest = await continueAfterPreparation(plan, request, begun);
     return { ...rest, changed: true, plan: [...prepared, ...rest.plan] };

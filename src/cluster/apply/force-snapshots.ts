@@ -38,7 +38,9 @@ export async function forceSnapshots(
   const attempt = async (): Promise<ProgressCheck | undefined> => {
     const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
     const check = await checkProgress(engine, view);
-    left = check.unsaved;
+    const isListed = ({ id }: Unsaved): boolean =>
+      check.containers.includes(observed.members.get(id)?.container.id ?? '');
+    left = [...check.unsaved, ...unsaved.filter((member) => !isListed(member))];
     if (left.length === 0) return check;
     observer.update(step, `waiting for a snapshot of ${nameMembers(left.map(({ id }) => id))}`);
     await sendEmptyWrites(view, context);
@@ -61,7 +63,7 @@ async function sendEmptyWrites({ observed, members }: EnsembleView, { engine, as
 
 function notSaved(name: string, left: readonly Unsaved[], timeoutMs: number): ZkdError {
   const ids = left.map(({ id }) => id);
-  const what = `The data of ${nameMembers(ids)} of ensemble "${name}" is still only in memory`;
+  const what = `The data of ${nameMembers(ids)} of ensemble "${name}" is still not on disk`;
   return new ZkdError('timeout', `${what} after ${formatDurationMs(timeoutMs)}`, {
     suggestions: ['Keep the servers running. This continues the work:', cmd`zkd cluster up ${name} --timeout 10m`],
     details: { cluster: name, unsaved: ids },

@@ -32,7 +32,7 @@ export interface ProgressCheck {
   readonly unsaved: readonly Unsaved[];
   /** The record as it is now; it has the `loss`, if there is one. Undefined if zkd can keep none. */
   readonly progress: Progress | undefined;
-  /** The containers that get the record. */
+  /** The containers whose files were listed. They get the record. */
   readonly containers: readonly string[];
 }
 
@@ -75,8 +75,8 @@ export async function checkProgress(
   const checked = await Promise.all(running.map((member) => checkStarts(engine, member, known, isStandalone(record))));
   const progress = advance(known, checked);
   const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
-  if (record.hosts || copies.some(isNewerProgress)) return { ...NOTHING, unsaved };
-  return { unsaved, progress, containers: running.map(({ container }) => container) };
+  const isKept = !record.hosts && !copies.some(isNewerProgress);
+  return { unsaved, progress: isKept ? progress : undefined, containers: running.map(({ container }) => container) };
 }
 
 /** Writes the record to all running members. Never rejects. */
@@ -120,7 +120,9 @@ async function checkStarts(
 }
 
 function findUnsaved({ view, files, recorded }: CheckedMember, isLost: boolean): Unsaved[] {
-  const hasData = zxidOf(view) !== undefined || recorded?.process === files.process || files.deletedLogs.length > 0;
+  // A new leader may write its newest snapshot again, under the same name.
+  const hasServed = recorded?.process === files.process && !files.isWritingSnapshot;
+  const hasData = zxidOf(view) !== undefined || hasServed || files.deletedLogs.length > 0;
   const missing = hasData ? missingFiles(files, isLost ? undefined : recorded) : [];
   return missing.length > 0 ? [{ id: view.id, leads: view.health.status?.mode === 'leader', missing }] : [];
 }

@@ -11,6 +11,7 @@ export interface RunningFiles {
   readonly listedAt: string;
   /** The newest snapshot that is written to its end. */
   readonly snapshot: string | null;
+  readonly isWritingSnapshot: boolean;
   readonly logs: readonly string[];
   /** Logs that no longer exist, although the server writes to them. */
   readonly deletedLogs: readonly string[];
@@ -40,6 +41,7 @@ export async function listRunningFiles(engine: Engine, container: string): Promi
     process,
     listedAt: new Date(seconds * 1000).toISOString(),
     snapshot: filesOfKind('snapshot', finished).at(-1) ?? null,
+    isWritingSnapshot: open.some(({ name }) => name.startsWith('snapshot.')),
     logs: filesOfKind('log', values('file')),
     deletedLogs: filesOfKind('log', deleted),
     progress: values('progress')[0] ?? '',

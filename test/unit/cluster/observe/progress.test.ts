@@ -38,6 +38,7 @@ describe('the files of a running server', () => {
   const FILES: RunningFiles = {
     process: 'a',
     listedAt: '',
+    isWritingSnapshot: false,
     snapshot: 'snapshot.0',
     logs: [],
     deletedLogs: [],

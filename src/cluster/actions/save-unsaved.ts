@@ -1,0 +1,52 @@
+/** The steps of `up` that get data from the servers' memory onto disk, and record the progress. */
+import { hasCode } from '../../errors.js';
+import { forceSnapshots } from '../apply/force-snapshots.js';
+import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../observe/check-progress.js';
+import { observe } from '../observe/observe.js';
+import type { UpContext, UpRequest } from '../plan/up-request.js';
+import { viewQuickly, warnOfProblems } from './remember.js';
+
+export interface SaveContext extends UpContext {
+  /** Does what `up --rebuild` does. */
+  rebuild(id: number): Promise<unknown>;
+}
+
+/**
+ * A rebuilt member gets a snapshot from the leader's memory. That is the quickest way, but needs a quorum of the
+ * others. So members are rebuilt one at a time, the leader last.
+ */
+export async function saveUnsaved(
+  unsaved: readonly Unsaved[],
+  request: UpRequest,
+  context: SaveContext,
+): Promise<void> {
+  const ordered = unsaved.toSorted((a, b) => Number(a.leads) - Number(b.leads));
+  for (const [index, { id }] of ordered.entries()) {
+    try {
+      await context.rebuild(id);
+    } catch (error) {
+      if (!hasCode(error, 'refused')) throw error;
+      return forceSnapshots(ordered.slice(index), request, context);
+    }
+  }
+}
+
+/** Records the progress after a change. Data that could not be saved before, for lack of a quorum, is saved now. */
+export async function recordAfterUp(request: UpRequest, context: SaveContext): Promise<void> {
+  let check = await checkAndRecord(request, context);
+  if (request.wait && check && check.unsaved.length > 0) {
+    await saveUnsaved(check.unsaved, request, context);
+    check = await checkAndRecord(request, context);
+  }
+  if (check) warnOfProblems(request.name, check, context);
+}
+
+/** Undefined if the engine does not answer. */
+async function checkAndRecord(request: UpRequest, context: UpContext): Promise<ProgressCheck | undefined> {
+  const { engine } = context;
+  const observed = await observe(engine, request.name).catch(() => undefined);
+  if (!observed) return undefined;
+  const check = await checkProgress(engine, await viewQuickly(observed, context), { forgets: request.acceptDataLoss });
+  await saveProgress(engine, check);
+  return check;
+}
