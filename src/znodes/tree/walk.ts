@@ -5,6 +5,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { joinPath, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { Notifier } from '../../runtime/async/notifier.js';
+import { limitHeapGrowth } from '../../runtime/process/heap-growth.js';
 
 export interface WalkOptions {
   /** Maximum number of levels below the root; unlimited by default. */
@@ -253,6 +254,8 @@ class ReadAhead {
   async #list(entry: Entry): Promise<void> {
     entry.state = 'listing';
     const { path, depth } = entry;
+    // The names arrive in one answer, and stay in memory until the last child has been read.
+    if ((entry.node?.stat?.numChildren ?? 0) > NAMES_AHEAD) await limitHeapGrowth();
     const listed = await this.#unlessGone(path, () => this.#session.children(path));
     if (listed === 'gone') {
       entry.state = 'gone';
