@@ -53,7 +53,7 @@ export async function readPastTree(
   context: ReadContext & { readonly scratch: Scratch },
 ): Promise<PastTree & { readonly zxid: string }> {
   const state = await loadData(source, request, () => new Subtree(root, context.scratch), context);
-  const readNodes = await state.visitor.changes.finish(context.signal);
+  const readNodes = await sortChanges(state.visitor.changes, context);
   const parents = new Map<string, TreeRecord>();
   let own: TreeRecord | undefined;
   // The parents sort before the root.
@@ -76,4 +76,16 @@ export async function readPastTree(
       if (isWithin(root, path)) yield { ...record, path: relativePath(root, path) };
   }
   return { readRecords, parents, zxid: formatHex(state.zxid) };
+}
+
+async function sortChanges(
+  changes: PathSorter<NodeChange>,
+  { observer, signal }: ReadContext,
+): Promise<() => AsyncGenerator<NodeChange, void, undefined>> {
+  if (!changes.needsMergePass) return changes.finish(signal);
+  const step = 'sort the znodes';
+  observer.start(step);
+  const readNodes = await changes.finish(signal);
+  observer.end(step, 'done');
+  return readNodes;
 }

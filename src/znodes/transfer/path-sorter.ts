@@ -47,6 +47,11 @@ export class PathSorter<Item extends { readonly path: string }> {
     if (this.#heldBytes > this.scratch.memoryBytes) this.#storeRun();
   }
 
+  /** Whether {@link finish} has to read and write all items once more. */
+  get needsMergePass(): boolean {
+    return this.#runs.length >= MAX_RUNS;
+  }
+
   /** Returns a function that reads the result, which has no void items. */
   async finish(signal: AbortSignal): Promise<() => Items<Item>> {
     this.#storeRun();
