@@ -3,6 +3,7 @@ import type { Made } from '../apply/apply-context.js';
 import { applyPlan } from '../apply/apply.js';
 import type { Outage } from '../apply/roll.js';
 import { rollingStepsOf } from '../apply/rolling-steps.js';
+import { createStartGate } from '../apply/start-gate.js';
 import { afterFailure, noQuorumBeforeRecreation } from '../apply/up-failure.js';
 import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
 import type { Cluster } from '../observe/describe.js';
@@ -30,6 +31,7 @@ export async function makeWhole(
     const isOfData = dispute !== undefined || verdicts.some(({ problem }) => problem?.cure.by === 'rebuild');
     if (isOfData && !plan.isCreation && !context.data) made.isKept = true;
   };
+  const startGate = createStartGate(observed, plan, timeoutMs, context);
   try {
     await applyPlan({
       engine,
@@ -52,6 +54,12 @@ export async function makeWhole(
         },
       },
       rollingSteps,
+      // Without the containers, the difference that has stopped a member could not be examined.
+      startGate: (id) =>
+        startGate(id).catch((error: unknown) => {
+          if (!signal.aborted) made.isKept = true;
+          throw error;
+        }),
       ...(context.data && { data: context.data }),
     });
     const { outages } = rollingSteps;

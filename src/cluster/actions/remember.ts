@@ -4,9 +4,11 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { nameMembers, quorumOf } from '../model/members.js';
 import { checkProgress, saveProgress, type ProgressCheck } from '../observe/check-progress.js';
+import { describeCluster } from '../observe/describe.js';
 import { isVoter } from '../observe/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { describeUnsaved, progressCauses } from '../observe/progress-problems.js';
+import { compareIfMismatched, withComparison } from '../observe/record-comparison.js';
 import { viewMembers, type EnsembleView } from '../observe/view.js';
 import type { ActionContext } from './member-actions.js';
 
@@ -37,7 +39,9 @@ export async function checkShutdown(
 ): Promise<ProgressCheck> {
   const { name } = observed;
   const view = await viewQuickly(observed, context);
-  const check = await unlessAborted(checkProgress(context.engine, view), context.signal);
+  const { engine, ask, signal } = context;
+  const compared = compareIfMismatched(engine, view, { ask, timeoutMs: QUICK_PROBE_MS, signal }).catch(() => []);
+  const check = withComparison(await unlessAborted(checkProgress(engine, view), signal), await compared);
   const ended = check.unsaved.filter(({ id }) => ids.includes(id));
   if (ended.length === 0) return check;
   const voters = view.members.filter(isVoter);
@@ -66,7 +70,7 @@ export async function recordProgress(
   { engine, observer }: Pick<ActionContext, 'engine' | 'observer'>,
 ): Promise<void> {
   const check = await checkProgress(engine, view);
-  await saveProgress(engine, check);
+  await saveProgress(engine, withComparison(check, describeCluster(view, engine.endpoint, []).members));
   warnOfProblems(view.observed.name, check, { observer });
 }
 

@@ -18,6 +18,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import type { Outage } from '../apply/roll.js';
 import { neverStarted, notThere } from '../plan/start-plan.js';
 import { rollingStepsOf } from '../apply/rolling-steps.js';
+import { createStartGate } from '../apply/start-gate.js';
 import { saveProgress } from '../observe/check-progress.js';
 import { checkShutdown } from './remember.js';
 import { awaitStarted } from './start.js';
@@ -73,16 +74,17 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
     const loss = findQuorumLoss({ name, members: view.members, away: [id], command: 'restart' });
     if (loss) throw loss;
   }
-  await saveProgress(engine, await checkShutdown(observed, { ids: chosen, force }, context));
   const plan = planRestart(observed, observed.record, chosen, seen, force);
   refuseDisputedSync(view, plan.operations);
+  await saveProgress(engine, await checkShutdown(observed, { ids: chosen, force }, context));
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],
   );
   const flags = [...members.flatMap((id) => ['--member', id]), ...(force ? ['--force'] : [])];
   const ways = [cmd`zkd cluster restart ${name} ${flags}`];
   const rollingSteps = rollingStepsOf({ name, timeoutMs, verb: 'restarted', order, ways, isForced: force }, context);
-  await applyPlan({ engine, plan, observed, observer, signal, rollingSteps });
+  const startGate = createStartGate(observed, plan, timeoutMs, context);
+  await applyPlan({ engine, plan, observed, observer, signal, rollingSteps, startGate });
   await awaitStarted({ name, members, timeoutMs }, observed, context);
   return {
     cluster: name,

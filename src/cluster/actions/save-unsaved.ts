@@ -2,7 +2,9 @@
 import { hasCode } from '../../errors.js';
 import { forceSnapshots } from '../apply/force-snapshots.js';
 import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../observe/check-progress.js';
+import type { Cluster, Member } from '../observe/describe.js';
 import { observe } from '../observe/observe.js';
+import { withComparison } from '../observe/record-comparison.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
 import { viewQuickly, warnOfProblems } from './remember.js';
 
@@ -32,8 +34,8 @@ export async function saveUnsaved(
 }
 
 /** Records the progress after a change. Data that could not be saved before, for lack of a quorum, is saved now. */
-export async function recordAfterUp(request: UpRequest, context: SaveContext): Promise<void> {
-  let check = await checkAndRecord(request, context);
+export async function recordAfterUp(request: UpRequest, ready: Cluster | null, context: SaveContext): Promise<void> {
+  let check = await checkAndRecord(request, context, ready?.members);
   if (request.wait && check && check.unsaved.length > 0) {
     await saveUnsaved(check.unsaved, request, context);
     check = await checkAndRecord(request, context);
@@ -42,11 +44,15 @@ export async function recordAfterUp(request: UpRequest, context: SaveContext): P
 }
 
 /** Undefined if the engine does not answer. */
-async function checkAndRecord(request: UpRequest, context: UpContext): Promise<ProgressCheck | undefined> {
+async function checkAndRecord(
+  request: UpRequest,
+  context: UpContext,
+  compared?: readonly Member[],
+): Promise<ProgressCheck | undefined> {
   const { engine } = context;
   const observed = await observe(engine, request.name).catch(() => undefined);
   if (!observed) return undefined;
   const check = await checkProgress(engine, await viewQuickly(observed, context), { forgets: request.acceptDataLoss });
-  await saveProgress(engine, check);
+  await saveProgress(engine, withComparison(check, compared));
   return check;
 }

@@ -9,6 +9,7 @@ import { checkDisputedSync } from '../plan/dispute-guard.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planStart, type StartPlan } from '../plan/start-plan.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
+import { createStartGate } from '../apply/start-gate.js';
 import { notReady } from '../apply/up-failure.js';
 import { membersOf } from '../observe/view.js';
 
@@ -31,10 +32,12 @@ export async function startMembers(request: StartRequest, context: ActionContext
   const { name } = request;
   const observed = await observe(engine, name);
   const { plan, chosen } = await checkStart(observed, request.members, context);
+  const startGate = createStartGate(observed, plan, request.timeoutMs, context);
   const tasks = chosen.map(({ id, container }) => {
     const operations = plan.operations.filter((operation) => 'member' in operation && operation.member.id === id);
     // Use a separate plan for each member, so that a failure does not stop the others.
-    const act = (): Promise<void> => applyPlan({ engine, plan: { ...plan, operations }, observed, observer, signal });
+    const act = (): Promise<void> =>
+      applyPlan({ engine, plan: { ...plan, operations }, observed, observer, signal, startGate });
     return { id, container, act: operations.length > 0 ? act : undefined };
   });
   const result = await actOnMembers(tasks, { cluster: name, action: 'started', signal, startedAt });

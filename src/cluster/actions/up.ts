@@ -52,7 +52,7 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
     try {
       const result = await bringUpOnce(request, { ...context, observer });
       if (!request.dryRun && (result.changed || request.acceptDataLoss))
-        await recordAfterUp(request, withRebuild(request, context));
+        await recordAfterUp(request, result.cluster, withRebuild(request, context));
       return { ...result, dryRun: request.dryRun, tookMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
       // Another zkd is working on the same name: start again from the new state. `run` and a restore must create a new

@@ -20,6 +20,9 @@ export interface Made {
   isKept?: boolean;
 }
 
+/** Resolves when the member may start. Rejects with `timeout` if it could copy disputed data. */
+export type StartGate = (member: number) => Promise<void>;
+
 export interface ApplyRequest {
   readonly engine: Engine;
   readonly plan: OperationPlan;
@@ -30,6 +33,7 @@ export interface ApplyRequest {
   readonly made?: Made;
   /** How to wait for members whose data others need. Required only for plans that restore members. */
   readonly waits?: DataWaits;
+  readonly startGate?: StartGate;
   /** Data for the members of a new ensemble, from a backup. */
   readonly data?: MemberData;
   /** How to wait for members that are restarted or replaced; required only for such plans. Adds to `outages`. */

@@ -9,8 +9,9 @@ const AMBIGUOUS_RETRIES = 10;
 export async function startMember(
   id: string,
   member: WantedMember,
-  { engine, plan, observed, placement, signal }: ApplyContext,
+  { engine, plan, observed, placement, signal, startGate }: ApplyContext,
 ): Promise<void> {
+  await startGate?.(member.id);
   let isReconnected = false;
   for (let attempt = 0; ; attempt += 1) {
     try {

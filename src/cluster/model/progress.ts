@@ -40,6 +40,10 @@ export interface Progress {
   readonly members: Readonly<Record<number, MemberProgress>>;
   /** Stays until the user accepts it. */
   readonly loss?: Loss | undefined;
+  /** When all voters last had the same data, in hex. A snapshot that a member received before that is no fresh copy. */
+  readonly agreedZxid?: string | undefined;
+  /** The members whose data differed from that of a majority, until all agree again. */
+  readonly suspects?: readonly number[] | undefined;
 }
 
 export const emptyProgress = (ensemble: string, revision: number): Progress => ({

@@ -66,7 +66,7 @@ const difference = (member: MemberView, other: MemberView): string =>
     ? `${member.znodes} znodes instead of ${other.znodes}`
     : 'its digest differs after each write';
 
-const idsOf = (members: readonly MemberView[]): number[] => members.map(({ id }) => id);
+const idsOf = (members: readonly MemberView[]): number[] => members.map(({ id }) => id).sort((a, b) => a - b);
 
 /** `inSync`: the members that follow the leader, and the leader. `voters`: how many the ensemble has. */
 export function compareData(leader: MemberView, inSync: readonly MemberView[], voters: number): Comparison {

@@ -9,7 +9,7 @@ import type { EnsembleView } from './view.js';
 /** The user compares the versions of the data, and chooses one. zkd never chooses for them. */
 export function suggestChoice(view: EnsembleView, dispute: Dispute): Advice[] {
   const { name } = view.observed;
-  const all = dispute.groups.flat();
+  const all = dispute.groups.flat().sort((a, b) => a - b);
   const hasVoter = (group: readonly number[]): boolean =>
     view.members.some((member) => group.includes(member.id) && isVoter(member));
   const choices = dispute.groups.filter(hasVoter).map((kept) => {
@@ -28,10 +28,10 @@ function suggestComparison({ observed, members }: EnsembleView, { groups }: Disp
       const command = cmd`zkd cluster shell ${observed.name} --member ${id}`;
       return advice`To look at the data of member ${id}: ${command}`;
     });
-  const [leader, ...others] = examples;
+  const [first, ...others] = examples;
   return others.flatMap(({ id, address }) => {
-    if (!leader?.address || !address) return [];
-    const command = cmd`zkd znode diff / / --connect ${leader.address} --to-connect ${address}`;
-    return [advice`To compare member ${leader.id} with member ${id}: ${command}`];
+    if (!first?.address || !address) return [];
+    const command = cmd`zkd znode diff / / --connect ${first.address} --to-connect ${address}`;
+    return [advice`To compare member ${first.id} with member ${id}: ${command}`];
   });
 }

@@ -3,13 +3,16 @@
  * member agrees with that leader whether it is right or not, so it is no independent vote.
  */
 import type { Engine } from '../../engine/index.js';
+import { readProgress } from './late-starters.js';
 import type { MemberView } from './member-view.js';
 import type { EnsembleView } from './view.js';
 
 const SNAPSHOT_SYNC = /Getting a snapshot from leader (0x[\da-f]+)/;
 
 export async function markFreshCopies(engine: Engine, view: EnsembleView): Promise<EnsembleView> {
-  const agreedZxid = 0n;
+  const { record } = view.observed;
+  const progress = record && (await readProgress(engine, record));
+  const agreedZxid = BigInt(progress?.agreedZxid ?? 0);
   const mark = async (member: MemberView): Promise<MemberView> => {
     const copiedZxid = member.observed && (await findLastCopy(engine, member.observed.container.id));
     return copiedZxid !== undefined && copiedZxid >= agreedZxid ? { ...member, isFreshCopy: true } : member;

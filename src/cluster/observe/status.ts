@@ -14,6 +14,7 @@ import { explainTrouble } from './examine.js';
 import { progressCauses, progressCures } from './progress-problems.js';
 import { proveMembers } from './prove.js';
 import { judge, type MemberCause } from './readiness.js';
+import { withComparison } from './record-comparison.js';
 import { securityWarnings } from './security.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from './view.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
@@ -60,9 +61,7 @@ const FILES_EVERY_MS = 30_000;
 
 async function checkFiles(engine: Engine, view: EnsembleView, earlier: FilesCheck | undefined): Promise<FilesCheck> {
   if (earlier && performance.now() - earlier.checkedAt < FILES_EVERY_MS) return earlier;
-  const check = await checkProgress(engine, view);
-  await saveProgress(engine, check);
-  return { ...check, checkedAt: performance.now() };
+  return { ...(await checkProgress(engine, view)), checkedAt: performance.now() };
 }
 
 /** The same, with what it is based on. With `after`, nothing is written through members that were proven then. */
@@ -89,6 +88,7 @@ export async function checkStatus(
     isUnfinished ? { ...found, cause: `${found.cause}: ${UNFINISHED}` } : found,
   );
   const cluster = describeCluster(view, engine.endpoint, causes);
+  if (files !== after?.files) await saveProgress(engine, withComparison(files, cluster.members));
   return {
     view: { ...view, files },
     status: {

@@ -1,6 +1,7 @@
 /** Determines which members are healthy and which one leads, in order to plan a roll. */
 import { awaitReady, type AwaitOptions } from '../observe/await-ready.js';
 import type { Engine } from '../../engine/index.js';
+import { findLateStarters } from '../observe/late-starters.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { ClusterHealth } from './plan-roll.js';
 import { judge, type ReadinessResult } from '../observe/readiness.js';
@@ -26,7 +27,9 @@ export async function readClusterHealth(
   const ensemble = isElecting(seen.members)
     ? await viewAfterElection(engine, seen.observed, { ...options, timeoutMs: PROBE_TIMEOUT_MS, observer })
     : seen;
-  return { view: ensemble, health: healthOf(judge(ensemble.members)) };
+  const ids = ensemble.members.map(({ id }) => id);
+  const late = await findLateStarters(engine, observed, ids);
+  return { view: ensemble, health: { ...healthOf(judge(ensemble.members)), late } };
 }
 
 /** Predicts the health after a fault of the network has been ended: every member that runs will be in sync again. */

@@ -37,7 +37,8 @@ export function mayCopyDisputedData(members: readonly MemberView[], ids: readonl
   return candidates.some((id) => !dispute.trusted.includes(id));
 }
 
-const syncingMembers = (operations: readonly Operation[]): number[] =>
+/** Returns the ids of the members that the operations start or restart. */
+export const syncingMembers = (operations: readonly Operation[]): number[] =>
   operations.flatMap((operation) =>
     'member' in operation && SYNCING.includes(operation.kind) ? [operation.member.id] : [],
   );

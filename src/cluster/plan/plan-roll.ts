@@ -13,19 +13,21 @@ export interface ClusterHealth {
   readonly leader: number | null;
   /** Ids of healthy members: those that are in sync, even with other data or after crashes. */
   readonly healthy: ReadonlySet<number>;
+  /** Stopped members that start after the other stopped ones. */
+  readonly late?: readonly number[];
 }
 
 /** Sorts members for a roll: stopped ones, unhealthy ones, observers, followers, the leader. */
 export function rollOrder<T extends { readonly member: WantedMember }>(
   some: readonly T[],
   { members }: Pick<ObservedEnsemble, 'members'>,
-  { leader, healthy }: ClusterHealth,
+  { leader, healthy, late = [] }: ClusterHealth,
 ): T[] {
   const rank = ({ member: { id, role } }: T): number => {
-    if (members.get(id)?.container.state !== 'running') return 0;
-    if (!healthy.has(id)) return 1;
-    if (id === leader) return 4;
-    return role === 'observer' ? 2 : 3;
+    if (members.get(id)?.container.state !== 'running') return late.includes(id) ? 1 : 0;
+    if (!healthy.has(id)) return 2;
+    if (id === leader) return 5;
+    return role === 'observer' ? 3 : 4;
   };
   return [...some].sort((a, b) => rank(a) - rank(b) || a.member.id - b.member.id);
 }

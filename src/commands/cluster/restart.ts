@@ -16,7 +16,7 @@ export default class ClusterRestart extends ClusterCommand<RestartResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'timeout', 'refused'];
   static override changes = true;
   static override summary = 'Restart an ensemble one member at a time, the leader last.';
-  static override description = `Stops a member only while all others are in sync, and waits until it is in sync again. If a member does not come back, the command ends there (exit 7), and the quorum is kept. Members that are not running are started.
+  static override description = `Stops a member only while all others are in sync, and waits until it is in sync again. If a member does not come back, the command ends there (exit 7), and the quorum is kept. Members that are not running are started. While members have different data, it refuses (exit 12) if one could copy the wrong data.
 If members chosen with --member are needed for a healthy quorum, the command refuses to restart them (exit 12); --force does it anyway. The whole ensemble is restarted without this check, which causes an outage if it has only one or two voting members.`;
   static override examples = [
     { description: 'The whole ensemble, without an outage', command: '<%= config.bin %> cluster restart zk' },

@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { findBackupMembers, readStatus } from '../../../../src/cluster/index.js';
+import { PROGRESS_FILE } from '../../../../src/cluster/model/progress.js';
 import { dataOf, putData } from '../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
+import { isListing } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
@@ -11,9 +13,22 @@ useQuickTime();
 
 const HEAP = { heapBytes: 512 * 1024 ** 2 };
 
+/** Lets zkd record the progress: each member lists a snapshot that covers all its transactions. */
+function listFiles({ engine }: World): void {
+  const snapshot = 'snapshot.ffff00000000';
+  const exec = engine.onExec;
+  engine.onExec = (container, options) => {
+    if (!isListing('exec', [container.id, options])) return exec?.(container, options) ?? {};
+    container.files.put({ path: `/data/version-2/${snapshot}`, content: 'tree', mode: 0o644, uid: 1000, gid: 1000 });
+    const progress = container.files.get(PROGRESS_FILE)?.content ?? '';
+    return { stdout: Buffer.from(`process 1\ntime 0\nfile ${snapshot}\nprogress ${progress.toString()}`) };
+  };
+}
+
 /** Member 3 leads, and every member that has missed a write gets a snapshot. */
 async function withZnode(size = 3): Promise<World> {
   const world = createWorld();
+  listFiles(world);
   await world.up({ given: { size } });
   world.zooKeeper.snapshotSyncAfter = 1;
   world.zooKeeper.write('zk', 'precious');
@@ -156,11 +171,68 @@ describe('if one member stands against one', () => {
     expect(causes).toEqual([{ member: 1, cause: expect.stringContaining('member 2 has a fresh copy') }]);
     expect((await failureOf(world.up({ rebuild: [1] }))).code).toBe('refused');
     expect(await adviceOf(world)).toContain(
-      'To keep the data of member 1: zkd cluster up zk --rebuild 3 --rebuild 2 --accept-data-loss',
+      'To keep the data of member 1: zkd cluster up zk --rebuild 2 --rebuild 3 --accept-data-loss',
     );
     await world.up({ rebuild: [3, 2], acceptDataLoss: true });
     expect(holders(world)).toEqual([1, 2, 3]);
   });
+});
+
+describe('when the whole ensemble starts again', () => {
+  const ways: [string, (world: World) => Promise<unknown>, (world: World) => Promise<unknown>][] = [
+    ['stop and start', (world) => world.stop(), (world) => world.start()],
+    ['stop and restart', (world) => world.stop(), (world) => world.restart()],
+    ['down and up', (world) => world.down(), (world) => world.up()],
+    ['stop and a change of the settings', (world) => world.stop(), (world) => world.up({ given: HEAP })],
+  ];
+
+  it.each(ways)('%s hold back a member that is behind while the others differ', async (_, end, start) => {
+    const world = await withZnode();
+    await world.stop({ members: [1] });
+    world.zooKeeper.commit('zk', 10);
+    loseZnode(world, 3);
+    await end(world);
+    expect((await failureOf(start(world))).message).toContain("its data differs from the leader's");
+    expect(world.engine.container('zkd-zk-1').state).not.toBe('running');
+    expect(holders(world)).toEqual([1, 2]);
+  });
+
+  it.each(ways)('%s start a member that is behind if the others agree', async (_, end, start) => {
+    const world = await withZnode();
+    await world.stop({ members: [1] });
+    world.zooKeeper.commit('zk', 10);
+    await end(world);
+    await start(world);
+    expect((await statusOf(world)).healthy).toBe(true);
+  });
+
+  it('a known suspect starts last', async () => {
+    const world = await withZnode();
+    world.zooKeeper.snapshotSyncAfter = Infinity;
+    loseZnode(world, 3);
+    world.zooKeeper.write('zk');
+    await world.stop();
+    const start = world.engine.onStart;
+    let leaderBefore: number | undefined;
+    world.engine.onStart = (container) => {
+      if (container.name === 'zkd-zk-3') leaderBefore = world.zooKeeper.leader('zk');
+      return start?.(container);
+    };
+    await failureOf(world.start());
+    expect(leaderBefore).toBe(2);
+  });
+});
+
+it('a copy counts as a vote once all members have agreed', async () => {
+  const world = await withZnode();
+  await world.stop({ members: [2] });
+  world.zooKeeper.write('zk');
+  await world.start();
+  world.zooKeeper.commit('zk', 10);
+  await statusOf(world);
+  world.zooKeeper.snapshotSyncAfter = Infinity;
+  loseZnode(world, 1);
+  expect(await adviceOf(world)).toEqual(['zkd cluster up zk --rebuild 1']);
 });
 
 it('--accept-data-loss does not rebuild a member of the majority', async () => {

@@ -1,0 +1,50 @@
+/** Holds late starters back until a quorum of the other members has shown that its leader can be trusted. */
+import { Lazy } from '../../runtime/async/lazy.js';
+import { nameMembers } from '../model/members.js';
+import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
+import { findLateStarters } from '../observe/late-starters.js';
+import { observe, type ObservedEnsemble } from '../observe/observe.js';
+import { judge } from '../observe/readiness.js';
+import { membersOf, reachFrom } from '../observe/view.js';
+import { mayCopyDisputedData, syncingMembers } from '../plan/dispute-guard.js';
+import type { OperationPlan } from '../plan/operations.js';
+import type { UpContext } from '../plan/up-request.js';
+import type { StartGate } from './apply-context.js';
+import { notReady } from './up-failure.js';
+
+export function createStartGate(
+  observed: ObservedEnsemble,
+  { operations }: OperationPlan,
+  timeoutMs: number,
+  { engine, ask, observer, signal }: Pick<UpContext, 'engine' | 'ask' | 'observer' | 'signal'>,
+): StartGate {
+  const { name } = observed;
+  const starting = syncingMembers(operations);
+  const lateStarters = new Lazy<readonly number[]>();
+  const quorum = new Lazy<AwaitResult>();
+
+  async function awaitOthers(late: readonly number[]): Promise<AwaitResult> {
+    const runs = (id: number): boolean =>
+      starting.includes(id) || observed.members.get(id)?.container.state === 'running';
+    const voters = membersOf(observed).filter(({ role }) => role === 'participant');
+    const only = voters.map(({ id }) => id).filter((id) => runs(id) && !late.includes(id));
+    const step = `compare ${nameMembers(only)}, before the start of ${nameMembers(late)}`;
+    observer.start(step);
+    const current = await observe(engine, name, { details: true });
+    const options = { timeoutMs: timeoutMs / 2, signal, ask, only, untilStarted: true };
+    const result = await awaitReady(engine, current, { ...options, level: 'in-sync' });
+    observer.end(step, 'done');
+    return result;
+  }
+
+  return async (member) => {
+    if (reachFrom(engine, observed).kind === 'none') return;
+    const late = await lateStarters.get(() => findLateStarters(engine, observed, starting));
+    if (!late.includes(member)) return;
+    // If the others form no quorum, they need this member.
+    const { ensemble } = await quorum.get(() => awaitOthers(late));
+    if (!mayCopyDisputedData(ensemble.members, [member])) return;
+    const readiness = judge(ensemble.members, { level: 'same-data' });
+    throw notReady(name, timeoutMs, { ensemble, readiness, ended: 'hopeless' });
+  };
+}
