@@ -1,15 +1,25 @@
 /** The drill on real servers, with a writer on each. ZKD_DRILL_MINUTES sets its length, ZKD_SEED its first round. */
 import { createReadStream } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rename } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
-import { it, onTestFinished } from 'vitest';
+import { it, onTestFinished, vi } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { useFolder } from '../support/worlds/backup-world.js';
-import { damage, DAMAGE } from '../support/damage.js';
+import { changeFiles, damage, DAMAGE } from '../support/damage.js';
 import { drill, type DrillGround } from '../support/stories/drill.js';
+import { Audit } from '../support/stories/drill-audits.js';
 import { addressOf, cutOff } from '../support/machines/network-cut.js';
-import { docker, IMAGE, run, up, useEnsembles, WITHOUT_SYNC, type StatusDocument } from '../support/story.js';
+import {
+  docker,
+  IMAGE,
+  run,
+  up,
+  useEnsembles,
+  WITHOUT_SYNC,
+  type Member,
+  type StatusDocument,
+} from '../support/story.js';
 
 const ensembles = useEnsembles();
 const fileOf = useFolder();
@@ -42,7 +52,7 @@ async function keepWriting(address: string): Promise<void> {
   writers.delete(address);
 }
 
-/** In parts: each start of a member adds a log of 64 MB, and a string cannot hold many of them. */
+/** In parts, because a string cannot hold a large backup. */
 async function znodesIn(backup: string): Promise<string[]> {
   const found = new Set<string>();
   let text = '';
@@ -53,11 +63,48 @@ async function znodesIn(backup: string): Promise<string[]> {
   return [...found];
 }
 
+/** Works through the first member that answers. */
+async function inSession<T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
+  return through(addresses.join(), work);
+}
+
+/** Writes more than the 500 transactions that a leader keeps in memory for its followers. */
+async function writeMuch(): Promise<void> {
+  await inSession((session) => Promise.all(Array.from({ length: 1500 }, () => session.set('/', Buffer.from('busy')))));
+}
+
+/** Restarts all members at the same zxid, so that the one with the highest id leads, and lacks old writes. */
+async function divergeLeader(leader: Member, all: readonly Member[]): Promise<void> {
+  const written = addresses;
+  addresses = [];
+  await Promise.all(writers.values());
+  await sleep(300);
+  const others = all.filter(({ id }) => id !== leader.id).map(({ container }) => container);
+  await docker('stop', '--time', '0', leader.container, ...others);
+  await damage(DAMAGE.middle, leader.container);
+  await docker('start', ...others);
+  await succeedsSoon(() => through(written.join(), (session) => session.sync('/')));
+}
+
+const succeedsSoon = (work: () => Promise<unknown>): Promise<unknown> => vi.waitFor(work, { timeout: 60_000 });
+
 function realGround(name: string): DrillGround {
   const cuts: (() => Promise<unknown>)[] = [];
+  const backupFile = fileOf('drill.tar.gz');
+  const childrenOf = async (session: ZooKeeperSession): Promise<readonly string[]> =>
+    (await session.children('/')).children;
+
+  async function partition({ container, id }: Member, all: readonly Member[]): Promise<void> {
+    const others = all.filter((one) => one.id !== id).map((one) => one.container);
+    const cut = async (from: string, to: readonly string[]) =>
+      cuts.push(await cutOff(from, ...(await Promise.all(to.map(addressOf))).filter(Boolean)));
+    await Promise.allSettled([cut(container, others), ...others.map((other) => cut(other, [container]))]);
+  }
+
   return {
     name,
     acknowledged,
+    backupFile,
     async zkd(verb, ...args) {
       const patience = ['up', 'restart', 'start'].includes(verb) ? ['--timeout', '15s'] : [];
       const result = await run(['cluster', verb, ...args, ...patience]);
@@ -66,18 +113,30 @@ function realGround(name: string): DrillGround {
       for (const address of addresses) if (!writers.has(address)) writers.set(address, keepWriting(address));
       return result;
     },
-    async harm(fault, { container, id }, all) {
-      // These fail if an earlier fault has ended the container.
+    async harm(fault, member, all) {
+      const { container, id } = member;
+      // These fail if an earlier fault has ended the container, or the quorum.
       const ignore = (): undefined => undefined;
-      if (fault === 'kill' || fault === 'pause') await docker(fault, container).catch(ignore);
-      else if (fault === 'partition') {
-        const others = all.filter((one) => one.id !== id).map((one) => one.container);
-        const cut = async (from: string, to: readonly string[]) =>
-          cuts.push(await cutOff(from, ...(await Promise.all(to.map(addressOf))).filter(Boolean)));
-        await Promise.allSettled([cut(container, others), ...others.map((other) => cut(other, [container]))]);
-      } else {
-        const unreadable = [DAMAGE.log, DAMAGE.snapshots, DAMAGE.epoch][id % 3] ?? '';
-        await damage({ empty: DAMAGE.emptied, gap: DAMAGE.gap, damage: unreadable }[fault], container);
+      switch (fault) {
+        case 'kill':
+        case 'pause':
+          return void (await docker(fault, container).catch(ignore));
+        case 'lag':
+          await docker('kill', container).catch(ignore);
+          return writeMuch().catch(ignore);
+        case 'partition':
+          return partition(member, all);
+        case 'unlink':
+          return changeFiles(DAMAGE.logs, container);
+        case 'unlink-all':
+        case 'wipe':
+          return changeFiles(DAMAGE.logs, ...all.map((one) => one.container));
+        case 'diverge':
+          return divergeLeader(member, all);
+        case 'damage':
+          return damage([DAMAGE.log, DAMAGE.snapshots, DAMAGE.epoch][id % 3] ?? '', container);
+        default:
+          return damage(fault === 'gap' ? DAMAGE.gap : DAMAGE.emptied, container);
       }
     },
     async heal() {
@@ -87,20 +146,25 @@ function realGround(name: string): DrillGround {
     writeAndRead: ({ address }) =>
       through(address, async (session) => {
         await write(session);
-        return (await session.children('/')).children;
+        return childrenOf(session);
       }),
+    read: ({ address }) => through(address, childrenOf).catch(() => undefined),
     async backUp() {
-      const file = fileOf('drill.tar.gz');
-      await rm(file, { force: true });
+      const file = fileOf('next.tar.gz');
       if ((await run(['cluster', 'backup', file, '--cluster', name])).exitCode !== 0) return undefined;
-      return znodesIn(file);
+      await rename(file, backupFile);
+      return znodesIn(backupFile);
     },
+    audit: (seed) => new Audit({ name, acknowledged, inSession, znodesIn, fileOf }, `/jobs-${seed}`, seed % 4 === 0),
   };
 }
 
 it('no mix of faults and commands makes zkd lie or lose a write', async () => {
   const ground = realGround(ensembles.name());
-  await up(ground.name, '--image', IMAGE, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC);
+  // Frequent snapshots and small logs stand for an ensemble that has run for long.
+  const files = ['snapCount=1000', 'preAllocSize=512', 'autopurge.snapRetainCount=30'].flatMap((one) => ['--set', one]);
+  await up(ground.name, '--image', IMAGE, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC, ...files);
+  await ground.zkd('status', ground.name);
   onTestFinished(async () => {
     addresses = [];
     await Promise.all(writers.values());

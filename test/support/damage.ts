@@ -11,6 +11,10 @@ export const DAMAGE = {
   log: overwrite('/datalog/version-2/log.*', 40),
   snapshots: overwrite('/data/version-2/snapshot.*', 0),
   epoch: 'echo -n 0 >/data/version-2/currentEpoch',
+  logs: 'rm -f /datalog/version-2/log.*',
+  /** Leaves only the first snapshot and the last log. No release of ZooKeeper notices that at its start. */
+  middle:
+    'ls -t /datalog/version-2/log.* | sed 1d | xargs rm -f; ls -tr /data/version-2/snapshot.* | sed 1d | xargs rm -f',
   /** Removes the log before the last one, and the later snapshots, which would cover the gap. */
   gap: 'ls -t /datalog/version-2/log.* | sed -n 2p | xargs rm -f; ls -tr /data/version-2/snapshot.* | sed 1d | xargs rm -f',
 };
@@ -18,9 +22,14 @@ export const DAMAGE = {
 /** Kills the members, changes their files, and starts them again as the engine does after a reboot. */
 export async function damage(script: string, ...containers: string[]): Promise<void> {
   await docker('stop', '--time', '0', ...containers);
+  await changeFiles(script, ...containers);
+  await docker('start', ...containers);
+}
+
+/** Changes the members' files, whether they run or not. */
+export async function changeFiles(script: string, ...containers: string[]): Promise<void> {
   const shell = ['--rm', '--network', 'none', '--user', '1000', '--entrypoint', 'bash'];
   for (const container of containers) await docker('run', ...shell, '--volumes-from', container, IMAGE, '-c', script);
-  await docker('start', ...containers);
 }
 
 /** Waits until the status has this cause and suggests this, runs the suggestions, and expects a healthy ensemble. */

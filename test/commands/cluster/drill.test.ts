@@ -13,6 +13,8 @@ import { runJson } from '../../support/run-command.js';
 useFakeHostPorts();
 useQuickTime();
 
+const SNAPSHOT_AFTER = 200;
+
 function fakeGround(world: World): DrillGround {
   const { engine, zooKeeper, observer } = world;
   const acknowledged = new Set<string>();
@@ -25,6 +27,8 @@ function fakeGround(world: World): DrillGround {
   return {
     name: 'zk',
     acknowledged,
+    // Fake servers have their data only in their files.
+    without: ['unlink', 'unlink-all', 'wipe'],
     zkd: (verb, ...args) =>
       runJson(
         `cluster:${verb}`,
@@ -39,9 +43,13 @@ function fakeGround(world: World): DrillGround {
       }
       if (fault === 'pause' && container.state === 'running') await engine.pauseContainer(name);
       if (fault === 'partition' || fault === 'pause') return;
+      const loseFirstWrite = (): void =>
+        putData(container, { ...dataOf(container), znodes: dataOf(container).znodes.slice(1) });
+      if (fault === 'diverge') return loseFirstWrite();
       await engine.stopContainer(name, { timeoutMs: 0 });
-      if (fault === 'kill') return;
-      if (fault === 'gap') putData(container, { ...dataOf(container), znodes: dataOf(container).znodes.slice(1) });
+      if (fault === 'lag') for (let count = 0; count < SNAPSHOT_AFTER; count += 1) zooKeeper.write('zk');
+      if (fault === 'kill' || fault === 'lag') return;
+      if (fault === 'gap') loseFirstWrite();
       else container.files.delete(SNAPSHOT);
       if (fault === 'empty') container.files.delete(LOG);
       // Fake servers know no `db.autocreate`, so an emptied one is left to zkd.
@@ -58,6 +66,7 @@ function fakeGround(world: World): DrillGround {
       expect(write()).toBe(true);
       return znodesOf(container);
     },
+    read: async ({ container }) => znodesOf(container),
     backUp: () =>
       findBackupMembers(engine, 'zk', { ask: zooKeeper.ask, observer, signal: new AbortController().signal }).then(
         ([{ containerId }]) => znodesOf(containerId),
@@ -70,6 +79,7 @@ it.each(Array.from({ length: 60 }, (_, index) => index + 1))('round %i keeps all
   const world = createWorld();
   await world.up();
   for (const id of [1, 2, 3]) haveLastZxid(world, id, '0x100000001');
+  world.zooKeeper.snapshotSyncAfter = SNAPSHOT_AFTER;
   const ground = fakeGround(world);
   await ground.pass();
   expect((await drill(ground, seed)).at(-1)).toContain('healthy');

@@ -1,23 +1,43 @@
 /**
  * Random rounds of faults and commands on one ensemble, real or fake. Each round ends with the commands that zkd
- * suggests. It checks that "healthy" is true, that a backup has all earlier writes, and that only a command with
- * consent loses one.
+ * suggests. It checks that "healthy" is true, that a backup has all earlier writes, that no command takes writes from
+ * an undamaged member, and that only a command with consent loses one.
  */
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import type { Member, StatusDocument } from '../story.js';
 
-const FAULTS = ['kill', 'pause', 'partition', 'empty', 'damage', 'gap'] as const;
-const COMMANDS = ['up', 'restart', 'resize', 'stop', 'start', 'down', 'backup'] as const;
-const MOST_CURES = 12;
+/** `lag`: the member is stopped, and falls so far behind that it gets a snapshot. */
+const OUTAGES = ['kill', 'pause', 'partition', 'lag'] as const;
+/** `damage` keeps the server from loading its data. `unlink` removes the logs of a server that keeps running. */
+const LOSSES = ['empty', 'damage', 'unlink'] as const;
+/**
+ * Only outages follow these, or ZooKeeper itself could lose the last good copy. With a `gap` a member starts, and lacks
+ * old writes; with `diverge` it also leads. `unlink-all` hits all running servers.
+ */
+const SPREADING = ['gap', 'diverge', 'unlink-all'] as const;
+const COMMANDS = ['up', 'restart', 'settings', 'resize', 'stop', 'start', 'down', 'backup'] as const;
+const MAX_FIXES = 12;
 
-/** `damage` keeps the server from loading its data. With a `gap` it starts, and lacks old writes. */
-export type Fault = (typeof FAULTS)[number];
+/** `wipe` removes the logs of all members of a stopped ensemble, after a backup. */
+export type Fault = (typeof OUTAGES | typeof LOSSES | typeof SPREADING)[number] | 'wipe';
+type Command = (typeof COMMANDS)[number];
+
+/** Further checks, which follow one round. */
+export interface RoundAudit {
+  begin(): Promise<void>;
+  deleteTree(): Promise<void>;
+  end(wasReset: boolean): Promise<string[]>;
+}
 
 export interface DrillGround {
   readonly name: string;
   /** Names of the znodes whose creation was acknowledged. */
   readonly acknowledged: Set<string>;
+  /** The faults that it cannot produce. */
+  readonly without?: readonly Fault[];
+  /** The file that `backUp` writes. */
+  readonly backupFile?: string;
   /** Runs `zkd cluster VERB ... --json`. */
   zkd(verb: string, ...args: string[]): Promise<{ readonly exitCode: number; readonly document: unknown }>;
   harm(fault: Fault, member: Member, all: readonly Member[]): Promise<void>;
@@ -27,15 +47,20 @@ export interface DrillGround {
   pass(): Promise<void>;
   /** Writes through the member, and returns the znodes that it has then. */
   writeAndRead(member: Member): Promise<readonly string[]>;
+  /** The znodes of a member that serves; undefined if it does not answer. */
+  read(member: Member): Promise<readonly string[] | undefined>;
   /** The znodes in a new backup; undefined if it has failed. */
   backUp(): Promise<readonly string[] | undefined>;
+  audit?(seed: number): RoundAudit;
 }
 
-const steps = <Kind extends string>(kinds: readonly Kind[]) =>
-  fc.array(fc.tuple(fc.constantFrom(...kinds), fc.nat(14)), { minLength: 1, maxLength: 2 });
-/** A member with a gap would be the only one left to copy from, if others lost their data too. */
-const faults = steps(FAULTS).filter(
-  (all) => !all.some(([kind]) => kind === 'gap') || all.filter(([kind]) => FAULTS.indexOf(kind) > 2).length === 1,
+const step = <Kind extends string>(kinds: readonly Kind[]) => fc.tuple(fc.constantFrom(...kinds), fc.nat(14));
+const steps = <Kind extends string>(kinds: readonly Kind[], minLength: number, maxLength: number) =>
+  fc.array(step(kinds), { minLength, maxLength });
+const faults: fc.Arbitrary<[Fault, number][]> = fc.oneof(
+  { weight: 6, arbitrary: steps([...OUTAGES, ...LOSSES], 1, 2) },
+  { weight: 5, arbitrary: fc.tuple(step(SPREADING), steps(OUTAGES, 0, 1)).map(([first, rest]) => [first, ...rest]) },
+  { weight: 1, arbitrary: steps(['wipe'] as const, 1, 1) },
 );
 
 /** One round, which begins and ends with a healthy ensemble. A failure tells all its steps. */
@@ -51,73 +76,127 @@ export async function drill(ground: DrillGround, seed: number): Promise<string[]
 
 class Round {
   readonly story: string[] = [];
+  /** The writes that all members had when the round began. */
+  #everywhere: readonly string[] = [];
+  /** Members that may lack some of these through no fault of zkd. */
+  readonly #damaged = new Set<number>();
+  /** The writes in the backup that was made before all logs were removed. */
+  #backedUp: readonly string[] | undefined;
+  #wasReset = false;
 
   constructor(readonly ground: DrillGround) {}
 
   async play(seed: number): Promise<void> {
     const { ground } = this;
-    const [[harms, commands] = [[], []]] = fc.sample(fc.tuple(faults, steps(COMMANDS)), {
+    const possible = faults.filter((all) => all.every(([fault]) => !ground.without?.includes(fault)));
+    const [[harms, commands] = [[], []]] = fc.sample(fc.tuple(possible, steps(COMMANDS, 1, 2)), {
       seed,
       numRuns: 1,
       unbiased: true,
     });
-    const everywhere = new Set(ground.acknowledged);
+    const audit = ground.audit?.(seed);
+    await audit?.begin();
+    const earlier = [...ground.acknowledged];
     const { members } = (await this.#status()).cluster;
+    this.#everywhere = earlier;
     const pick = (number: number): Member => members[number % members.length] as Member;
     for (const [fault, number] of harms) {
-      this.story.push(`${fault} ${pick(number).mode} ${pick(number).id}`);
-      await ground.harm(fault, pick(number), members);
+      // Of members with the same zxid, the one with the highest id is elected.
+      await this.#harm(fault, pick(fault === 'diverge' ? members.length - 1 : number), members);
       await this.#status();
     }
+    await audit?.deleteTree();
     for (const [command, number] of commands) {
       await ground.pass();
-      if (command === 'backup') await this.#backUp();
-      else if (command === 'stop') await this.#run('stop', ground.name, '--member', String(pick(number).id));
-      else if (command === 'resize')
-        await this.#run('up', ground.name, '--size', ...(members.length > 3 ? ['3', '--yes'] : ['5']));
-      else await this.#run(command, ground.name);
+      await this.#command(command, pick(number), members.length, seed);
       await this.#status();
     }
     await ground.heal();
-    await this.#cure(everywhere);
+    await this.#cure();
+    this.story.push(...((await audit?.end(this.#wasReset)) ?? []));
   }
 
-  async #cure(everywhere: ReadonlySet<string>): Promise<void> {
-    const { acknowledged } = this.ground;
+  async #harm(fault: Fault, member: Member, all: readonly Member[]): Promise<void> {
+    this.story.push(`${fault} ${member.mode} ${member.id}`);
+    if (fault === 'wipe') {
+      this.#backedUp = await this.ground.backUp();
+      await this.#run('stop', this.ground.name);
+    }
+    // After a partition, ZooKeeper may sync a member with any leader.
+    if (!['kill', 'pause', 'lag', 'unlink-all', 'wipe'].includes(fault)) this.#damaged.add(member.id);
+    await this.ground.harm(fault, member, all);
+  }
+
+  #command(command: Command, member: Member, size: number, seed: number): Promise<unknown> {
+    const { name } = this.ground;
+    switch (command) {
+      case 'backup':
+        return this.#backUp();
+      case 'stop':
+        return this.#run('stop', name, '--member', String(member.id));
+      case 'settings':
+        return this.#run('up', name, '--set', `maxSessionTimeout=${20_000 + seed}`);
+      case 'resize':
+        return this.#run('up', name, '--size', ...(size > 3 ? ['3', '--yes'] : ['5']));
+      default:
+        return this.#run(command, name);
+    }
+  }
+
+  async #cure(): Promise<void> {
     for (let tries = 0; ; tries += 1) {
       const { healthy, suggestions, cluster } = await this.#status();
       if (healthy) return;
-      expect(tries, 'suggestions that did not help').toBeLessThan(MOST_CURES);
-      for (const suggestion of await this.#choose(suggestions, cluster.members)) {
-        const advice = await this.#follow(suggestion);
-        if (![suggestion, ...advice].includes(`zkd cluster rescue ${this.ground.name}`)) continue;
-        const recent = [...acknowledged].filter((znode) => !everywhere.has(znode));
-        await this.#run('rescue', this.ground.name, '--yes');
-        for (const znode of recent) acknowledged.delete(znode);
-      }
+      expect(tries, 'suggestions that did not help').toBeLessThan(MAX_FIXES);
+      if (!(await this.#decide(suggestions, cluster.members)))
+        for (const suggestion of suggestions) await this.#decide(await this.#follow(suggestion), cluster.members);
       await this.ground.pass();
     }
   }
 
+  /** Takes the advice that needs the user's consent, with the least loss. Returns false if there is none. */
+  async #decide(suggestions: readonly string[], members: readonly Member[]): Promise<boolean> {
+    const { name, backupFile = '' } = this.ground;
+    const choice = await this.#choose(suggestions, members);
+    if (choice !== undefined) await this.#follow(choice);
+    else if (suggestions.includes(`zkd cluster rescue ${name}`))
+      await this.#reset(this.#everywhere, 'rescue', name, '--yes');
+    else if (suggestions.some((text) => text.includes('zkd cluster restore FILE'))) {
+      expect(this.#backedUp, 'zkd suggests a backup, although the members had all writes').toBeDefined();
+      await this.#reset(this.#backedUp ?? [], 'restore', backupFile, name, '--replace', '--accept-data-loss');
+    } else return false;
+    return true;
+  }
+
+  /** Runs a command that may lose all earlier writes but the `kept` ones. */
+  async #reset(kept: readonly string[], verb: string, ...args: string[]): Promise<void> {
+    const { acknowledged } = this.ground;
+    const earlier = [...acknowledged];
+    await this.#run(verb, ...args);
+    const staying = new Set(kept);
+    for (const znode of earlier) if (!staying.has(znode)) acknowledged.delete(znode);
+    this.#wasReset = true;
+  }
+
   /** If zkd leaves it to the user whose data to keep, returns the command that keeps a member with all writes. */
-  async #choose(suggestions: readonly string[], members: readonly Member[]): Promise<readonly string[]> {
+  async #choose(suggestions: readonly string[], members: readonly Member[]): Promise<string | undefined> {
     const choices = suggestions.flatMap((text) => {
       const [, id, command = ''] = /^To keep the data of members? (\d+).*?: (.*)$/.exec(text) ?? [];
       return members.filter((member) => member.id === Number(id)).map((member) => ({ member, command }));
     });
-    if (choices.length === 0) return suggestions;
+    if (choices.length === 0) return undefined;
     const earlier = [...this.ground.acknowledged];
     for (const { member, command } of choices) {
       const found = new Set(await this.ground.writeAndRead(member));
-      if (earlier.every((znode) => found.has(znode))) return [command];
+      if (earlier.every((znode) => found.has(znode))) return command;
     }
     throw new Error('No member that zkd offers to keep has all writes');
   }
 
   async #follow(suggestion: string): Promise<readonly string[]> {
     const [, , verb = '', ...args] = suggestion.split(' ');
-    expect(suggestion).toMatch(/^zkd cluster (up|stop|restart|rescue|logs) /);
-    return verb === 'logs' || verb === 'rescue' ? [] : this.#run(verb, ...args);
+    expect(suggestion).toMatch(/^zkd cluster (up|stop|restart|logs) /);
+    return verb === 'logs' ? [] : this.#run(verb, ...args);
   }
 
   /** Returns what a failure suggests. */
@@ -132,9 +211,13 @@ class Round {
   async #status(): Promise<StatusDocument> {
     const status = (await this.ground.zkd('status', this.ground.name)).document as StatusDocument;
     this.story.push(`  ${status.causes.map(({ member, cause }) => `${member}: ${cause}`).join('; ') || 'healthy'}`);
+    const { members } = status.cluster;
     if (status.healthy)
-      for (const member of status.cluster.members)
+      for (const member of members)
         await this.#expectAll(`member ${member.id}`, () => this.ground.writeAndRead(member));
+    else
+      for (const member of members.filter(({ id, mode }) => mode !== null && !this.#damaged.has(id)))
+        await this.#expectAll(`undamaged member ${member.id}`, () => this.ground.read(member), this.#everywhere);
     return status;
   }
 
@@ -146,9 +229,12 @@ class Round {
     });
   }
 
-  async #expectAll(where: string, read: () => Promise<readonly string[] | undefined>): Promise<void> {
-    const earlier = [...this.ground.acknowledged];
-    const found = new Set((await read()) ?? earlier);
-    expect(earlier.filter((znode) => !found.has(znode)).slice(0, 5), `writes that ${where} lacks`).toEqual([]);
+  async #expectAll(
+    where: string,
+    read: () => Promise<readonly string[] | undefined>,
+    expected: readonly string[] = [...this.ground.acknowledged],
+  ): Promise<void> {
+    const found = new Set((await read()) ?? expected);
+    expect(expected.filter((znode) => !found.has(znode)).slice(0, 5), `writes that ${where} lacks`).toEqual([]);
   }
 }
