@@ -126,10 +126,11 @@ itInSoak('older files are repaired for one member, and need consent for all', as
 
 for (const ids of [[1], ALL])
   itInSoak(`a reboot of ${ids.length} servers without their logs is reported until it is accepted`, async () => {
-    await start('--size', String(ids.length));
+    const created = await start('--size', String(ids.length));
     await damage('true', ...containers(ids));
     await cluster('wait');
     await expectZnodes('first');
+    await keep(created, '/second', 'precious');
     await damage(REMOVE_LOGS, ...containers(ids));
     await cluster('wait');
     expect((await look(name)).causes[0]?.cause).toContain('writes are lost');
@@ -137,7 +138,8 @@ for (const ids of [[1], ALL])
     await expectRefusal('up', 'has lost data');
     await cluster('up', '--accept-data-loss');
     await cluster('restart');
-    await expectZnodes();
+    // The leader has taken a snapshot after the first reboot.
+    await expectZnodes('first');
   });
 
 itInSoak('without a record, the removal of the newest log is noticed, but an unused ensemble starts', async () => {
