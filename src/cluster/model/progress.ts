@@ -21,6 +21,8 @@ export interface MemberProgress {
   readonly logs: readonly string[];
   /** Identifies the server's process. As long as it runs, the data is in its memory. */
   readonly process: string;
+  /** That process has started from files with a gap, so its memory is incomplete, too. */
+  readonly hasGap?: true;
 }
 
 /** A member has started with less than the ensemble had committed, and has served that. */

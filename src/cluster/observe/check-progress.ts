@@ -3,7 +3,7 @@ import type { Engine } from '../../engine/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { epochOf, formatHex } from '../../zookeeper/index.js';
 import { isTransaction } from '../model/data-names.js';
-import { isStandalone } from '../model/members.js';
+import { isStandalone, quorumOf } from '../model/members.js';
 import {
   committedZxid,
   emptyProgress,
@@ -16,7 +16,7 @@ import {
   type MemberProgress,
   type Progress,
 } from '../model/progress.js';
-import { readLaterStarts, type Start } from './later-starts.js';
+import { readLaterStarts } from './later-starts.js';
 import { isVoter, type MemberView } from './member-view.js';
 import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from './running-files.js';
 import type { EnsembleView } from './view.js';
@@ -45,6 +45,8 @@ interface RunningMember {
 interface CheckedMember extends RunningMember {
   readonly recorded: MemberProgress | undefined;
   readonly loss: Loss | undefined;
+  /** See `MemberProgress.hasGap`. Its data differs from that of the others, which the proof of health shows. */
+  readonly hasGap: boolean;
 }
 
 const NOTHING: ProgressCheck = { unsaved: [], progress: undefined, containers: [] };
@@ -73,7 +75,7 @@ export async function checkProgress(
   const isReplaced = members.some((view) => isSuperseded(stored, epochOf(zxidOf(view) ?? 0n)));
   const known = forgets || restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
   const checked = await Promise.all(running.map((member) => checkStarts(engine, member, known, isStandalone(record))));
-  const progress = advance(known, checked);
+  const progress = advance(known, checked, findLoss(checked, members));
   const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
   const isKept = !record.hosts && !copies.some(isNewerProgress);
   return { unsaved, progress: isKept ? progress : undefined, containers: running.map(({ container }) => container) };
@@ -103,11 +105,11 @@ async function checkStarts(
   const { view, container, files } = member;
   const recorded = known.members[view.id];
   const committed = committedZxid(known);
-  if (committed === 0n || recorded?.process === files.process) return { ...member, recorded, loss: undefined };
+  if (committed === 0n || recorded?.process === files.process)
+    return { ...member, recorded, loss: undefined, hasGap: recorded?.hasGap === true };
   const starts = (await ifPossible(readLaterStarts(engine, container, known.recordedAt))) ?? [];
-  const missesFiles = missingFiles(files, recorded).length > 0;
-  const isShort = ({ zxid, hasMismatch }: Start): boolean => zxid < committed || (hasMismatch && missesFiles);
-  const short = starts.filter(isShort);
+  const hasGap = starts.at(-1)?.hasMismatch === true && missingFiles(files, recorded).length > 0;
+  const short = starts.filter((start) => start.zxid < committed);
   // A leader has all committed transactions, unless they were lost.
   const led = short.find(({ role }) => isAlone || role === 'leading');
   const leads = isAlone || view.health.status?.mode === 'leader';
@@ -115,11 +117,19 @@ async function checkStarts(
   const zxid = led ? formatHex(led.zxid < 0n ? 0n : led.zxid) : null;
   const loss = led || isBehind ? { member: view.id, zxid } : undefined;
   // What it has got from a leader may be in other files than before.
-  const hasCaughtUp = short.some(({ role, hasMismatch }) => role === 'following' && !hasMismatch);
-  return { ...member, recorded: hasCaughtUp ? undefined : recorded, loss };
+  const hasCaughtUp = short.some(({ role }) => role === 'following');
+  return { ...member, recorded: hasCaughtUp ? undefined : recorded, loss, hasGap };
 }
 
-function findUnsaved({ view, files, recorded }: CheckedMember, isLost: boolean): Unsaved[] {
+/** A minority with a gap can be rebuilt from the others. A quorum with one would pass for the right data. */
+function findLoss(checked: readonly CheckedMember[], members: readonly MemberView[]): Loss | undefined {
+  const withGap = checked.filter(({ view, hasGap }) => hasGap && isVoter(view));
+  const [first] = withGap.length >= quorumOf(members.filter(isVoter).length) ? withGap : [];
+  return checked.find(({ loss }) => loss)?.loss ?? (first && { member: first.view.id, zxid: null });
+}
+
+function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: boolean): Unsaved[] {
+  if (hasGap) return [];
   // A new leader may write its newest snapshot again, under the same name.
   const hasServed = recorded?.process === files.process && !files.isWritingSnapshot;
   const hasData = zxidOf(view) !== undefined || hasServed || files.deletedLogs.length > 0;
@@ -128,9 +138,9 @@ function findUnsaved({ view, files, recorded }: CheckedMember, isLost: boolean):
 }
 
 /** Returns the next revision of the record. It does not advance past a loss. Pure. */
-function advance(known: Progress, checked: readonly CheckedMember[]): Progress {
+function advance(known: Progress, checked: readonly CheckedMember[], found: Loss | undefined): Progress {
   const revision = known.revision + 1;
-  const loss = known.loss ?? checked.find((member) => member.loss)?.loss;
+  const loss = known.loss ?? found;
   if (loss) return { ...known, revision, loss };
   const serving = checked.flatMap((member) => {
     const zxid = zxidOf(member.view);
@@ -139,9 +149,10 @@ function advance(known: Progress, checked: readonly CheckedMember[]): Progress {
   // The slowest voter's, so that all have the same and have had time to log it.
   const [slowest] = serving.filter(({ view }) => isVoter(view)).sort((a, b) => Number(a.zxid - b.zxid));
   if (!slowest) return { ...known, revision };
-  const entries = serving.map(({ view, files, recorded, zxid }): [number, MemberProgress] => {
+  const entries = serving.map(({ view, files, recorded, zxid, hasGap }): [number, MemberProgress] => {
     const reached = zxid < slowest.zxid ? zxid : slowest.zxid;
-    return [view.id, { zxid: formatHex(reached), ...neededFiles(files, recorded, reached), process: files.process }];
+    const needed = neededFiles(files, recorded, reached);
+    return [view.id, { zxid: formatHex(reached), ...needed, process: files.process, ...(hasGap && { hasGap }) }];
   });
   const members = { ...known.members, ...Object.fromEntries(entries) };
   return { ...known, revision, recordedAt: slowest.files.listedAt, members };

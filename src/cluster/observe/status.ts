@@ -80,8 +80,12 @@ export async function checkStatus(
     checkFiles(engine, queried, after?.files),
   ]);
   const view = await explainTrouble(engine, proven);
-  const ofFiles = progressCauses(files);
   const readiness = judge(view.members);
+  // While members differ, it is not known whose memory is worth saving.
+  const hasDifferences =
+    readiness.dispute !== undefined || readiness.verdicts.some(({ sameData }) => sameData === false);
+  const findings = hasDifferences ? { ...files, unsaved: [] } : files;
+  const ofFiles = progressCauses(findings);
   const isUnfinished = observed.restore !== undefined && !observed.restore.isFilled;
   const fault = activeCut(observed);
   const causes = withFault(mergeCauses(ofFiles, readiness.causes), fault).map((found) =>
@@ -95,7 +99,7 @@ export async function checkStatus(
       cluster,
       healthy: readiness.ready && !fault && ofFiles.length === 0,
       causes,
-      suggestions: (fault ? undefined : progressCures(name, files)) ?? curesFor(view, readiness),
+      suggestions: (fault ? undefined : progressCures(name, findings)) ?? curesFor(view, readiness),
       ...(fault && { fault }),
       ...(observed.record.security && { warnings: await securityWarnings(engine, view) }),
     },

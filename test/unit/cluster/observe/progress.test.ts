@@ -169,6 +169,26 @@ describe('an ensemble that the engine has restarted', () => {
     expect(await statusOf(world)).toMatchObject({ healthy: true });
   });
 
+  it.each([
+    [[3], true],
+    [[2, 3], false],
+  ])('has lost data only if a quorum has started with a gap: members %j', async (ids, healthy) => {
+    const world = await createRestarted('0x100000005', 'leading');
+    const { engine } = world;
+    const { onExec } = engine;
+    engine.onExec = async (container, options) => {
+      const { stdout = '' } = (await onExec?.(container, options)) ?? {};
+      const hasGap = ids.some((id) => container.name === `zkd-zk-${id}`);
+      return { stdout: Buffer.from(hasGap ? String(stdout).replace('log.100000001', 'log.100000004') : stdout) };
+    };
+    for (const id of ids) {
+      engine.log(`zkd-zk-${id}`, 'First digest mismatch on txn: 1');
+      engine.log(`zkd-zk-${id}`, 'Snapshot loaded in 5 ms, highest zxid is 0x100000005, digest is 1');
+    }
+    // The second time, the record tells.
+    expect([await statusOf(world), await statusOf(world)]).toMatchObject([{ healthy }, { healthy }]);
+  });
+
   it('stops although the record cannot be written', async () => {
     const world = await createRestarted('0x100000005', 'leading');
     world.engine.writeFiles = () => Promise.reject(new Error('no space left on device'));
