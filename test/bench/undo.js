@@ -1,5 +1,5 @@
 // Memory and time of `znode restore` from generated snapshots into one server, at two sizes.
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeSnapshot } from './generated-snapshot.js';
@@ -18,7 +18,9 @@ export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
     const args = [zkdScript, 'znode', 'restore', '/app', '--backup', file, '--cluster', name, ...flags];
     const startedAt = performance.now();
     const megabytes = await peakMegabytes(folder, args);
-    return { megabytes, ms: performance.now() - startedAt };
+    const ms = performance.now() - startedAt;
+    rmSync(folder, { recursive: true });
+    return { megabytes, ms };
   }
 
   /** Each restore finds the tree that the one before it has left. */
@@ -55,8 +57,12 @@ export function undoBenches({ ensemble: { up, name }, zkdScript, nodes }) {
       const small = await restore('tree', size, '--dry-run', '--json');
       const large = await restore('tree', 10 * size, '--dry-run', '--json');
       const title = `znode restore --dry-run --json, ${10 * size} nodes, missing`;
-      const growth = { name: `${title}, most memory`, baseline: 'a tenth of them', unit: 'MB', limit: 1.25 };
-      return [await row(growth, small.megabytes, large.megabytes), await timeRow(title, small, large)].flat();
+      const growth = { name: `${title}, most memory`, baseline: 'a tenth of them', unit: 'MB' };
+      return [
+        await memoryRow(title, large),
+        await row(growth, small.megabytes, large.megabytes),
+        await timeRow(title, small, large),
+      ].flat();
     },
   };
 }
