@@ -82,9 +82,7 @@ export async function checkStatus(
   const view = await explainTrouble(engine, proven);
   const readiness = judge(view.members);
   // While members differ, it is not known whose memory is worth saving.
-  const hasDifferences =
-    readiness.dispute !== undefined || readiness.verdicts.some(({ sameData }) => sameData === false);
-  const findings = hasDifferences ? { ...files, unsaved: [] } : files;
+  const findings = readiness.dispute ? { ...files, unsaved: [] } : files;
   const ofFiles = progressCauses(findings);
   const isUnfinished = observed.restore !== undefined && !observed.restore.isFilled;
   const fault = activeCut(observed);
