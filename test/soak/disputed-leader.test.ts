@@ -1,4 +1,5 @@
 /** A leader lacks a write while an application is busy. The short form is test/unit/cluster/actions/disputed-data. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { damage, DAMAGE, expectCure } from '../support/damage.js';
@@ -61,12 +62,12 @@ async function startWriter({ connect }: Cluster): Promise<void> {
   const session = await openSession({ servers: parseConnectString(connect).servers, sessionTimeoutMs: 10_000 });
   const burst = () => Promise.allSettled(Array.from({ length: 100 }, () => session.set('/busy', Buffer.from('x'))));
   for (let count = 0; count < 10; count += 1) await burst();
-  let isWriting = true;
+  const over = new AbortController();
   const writing = (async () => {
-    while (isWriting) await Promise.all([burst(), new Promise((resolve) => setTimeout(resolve, 100))]);
+    while (!over.signal.aborted) await Promise.all([burst(), sleep(100)]);
   })();
   stopWriter = async () => {
-    isWriting = false;
+    over.abort();
     await writing;
     await session.close();
   };

@@ -63,8 +63,8 @@ async function znodesIn(backup: string): Promise<string[]> {
   return [...found];
 }
 
-/** Works through the first member that answers. */
-async function inSession<T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
+/** Works through any member that answers. */
+function inSession<T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
   return through(addresses.join(), work);
 }
 
@@ -120,7 +120,7 @@ function realGround(name: string): DrillGround {
       switch (fault) {
         case 'kill':
         case 'pause':
-          return void (await docker(fault, container).catch(ignore));
+          return docker(fault, container).then(ignore, ignore);
         case 'lag':
           await docker('kill', container).catch(ignore);
           return writeMuch().catch(ignore);

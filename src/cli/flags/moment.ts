@@ -5,7 +5,7 @@ import { formatPoint, parseLogPoint, type LogPoint } from '../../backup/index.js
 import type { Explained, Explanation } from './explained.js';
 
 const COMPACT_DATE = /^(20\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?)?$/;
-/** Seconds, milliseconds, microseconds or nanoseconds from 2001 on. Decimal zxids of an ensemble start at 4294967296. */
+/** Seconds, or fractions down to nanoseconds, from 2001 on. Decimal zxids of an ensemble start at 4294967296. */
 const UNIX_TIME = /^([12]\d{9})(?:\d{3}){0,3}$/;
 
 const pointFlag = custom<LogPoint>({ helpValue: 'ZXID|TIME', parse: async (input) => parseLogPoint(input) });

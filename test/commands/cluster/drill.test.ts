@@ -45,7 +45,10 @@ function fakeGround(world: World): DrillGround {
       if (fault === 'partition' || fault === 'pause') return;
       const loseFirstWrite = (): void =>
         putData(container, { ...dataOf(container), znodes: dataOf(container).znodes.slice(1) });
-      if (fault === 'diverge') return loseFirstWrite();
+      if (fault === 'diverge') {
+        loseFirstWrite();
+        return;
+      }
       await engine.stopContainer(name, { timeoutMs: 0 });
       if (fault === 'lag') for (let count = 0; count < SNAPSHOT_AFTER; count += 1) zooKeeper.write('zk');
       if (fault === 'kill' || fault === 'lag') return;

@@ -12,8 +12,8 @@ export interface AuditGround {
   readonly acknowledged: Set<string>;
   /** Works in a session with any member. */
   inSession<T>(work: (session: ZooKeeperSession) => Promise<T>): Promise<T>;
-  znodesIn(backup: string): Promise<string[]>;
-  fileOf(name: string): string;
+  readonly znodesIn: (backup: string) => Promise<string[]>;
+  readonly fileOf: (name: string) => string;
 }
 
 const JOBS = 20;

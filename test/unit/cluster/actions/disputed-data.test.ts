@@ -130,7 +130,7 @@ describe('with a follower that lacks a znode', () => {
     expect(await failureOf(world.restart())).toMatchObject({
       code: 'timeout',
       details: { restarted: [1, 2], remaining: [3] },
-      suggestions: expect.arrayContaining(['zkd cluster up zk --rebuild 2']),
+      suggestions: expect.arrayContaining(['zkd cluster up zk --rebuild 2']) as string[],
     });
     expect(world.zooKeeper.leader('zk')).toBe(3);
   });
@@ -168,7 +168,7 @@ describe('if one member stands against one', () => {
     await world.engine.startContainer('zkd-zk-2');
     const { causes } = await statusOf(world);
     expect(holders(world)).toEqual([1]);
-    expect(causes).toEqual([{ member: 1, cause: expect.stringContaining('member 2 has a fresh copy') }]);
+    expect(causes).toEqual([{ member: 1, cause: expect.stringContaining('member 2 has a fresh copy') as string }]);
     expect((await failureOf(world.up({ rebuild: [1] }))).code).toBe('refused');
     expect(await adviceOf(world)).toContain(
       'To keep the data of member 1: zkd cluster up zk --rebuild 2 --rebuild 3 --accept-data-loss',
