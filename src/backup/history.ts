@@ -41,6 +41,9 @@ const CAUSES: ReadonlyMap<number, HistoryEntry['cause']> = new Map([
   [OP.deleteContainer, 'expiry'],
 ]);
 
+/** The first transaction of a standalone server, and that of an ensemble. */
+const FIRST_ZXIDS = [0x1n, 0x100000001n];
+
 /** Keeps in memory only what belongs to open sessions, and a limited number of recent changes. */
 export class History {
   /** How far the logs reach, once they are read. */
@@ -57,6 +60,13 @@ export class History {
   /** The deletions that reach into the period, once the logs are read. Empty unless the request is recursive. */
   get deletions(): Deletion[] {
     return this.#tracker?.finish() ?? [];
+  }
+
+  /** Whether the period starts before the logs, although the ensemble is older than they are. */
+  get startsBeforeLogs(): boolean {
+    const { first, request } = this;
+    if (!first || !request.since || FIRST_ZXIDS.includes(first.zxid)) return false;
+    return comparePoint(first, request.since) > 0;
   }
 
   /** Yields the changes in their order, many at a time. It goes on after a fault. */

@@ -98,6 +98,8 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
       if (!(await this.writeParts(entries.map(describe), lineOf))) return false;
     }
     const { first, last } = history;
+    if (first && history.startsBeforeLogs)
+      this.caution(`the logs start after --since, so changes before ${formatStamp(first)} are not listed`);
     const reach = first && last ? `reach from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
     this.talk(`${count} change${count === 1 ? '' : 's'}. The logs ${reach}`);
     return true;

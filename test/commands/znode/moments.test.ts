@@ -35,6 +35,16 @@ it.each([
   );
 });
 
+it('a period that starts before the oldest log gets a warning, unless that log is the first', async () => {
+  const log = logOf(7n, [stepsOf(0xan).create('/app', 'blue')]);
+  const purged = await writeFolder(inFolder('purged'), { 'snapshot.6': snapshotOf('old'), 'log.7': log });
+  const since = async (zxid: string): Promise<string> =>
+    (await createZnodeWorld().run('history', ['/app', '--from-dir', purged, '--since', zxid])).stderr;
+  expect(await since('0x3')).toContain('the logs start after --since, so changes before 0x7');
+  expect(await since('0x7')).not.toContain('Warning');
+  expect(await stderrOf('history', '--since', '2001-01-01')).not.toContain('Warning');
+});
+
 it.each(['0x20231114', '4294967303', '20231399', '7'])('the zxid %s needs no explanation', async (typed) => {
   expect(await stderrOf('history', '--until', typed)).not.toContain('--until');
 });

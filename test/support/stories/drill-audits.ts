@@ -85,16 +85,14 @@ export class Audit implements RoundAudit {
     const entries = stdout.split('\n').flatMap((line) => (line ? [JSON.parse(line) as { path: string }] : []));
     const listed = entries.map(({ path }) => path.slice(1)).filter((znode) => WRITE.test(znode));
     expect(listed.length, 'history lists a write twice').toBe(new Set(listed).size);
-    if (exitCode === 9) return false;
+    // A restore in between, or logs that start too late, are warnings.
+    if (exitCode === 9 || stderr.includes('Warning')) return false;
     const existing = await this.#writes();
     expect(
-      listed.filter((znode) => !existing.has(znode)),
+      listed.filter((znode) => !existing.has(znode)).slice(0, 5),
       'writes in the history that never took effect',
     ).toEqual([]);
-    expect(
-      recent.filter((znode) => !listed.includes(znode)),
-      'writes that the history lacks',
-    ).toEqual([]);
+    expect(recent.filter((znode) => !listed.includes(znode)).slice(0, 5), 'writes that the history lacks').toEqual([]);
     return true;
   }
 
@@ -140,10 +138,9 @@ export class Audit implements RoundAudit {
     const earlier = [...acknowledged];
     const existing = await this.#writes();
     const gone = earlier.filter((znode) => !existing.has(znode));
-    expect(
-      gone.filter((znode) => !saved.has(znode)),
-      'writes that are in no file and no ensemble',
-    ).toEqual([]);
+    expect(gone.filter((znode) => !saved.has(znode)).slice(0, 5), 'writes that are in no file and no ensemble').toEqual(
+      [],
+    );
     for (const znode of gone) acknowledged.delete(znode);
     return `replace and undo: ${gone.length} writes between them are in the last file`;
   }
