@@ -3,7 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { nameMembers, quorumOf } from '../model/members.js';
-import { checkProgress, saveProgress, type ProgressCheck } from '../observe/check-progress.js';
+import { checkProgress, refreshProgress, type ProgressCheck } from '../observe/check-progress.js';
 import { describeCluster } from '../observe/describe.js';
 import { isVoter } from '../observe/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
@@ -70,7 +70,7 @@ export async function recordProgress(
   { engine, observer }: Pick<ActionContext, 'engine' | 'observer'>,
 ): Promise<void> {
   const check = await checkProgress(engine, view);
-  await saveProgress(engine, withComparison(check, describeCluster(view, engine.endpoint, []).members));
+  await refreshProgress(engine, withComparison(check, describeCluster(view, engine.endpoint, []).members));
   warnOfProblems(view.observed.name, check, { observer });
 }
 

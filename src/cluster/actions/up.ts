@@ -8,7 +8,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { anotherIsChanging } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
 import { setAsideUnfit } from '../apply/unfit-data.js';
-import { saveProgress } from '../observe/check-progress.js';
+import { refreshProgress, saveProgress } from '../observe/check-progress.js';
 import { type Cluster } from '../observe/describe.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { correctMembers } from '../observe/served-members.js';
@@ -92,12 +92,12 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
     const current = mayBeStale ? await observeAfterPrompt(observed, preparation, request, context) : observed;
     await context.beforeChange?.();
     if (request.mode === 'up') await endNetworkFault(current, context);
-    const saved = saveProgress(context.engine, preparation.running);
     if (steps.length === 0) {
+      const saved = refreshProgress(context.engine, preparation.running);
       const [outcome] = await Promise.all([applyStages(plan, request, observed, begun), saved]);
       return outcome;
     }
-    await saved;
+    await saveProgress(context.engine, preparation.running);
     if (prepared.length === 0) return applyStages(plan, request, observed, begun);
     await saveUnsaved(preparation.unsaved ?? [], request, withRebuild(request, context));
     await setAsideUnfit(preparation, request, current, context);

@@ -8,6 +8,7 @@ import {
   committedZxid,
   emptyProgress,
   formatProgress,
+  isMinorUpdate,
   isNewerProgress,
   isSuperseded,
   latestProgress,
@@ -32,6 +33,8 @@ export interface ProgressCheck {
   readonly unsaved: readonly Unsaved[];
   /** The record as it is now; it has the `loss`, if there is one. Undefined if zkd can keep none. */
   readonly progress: Progress | undefined;
+  /** The record that all these containers have already, if they have the same. */
+  readonly stored?: Progress | undefined;
   /** The containers whose files were listed. They get the record. */
   readonly containers: readonly string[];
 }
@@ -78,7 +81,12 @@ export async function checkProgress(
   const progress = advance(known, checked, findLoss(checked, members));
   const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
   const isKept = !record.hosts && !copies.some(isNewerProgress);
-  return { unsaved, progress: isKept ? progress : undefined, containers: running.map(({ container }) => container) };
+  return {
+    unsaved,
+    progress: isKept ? progress : undefined,
+    stored: new Set(copies).size === 1 ? stored : undefined,
+    containers: running.map(({ container }) => container),
+  };
 }
 
 /** Writes the record to all running members. Never rejects. */
@@ -86,6 +94,12 @@ export async function saveProgress(engine: Engine, { progress, containers }: Pro
   if (!progress) return;
   const file = { path: PROGRESS_FILE, content: formatProgress(progress), mode: 0o644, uid: 0, gid: 0 };
   await Promise.all(containers.map((container) => ifPossible(engine.writeFiles(container, [file]))));
+}
+
+/** Like {@link saveProgress}, for commands that change nothing else: a write takes as long as all their queries. */
+export async function refreshProgress(engine: Engine, check: ProgressCheck = NOTHING): Promise<void> {
+  const { stored, progress } = check;
+  if (!stored || !progress || !isMinorUpdate(stored, progress)) await saveProgress(engine, check);
 }
 
 async function listMember(engine: Engine, view: MemberView): Promise<RunningMember[]> {

@@ -5,7 +5,7 @@
 import type { Engine } from '../../engine/index.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import type { Cut } from '../model/fault.js';
-import { checkProgress, saveProgress, type ProgressCheck } from './check-progress.js';
+import { checkProgress, refreshProgress, type ProgressCheck } from './check-progress.js';
 import { describeCluster, type Cluster } from './describe.js';
 import { activeCut } from './faults.js';
 import { noSuchEnsemble, observe } from './observe.js';
@@ -90,7 +90,7 @@ export async function checkStatus(
     isUnfinished ? { ...found, cause: `${found.cause}: ${UNFINISHED}` } : found,
   );
   const cluster = describeCluster(view, engine.endpoint, causes);
-  if (files !== after?.files) await saveProgress(engine, withComparison(files, cluster.members));
+  if (files !== after?.files) await refreshProgress(engine, withComparison(files, cluster.members));
   return {
     view: { ...view, files },
     status: {

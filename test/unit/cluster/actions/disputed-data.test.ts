@@ -17,11 +17,13 @@ const HEAP = { heapBytes: 512 * 1024 ** 2 };
 function listFiles({ engine }: World): void {
   const snapshot = 'snapshot.ffff00000000';
   const exec = engine.onExec;
+  let seconds = 0;
   engine.onExec = (container, options) => {
     if (!isListing('exec', [container.id, options])) return exec?.(container, options) ?? {};
     container.files.put({ path: `/data/version-2/${snapshot}`, content: 'tree', mode: 0o644, uid: 1000, gid: 1000 });
     const progress = container.files.get(PROGRESS_FILE)?.content ?? '';
-    return { stdout: Buffer.from(`process 1\ntime 0\nfile ${snapshot}\nprogress ${progress.toString()}`) };
+    seconds += 60;
+    return { stdout: Buffer.from(`process 1\ntime ${seconds}\nfile ${snapshot}\nprogress ${progress.toString()}`) };
   };
 }
 

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { formatLog } from '../../../../src/backup/formats/transaction-log.js';
 import {
   formatProgress,
+  isMinorUpdate,
   PROGRESS_FILE,
   type MemberProgress,
   type Progress,
@@ -60,6 +61,23 @@ describe('the files of a running server', () => {
   ])('are judged correctly if they %s', (_, files, missing) => {
     expect(missingFiles({ ...FILES, ...files }, RECORDED)).toEqual(missing);
   });
+});
+
+it.each<[string, Partial<Progress>, boolean]>([
+  ['only higher zxids', { members: { 1: { ...RECORDED, zxid: '0x100000009' } } }, true],
+  ['a minute more', { recordedAt: '2001-01-01T00:01:00.000Z' }, false],
+  ['another log', { members: { 1: { ...RECORDED, logs: ['log.100000007'] } } }, false],
+  ['a suspect', { suspects: [1] }, false],
+  ['a loss', { loss: { member: 1, zxid: null } }, false],
+])('whether a record with %s can be left unwritten', (_, changes, isMinor) => {
+  const stored = {
+    version: 1,
+    ensemble: 'a',
+    revision: 1,
+    recordedAt: '2001-01-01T00:00:00.000Z',
+    members: { 1: RECORDED },
+  };
+  expect(isMinorUpdate(stored, { ...stored, ...changes })).toBe(isMinor);
 });
 
 it('the zxids of a log are found wherever its chunks end', async () => {
