@@ -1,5 +1,6 @@
 /** Creates the errors of znodes that an import or a copy cannot write. */
-import { ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { importerKeyFile } from './importer-key.js';
 import type { TreeRecord } from './record-format.js';
 
@@ -35,4 +36,23 @@ export function unreadFailure(path: string, { data, kind }: Pick<TreeRecord, 'da
       details: { reason: 'no-auth', path },
     },
   );
+}
+
+/** Adds the number of written nodes to the error if ZooKeeper became unavailable, or the export is not valid. */
+export function withWrittenCount(
+  error: unknown,
+  done: { readonly target: string; readonly created: number; readonly changed: number },
+  isDryRun: boolean,
+): unknown {
+  if (!(error instanceof ZkdError)) return error;
+  const written = done.created + done.changed;
+  const message = `${error.message}. ${written} nodes were written before`;
+  const details = { ...error.details, ...done };
+  if (hasReason(error, 'invalid-export') && written > 0 && !isDryRun) {
+    const suggestions = ['Check the whole file first, with --dry-run'];
+    return new ZkdError('usage', message, { cause: error, suggestions, details });
+  }
+  if (error.code !== 'zookeeper-unavailable') return error;
+  const suggestions = ['Run the same command again: it continues where it stopped', cmd`zkd cluster status`];
+  return new ZkdError('zookeeper-unavailable', message, { cause: error, suggestions, details });
 }

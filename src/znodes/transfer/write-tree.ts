@@ -2,9 +2,8 @@
  * Writes a whole tree from records with 64 concurrent requests, for `import`, `cp` and `restore`. Missing nodes are
  * created many at a time in a transaction, and individually if that fails.
  */
-import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
+import { mayBeDone } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
-import { cmd } from '../../runtime/text/suggestion.js';
 import { OPEN_ACL, parentPath, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, Failures } from '../tree/failures.js';
 import { COUNTER_LIMIT, Counters, type CounterScope } from './counters.js';
@@ -12,14 +11,13 @@ import { createParent } from './create-parent.js';
 import { Extras } from './extras.js';
 import { lookAhead, type AnnotatedRecord } from './look-ahead.js';
 import { collectExtras } from './mirror.js';
-import { OpenBranches, type Branch, type BranchOutcome } from './open-branches.js';
+import { OpenBranches, type Branch } from './open-branches.js';
 import { ParentAccess } from './parent-access.js';
 import { findMissingParents, type MissingParent } from './parents.js';
+import { RecordWriter, type Written } from './record-writer.js';
 import { finalAclOf, isTemporaryAcl } from './temporary-acl.js';
-import { parentFailure, reserved, unreadFailure } from './write-tree-errors.js';
-import { writeTreeNode, type NodeAction } from './write-tree-node.js';
-import { readStat } from '../tree/removal-guard.js';
-import { StalePlanError } from '../tree/revision.js';
+import { parentFailure, reserved, withWrittenCount } from './write-tree-errors.js';
+import type { NodeAction } from './write-tree-node.js';
 import { AT_ONCE, BYTES_AT_ONCE, isSessionOver } from '../tree/batch-limits.js';
 import { absolutePath, isReserved } from '../tree/tree-path.js';
 import { CONCURRENCY } from '../tree/walk.js';
@@ -65,12 +63,6 @@ interface Begun {
   readonly fail: (error: unknown) => void;
 }
 
-interface Written {
-  readonly outcome: BranchOutcome;
-  /** Whether the node's children can be written. */
-  readonly isThere: boolean;
-}
-
 class TreeWriter {
   readonly #session: ZooKeeperSession;
   readonly #target: string;
@@ -80,10 +72,6 @@ class TreeWriter {
   readonly #done = { created: 0, changed: 0, unchanged: 0, kept: 0, removed: 0, leftOut: 0 };
   /** Nodes being written. Each promise resolves with whether the node's children can be written. */
   readonly #open = new Map<string, Promise<boolean>>();
-  /** Nodes that could not be written. */
-  readonly #blocked = new Set<string>();
-  /** Whether the node written last existed already; the next one probably does, too. */
-  #wasThere = false;
   /** Nodes for the next transaction. */
   #together: Begun[] = [];
   #bytesTogether = 0;
@@ -96,6 +84,7 @@ class TreeWriter {
   readonly #counters: Counters;
   readonly #access: ParentAccess;
   readonly #branches: OpenBranches;
+  readonly #writer: RecordWriter;
 
   constructor(session: ZooKeeperSession, target: string, options: WriteTreeOptions) {
     this.#session = session;
@@ -110,6 +99,7 @@ class TreeWriter {
     this.#access = new ParentAccess(session);
     const tools = { session, access: this.#access, counters: this.#counters, failures: this.#failures };
     this.#branches = new OpenBranches({ ...tools, dryRun, ignoreAcl });
+    this.#writer = new RecordWriter({ ...tools, branches: this.#branches, count: this.#count.bind(this) }, options);
   }
 
   readonly #isReserved = (path: string): boolean => isReserved(path, this.#session.chroot);
@@ -150,20 +140,8 @@ class TreeWriter {
     return result;
   }
 
-  /** Adds the number of written nodes to the error if ZooKeeper became unavailable, or the export is not valid. */
   whyStopped(error: unknown): unknown {
-    if (!(error instanceof ZkdError)) return error;
-    const { created, changed } = this.#done;
-    const isWritten = created + changed > 0 && this.#options.dryRun !== true;
-    const message = `${error.message}. ${created + changed} nodes were written before`;
-    const details = { ...error.details, target: this.#target, ...this.#done };
-    if (hasReason(error, 'invalid-export') && isWritten) {
-      const suggestions = ['Check the whole file first, with --dry-run'];
-      return new ZkdError('usage', message, { cause: error, suggestions, details });
-    }
-    if (error.code !== 'zookeeper-unavailable') return error;
-    const suggestions = ['Run the same command again: it continues where it stopped', cmd`zkd cluster status`];
-    return new ZkdError('zookeeper-unavailable', message, { cause: error, suggestions, details });
+    return withWrittenCount(error, { target: this.#target, ...this.#done }, this.#options.dryRun ?? false);
   }
 
   /** If a record cannot be read, those before it are still written. */
@@ -214,7 +192,7 @@ class TreeWriter {
       await this.#flush();
       await this.#pool.add(() => this.#writeEach([begun]));
       // Otherwise the transactions with its children would overtake it, and fail.
-      if (record.work && !this.#wasThere) await this.#open.get(path);
+      if (record.work && !this.#writer.wasThere) await this.#open.get(path);
       return;
     }
     this.#together.push(begun);
@@ -241,7 +219,7 @@ class TreeWriter {
     const isPlain = kind === 'persistent' || kind === 'ephemeral';
     const { dryRun = false } = this.#options;
     if (planned || this.#hasParentFailed) return undefined;
-    if (this.#wasThere || dryRun || !isPlain || !data || !acl || path === '/' || this.#isReserved(path))
+    if (this.#writer.wasThere || dryRun || !isPlain || !data || !acl || path === '/' || this.#isReserved(path))
       return undefined;
     const initialAcl = this.#access.knownInitialAcl(acl, work);
     return initialAcl && { kind: 'create', path, data, acl: branch.noteAcl(initialAcl) };
@@ -295,58 +273,11 @@ class TreeWriter {
   }
 
   async #writeBelowParent({ parent, path, record, branch }: Begun, mayBeOurs: boolean): Promise<Written> {
-    const isParentThere = parent === null || ((await this.#open.get(parent)) ?? !this.#blocked.has(parent));
-    if (isParentThere) return this.#write(branch, record, mayBeOurs);
+    const isParentThere = parent === null || ((await this.#open.get(parent)) ?? !this.#writer.isBlocked(parent));
+    if (isParentThere) return this.#writer.write(branch, record, mayBeOurs);
     this.#failures.add(path, parentFailure(path));
-    this.#blocked.add(path);
+    this.#writer.block(path);
     return { outcome: 'failed', isThere: false };
-  }
-
-  /** Records the failure if the node cannot be written. */
-  async #write(branch: Branch, record: AnnotatedRecord, mayBeOurs: boolean): Promise<Written> {
-    const { path } = branch;
-    const { data, acl, kind, ttlMs, planned, work } = record;
-    const { mode, dryRun = false, ignoreAcl = false, plan, signal } = this.#options;
-    try {
-      if (this.#isReserved(path)) throw reserved(path);
-      if (!data || !acl || !kind) throw unreadFailure(path, { data, kind });
-      if (dryRun && planned === null) {
-        // The plan has just found that the node is missing.
-        this.#count(path, 'created');
-        return { outcome: 'created', isThere: true };
-      }
-      const wanted = {
-        data,
-        acl,
-        isAclKept: ignoreAcl,
-        kind: kind === 'ephemeral' ? ('persistent' as const) : kind,
-        ttlMs,
-      };
-      // An existing node needs neither a probe nor an identity.
-      const isExpected = this.#wasThere || this.#access.knownInitialAcl(acl, work) === undefined;
-      const written = await writeTreeNode(this.#session, path, wanted, {
-        access: this.#branches.accessFor(branch, acl, work, 'within'),
-        overwrite: mode !== 'create',
-        dryRun,
-        isExpected,
-        mayBeOurs,
-        planned: plan?.checksRevisions ? planned : undefined,
-        signal,
-      });
-      // It loses its temporary ACL entries.
-      const action = written === 'unchanged' && branch.isResumed ? 'changed' : written;
-      this.#wasThere = action !== 'created';
-      this.#count(path, action);
-      return { outcome: action, isThere: true };
-    } catch (error) {
-      if (!concernsNodeOnly(error)) throw error;
-      this.#failures.add(path, error);
-      // The node exists, so the plan for its children can still be applied.
-      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return { outcome: 'kept', isThere: true };
-      this.#blocked.add(path);
-      const isMissing = data && acl && kind && (await readStat(this.#session, path)) === null;
-      return { outcome: isMissing ? 'failed' : 'omitted', isThere: false };
-    }
   }
 
   #count(path: string, action: NodeAction | 'removed'): void {
@@ -366,7 +297,7 @@ class TreeWriter {
       } catch (error) {
         if (!concernsNodeOnly(error)) throw error;
         this.#failures.add(parent.path, error);
-        this.#blocked.add(parentPath(this.#target) ?? '/');
+        this.#writer.block(parentPath(this.#target) ?? '/');
         this.#hasParentFailed = true;
         return;
       }

@@ -1,0 +1,97 @@
+/** Writes single records of a tree, and remembers the nodes below which nothing can be written. */
+import { hasReason } from '../../errors.js';
+import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { concernsNodeOnly, type Failures } from '../tree/failures.js';
+import { readStat } from '../tree/removal-guard.js';
+import { StalePlanError } from '../tree/revision.js';
+import { isReserved } from '../tree/tree-path.js';
+import type { AnnotatedRecord } from './look-ahead.js';
+import type { Branch, BranchOutcome, OpenBranches } from './open-branches.js';
+import type { ParentAccess } from './parent-access.js';
+import { reserved, unreadFailure } from './write-tree-errors.js';
+import { writeTreeNode, type NodeAction } from './write-tree-node.js';
+import type { WriteTreeOptions } from './write-tree-options.js';
+
+export interface Written {
+  readonly outcome: BranchOutcome;
+  /** Whether the node's children can be written. */
+  readonly isThere: boolean;
+}
+
+interface RecordTools {
+  readonly session: ZooKeeperSession;
+  readonly access: ParentAccess;
+  readonly branches: OpenBranches;
+  readonly failures: Failures;
+  readonly count: (path: string, action: NodeAction) => void;
+}
+
+export class RecordWriter {
+  /** Whether the node written last existed already; the next one probably does, too. */
+  wasThere = false;
+  readonly #tools: RecordTools;
+  readonly #options: WriteTreeOptions;
+  readonly #blocked = new Set<string>();
+
+  constructor(tools: RecordTools, options: WriteTreeOptions) {
+    this.#tools = tools;
+    this.#options = options;
+  }
+
+  /** Notes that a node could not be written. */
+  block(path: string): void {
+    this.#blocked.add(path);
+  }
+
+  isBlocked(path: string): boolean {
+    return this.#blocked.has(path);
+  }
+
+  /** Records the failure if the node cannot be written. */
+  async write(branch: Branch, record: AnnotatedRecord, mayBeOurs: boolean): Promise<Written> {
+    const { path } = branch;
+    const { session, access, branches, failures, count } = this.#tools;
+    const { data, acl, kind, ttlMs, planned, work } = record;
+    const { mode, dryRun = false, ignoreAcl = false, plan, signal } = this.#options;
+    try {
+      if (isReserved(path, session.chroot)) throw reserved(path);
+      if (!data || !acl || !kind) throw unreadFailure(path, { data, kind });
+      if (dryRun && planned === null) {
+        // The plan has just found that the node is missing.
+        count(path, 'created');
+        return { outcome: 'created', isThere: true };
+      }
+      const wanted = {
+        data,
+        acl,
+        isAclKept: ignoreAcl,
+        kind: kind === 'ephemeral' ? ('persistent' as const) : kind,
+        ttlMs,
+      };
+      // An existing node needs neither a probe nor an identity.
+      const isExpected = this.wasThere || access.knownInitialAcl(acl, work) === undefined;
+      const written = await writeTreeNode(session, path, wanted, {
+        access: branches.accessFor(branch, acl, work, 'within'),
+        overwrite: mode !== 'create',
+        dryRun,
+        isExpected,
+        mayBeOurs,
+        planned: plan?.checksRevisions ? planned : undefined,
+        signal,
+      });
+      // It loses its temporary ACL entries.
+      const action = written === 'unchanged' && branch.isResumed ? 'changed' : written;
+      this.wasThere = action !== 'created';
+      count(path, action);
+      return { outcome: action, isThere: true };
+    } catch (error) {
+      if (!concernsNodeOnly(error)) throw error;
+      failures.add(path, error);
+      // The node exists, so the plan for its children can still be applied.
+      if (error instanceof StalePlanError && !hasReason(error, 'no-node')) return { outcome: 'kept', isThere: true };
+      this.#blocked.add(path);
+      const isMissing = data && acl && kind && (await readStat(session, path)) === null;
+      return { outcome: isMissing ? 'failed' : 'omitted', isThere: false };
+    }
+  }
+}
