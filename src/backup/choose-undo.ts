@@ -12,6 +12,8 @@ export interface UndoChoice {
   readonly deletion: Deletion;
   /** Other deletions that the user may mean, or that may be a part of the same mistake. */
   readonly rivals: readonly Deletion[];
+  /** The number of further ones, between the first and the last of these. */
+  readonly omitted: number;
 }
 
 /** Takes the deletions in the order of their ends. Returns undefined if they all look like an application's work. */
@@ -28,7 +30,11 @@ export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefin
   const rivals = others.filter((other) => isRival(other, deletion));
   const earlier = rivals.filter(({ first }) => first.zxid < deletion.first.zxid);
   const later = rivals.filter(({ first }) => first.zxid > deletion.first.zxid);
-  return { deletion, rivals: [...earlier.slice(-MAX_RIVALS), ...later.slice(-MAX_RIVALS)] };
+  // Only the earliest one brings back everything that a loop of commands has deleted.
+  const [earliest, ...between] = earlier.toSorted((a, b) => Number(a.first.zxid - b.first.zxid));
+  const listed = earliest ? [earliest, ...between.slice(-MAX_RIVALS)] : [];
+  listed.push(...later.slice(-MAX_RIVALS));
+  return { deletion, rivals: listed, omitted: rivals.length - listed.length };
 }
 
 /** Recognizes the consumer of a queue, and an application that keeps creating and deleting znodes. */

@@ -43,9 +43,10 @@ interface Range {
 }
 
 /** Returns the ranges that can be restored, each from the end of a snapshot to a gap, and the gaps. */
-async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps: string[] }> {
+async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps: string[]; hasRestore: boolean }> {
   const ranges: Range[] = [];
   const gaps = new Set<string>();
+  let hasRestore = false;
   for (const name of snapshotsIn([...source.files.data.keys()]).reverse()) {
     if (zxidIn(name) <= (ranges.at(-1)?.to.zxid ?? -1n)) continue;
     const snapshot = await readSnapshot(source.read('data', name)).catch(onlyDamage);
@@ -56,6 +57,7 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
         // A snapshot that is older than the logs starts no range, and so leaves no gap between two.
         if (range) gaps.add(fault.message);
         if (fault.kind === 'loss') break;
+        hasRestore = true;
         range = undefined;
       }
       const from = transactions.find(({ zxid }) => zxid > snapshot.reach);
@@ -68,12 +70,12 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
       range.to = to;
     }
   }
-  return { ranges, gaps: [...gaps] };
+  return { ranges, gaps: [...gaps], hasRestore };
 }
 
 /** Returns the error for a point that cannot be restored, with the ranges that can. */
 export async function notCovered(source: DataSource, point: LogPoint): Promise<ZkdError> {
-  const { ranges, gaps } = await findCoverage(source);
+  const { ranges, gaps, hasRestore } = await findCoverage(source);
   const words = ranges.map(({ from, to }) => `from ${formatStamp(from)} to ${formatStamp(to)}`).join(', and ');
   const covered =
     words === '' ? 'They have no change that follows a whole snapshot' : `They cover the changes ${words}`;
@@ -82,7 +84,10 @@ export async function notCovered(source: DataSource, point: LogPoint): Promise<Z
     ...gaps.map((gap) => `  gap: ${gap}`),
   ];
   return new ZkdError('refused', lines.join('\n'), {
-    suggestions: ['Give a zxid or a time of "zkd znode history", or another backup'],
+    suggestions: [
+      'Give a zxid or a time of "zkd znode history", or another backup',
+      ...(hasRestore ? ['A restore with --replace has saved the earlier data as NAME-before-restore-TIME.tar.gz'] : []),
+    ],
     details: { covered: ranges.map(({ from, to }) => ({ from: formatHex(from.zxid), to: formatHex(to.zxid) })) },
   });
 }

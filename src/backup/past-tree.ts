@@ -13,10 +13,11 @@ import {
   type TreeRecord,
 } from '../znodes/index.js';
 import { formatHex, parentPath } from '../zookeeper/index.js';
-import type { LoggedChange } from './formats/changes.js';
-import { loadData, type DataVisitor, type LoadRequest } from './load-data.js';
+import { changesOf, type LoggedChange } from './formats/changes.js';
+import { loadData, type DataVisitor, type LoadedState, type LoadRequest } from './load-data.js';
 import { formatStamp } from './log-point.js';
 import { counterChange, REPLAY_RULES, toNodeChange, type NodeChange } from './node-changes.js';
+import { readLogs } from './read-logs.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
 
 /** Collects the changes of a tree and of the parents of its root. */
@@ -32,6 +33,10 @@ class Subtree implements DataVisitor {
 
   visit(change: LoggedChange): void {
     if (this.#isRelated(change.path)) this.changes.add(toNodeChange(change));
+    this.noteCounter(change);
+  }
+
+  noteCounter(change: LoggedChange): void {
     if (change.type !== 'created' || change.parentSequence === undefined) return;
     const parent = parentPath(change.path);
     if (parent !== null && this.#isRelated(parent)) this.changes.add(counterChange(parent, change.parentSequence));
@@ -53,6 +58,7 @@ export async function readPastTree(
   context: ReadContext & { readonly scratch: Scratch },
 ): Promise<PastTree & { readonly zxid: string }> {
   const state = await loadData(source, request, () => new Subtree(root, context.scratch), context);
+  if (request.before) await noteLaterCounters(source, state, context);
   const readNodes = await sortChanges(state.visitor.changes, context);
   const parents = new Map<string, TreeRecord>();
   let own: TreeRecord | undefined;
@@ -76,6 +82,18 @@ export async function readPastTree(
       if (isWithin(root, path)) yield { ...record, path: relativePath(root, path) };
   }
   return { readRecords, parents, zxid: formatHex(state.zxid) };
+}
+
+/** Numbers that were handed out after the restored point must not be used again either. */
+async function noteLaterCounters(
+  source: DataSource,
+  { zxid, visitor }: LoadedState<Subtree>,
+  { signal }: ReadContext,
+): Promise<void> {
+  for await (const { transactions } of readLogs(source, zxid)) {
+    signal.throwIfAborted();
+    for (const change of transactions.flatMap(changesOf)) visitor.noteCounter(change);
+  }
 }
 
 async function sortChanges(

@@ -16,7 +16,9 @@ export function counterWarnings(report: CounterReport): string[] {
     return `new sequential znodes will get numbers that were already used below ${list}`;
   };
   const warnings: string[] = [];
-  if (report.skipped > 0) warnings.push(`${reuse('skipped')}. To raise the counters, add --keep-counters`);
+  const isRestricted = withOutcome(report, 'skipped').some(({ error }) => error !== undefined);
+  const access = isRestricted ? ', and either credentials that may create children there, or a new target' : '';
+  if (report.skipped > 0) warnings.push(`${reuse('skipped')}. To raise the counters, add --keep-counters${access}`);
   if (report.overLimit > 0) {
     const gaps = withOutcome(report, 'overLimit').map(({ found, expected }) => expected - found);
     const flags = `--keep-counters --counter-limit ${Math.max(...gaps)}`;

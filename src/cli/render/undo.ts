@@ -10,7 +10,7 @@ export interface UndoAdvice {
   readonly next?: Advice;
 }
 
-export function renderUndo({ deletion, rivals }: UndoChoice, path: string): UndoAdvice {
+export function renderUndo({ deletion, rivals, omitted }: UndoChoice, path: string): UndoAdvice {
   const { first, best, count } = deletion;
   const restore = ({ zxid }: UndoPoint): Advice => cmd`zkd znode restore ${path} --before ${formatHex(zxid)}`;
   if (rivals.length > 0 || best !== first) {
@@ -21,7 +21,9 @@ export function renderUndo({ deletion, rivals }: UndoChoice, path: string): Undo
     const lines = [...rivals, deletion]
       .sort((a, b) => Number(b.first.zxid - a.first.zxid))
       .flatMap((one) => [`  ${describe(one)}`, ...Array.from(new Set([one.best, one.first]), option)]);
-    return { notes: ['zkd cannot tell where the deletion to undo starts. An earlier point reverts more:', ...lines] };
+    const head = 'zkd cannot tell where the deletion to undo starts. Each command also undoes all later deletions:';
+    const rest = omitted > 0 ? [`  Deletions between these that are not listed: ${omitted}`] : [];
+    return { notes: [head, ...lines, ...rest] };
   }
   const summary = describe(deletion);
   if (!first.isRestorable) return { notes: [summary, 'No snapshot is old enough to undo that; a backup may be.'] };

@@ -59,10 +59,13 @@ export function parseMoment(input: string, what: string, now: number): string {
           .replace(' ', 'T'),
       )
     : Number.NaN;
-  if (!Number.isFinite(time))
+  if (!Number.isFinite(time) || !isCalendarDay(input.trim().slice(0, 10)))
     throw wrong(what, input, 'a duration such as 10m, or a time such as 2026-11-22T15:48:30Z');
   return withNanoseconds(time, match?.[1] ?? '');
 }
+
+/** `Date` takes February 30 for a day in March. */
+const isCalendarDay = (date: string): boolean => new Date(date).toISOString().startsWith(date);
 
 function withNanoseconds(time: number, fraction: string): string {
   const [seconds = '', milliseconds = ''] = new Date(time).toISOString().slice(0, -1).split('.');

@@ -35,8 +35,8 @@ export async function* compareWithPast(
   for await (const { path: relative, left: past, right: current } of pair(tree.readRecords(), currentRecords)) {
     signal.throwIfAborted();
     const path = absolutePath(root, relative);
-    const found = comparison.compare(relative, unlessEphemeral(past && plain(past)), unlessEphemeral(current));
-    yield { path, past, current, difference: found && { path, kind: found.kind, fields: found.fields } };
+    const difference = comparison.compare(path, unlessEphemeral(past && plain(past)), unlessEphemeral(current));
+    yield { path, past, current, difference };
   }
   comparison.finish();
 }

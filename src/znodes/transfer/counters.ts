@@ -36,7 +36,7 @@ export interface LowCounter {
   readonly found: number;
   readonly expected: number;
   readonly outcome: CounterOutcome;
-  /** Why it could not be raised. */
+  /** Why it could not be raised, or cannot be by a second run. */
   readonly error?: string;
 }
 
@@ -50,6 +50,8 @@ export interface WrittenParent {
   /** `resumed`: an interrupted run has created it. */
   readonly origin: 'created' | 'resumed' | 'existing';
   readonly createdChildren: number;
+  /** It has a temporary ACL. Unless its counter is to be raised, that means that its final one is restrictive. */
+  readonly isRestricted: boolean;
 }
 
 interface CounterOptions {
@@ -107,7 +109,8 @@ export class Counters {
     const counter = { path, found, expected };
     const isOverLimit = expected - found > limit;
     if (isOverLimit || (!isInScope && found < expected)) {
-      this.#add({ ...counter, outcome: isOverLimit ? 'overLimit' : 'skipped' });
+      const obstacle = !isOverLimit && parent.isRestricted && { error: 'Its ACL does not let you create children' };
+      this.#add({ ...counter, outcome: isOverLimit ? 'overLimit' : 'skipped', ...obstacle });
       return;
     }
     try {

@@ -151,7 +151,8 @@ export class OpenBranches {
     try {
       const origin = isResumed ? 'resumed' : outcome === 'created' ? 'created' : 'existing';
       const expected = branch.nextSequence;
-      if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren });
+      const isRestricted = branch.isTemporary;
+      if (branch.mayHaveLowCounter) await counters.finish({ path, expected, origin, createdChildren, isRestricted });
       if (branch.isTemporary && !dryRun) await this.#lock(branch);
     } catch (error) {
       if (!concernsNodeOnly(error)) throw error;

@@ -59,6 +59,14 @@ describe('the suggested restore', () => {
     expect((await adviceFor([...build(), ...items])).next).toBe(RESTORE);
   });
 
+  it('is among the choices for a loop of commands, each with a session of its own', async () => {
+    const trees = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => [`/app/${name}`, `/app/${name}/child`]);
+    const loop = trees.flatMap((paths, index) => remove(paths.toReversed(), stepsOf(BigInt(100 + index))));
+    const { notes } = await adviceFor([...trees.flat().map((path) => app.create(path)), 'here', ...loop]);
+    expect(notes).toContain(RESTORE);
+    expect(notes).toContain('not listed: 2');
+  });
+
   it('mentions what it does not bring back, and what it reverts', async () => {
     const late = [app.create('/app/jobs/e'), admin.delete('/app/jobs/e')];
     const { notes, next } = await adviceFor([...build(), 'here', ...START, ...late, ...REST]);

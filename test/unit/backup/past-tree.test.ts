@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readPastTree } from '../../../src/backup/index.js';
+import { parseLogPoint, readPastTree, type LogPoint } from '../../../src/backup/index.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';
 import { comparePaths, relativePath, Scratch, type TreeRecord } from '../../../src/znodes/index.js';
 import { NULL_DATA, OPEN_ACL, parentPath, parseAcl } from '../../../src/zookeeper/index.js';
@@ -11,12 +11,12 @@ const observer = { ...SILENT_PROGRESS, caution: (): void => undefined };
 const steps = stepsOf(1n);
 
 /** Replays the log over a snapshot in which `/app` has the counter 7. */
-async function replay(log: readonly Step[], memoryBytes = 0): Promise<TreeRecord[]> {
+async function replay(log: readonly Step[], memoryBytes = 0, before?: LogPoint): Promise<TreeRecord[]> {
   const source = sourceWith({ 'snapshot.0': snapshotOf('', { nextSequence: 7 }), 'log.1': logOf(1n, log) });
   const scratch = new Scratch(memoryBytes);
   try {
     const context = { observer, scratch, signal: new AbortController().signal };
-    const { readRecords } = await readPastTree(source, '/app', { acceptDataLoss: false }, context);
+    const { readRecords } = await readPastTree(source, '/app', { before, acceptDataLoss: false }, context);
     const records: TreeRecord[] = [];
     for await (const record of readRecords()) records.push(record);
     return records;
@@ -38,6 +38,11 @@ describe('the sequence counter of a past znode', () => {
   ])('%s', async (_, log, expected) => {
     const [root] = await replay(log);
     expect(root?.nextSequence).toBe(expected);
+  });
+
+  it('includes the numbers that were handed out after the point, also if the znode was deleted then', async () => {
+    const log = [child(8), removal, child(9), removal, steps.delete('/app'), steps.create('/app'), child(1)];
+    expect(await replay(log, 0, parseLogPoint('0x3'))).toMatchObject([{ path: '/', nextSequence: 9 }]);
   });
 });
 
