@@ -166,13 +166,14 @@ describe('an apply', () => {
 
 describe('a value', () => {
   it('of a megabyte that is no text comes back byte for byte, and stays so in a file', async () => {
-    const bytes = Buffer.concat([Buffer.from('"\n\'\\ $(x)\r\n\0'), randomBytes(1_000_000 - 13)]);
+    const bytes = Buffer.concat([Buffer.from('"\n\'\\ $(x)\r\n\0'), randomBytes(1_000_000 - 14), Buffer.from('\n')]);
     await writeFile(join(folder, 'bytes'), bytes);
     await succeed(['config', 'set', 'big/value', '--file', join(folder, 'bytes')], only);
     const get = () =>
       execa(process.execPath, [join(ROOT, 'bin/run.js'), 'config', 'get', 'big/value'], {
         env: only.env,
         encoding: 'buffer',
+        stripFinalNewline: false,
       });
     expect(Buffer.from((await get()).stdout).equals(bytes)).toBe(true);
     const { stdout: yaml } = await zkd(['config', 'export', 'big'], only);
