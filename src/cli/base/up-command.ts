@@ -29,8 +29,11 @@ interface UpInput {
 /** Other commands suggest `up` or `run` with one of these flags. Here that would drop the user's other arguments. */
 const FLAGS_TO_ADD = ['--accept-data-loss', '--keep-on-failure'];
 
-const flagToAdd = (suggestion: Suggestion): string | undefined =>
-  FLAGS_TO_ADD.find((flag) => ['up', 'run'].some((verb) => suggestsCommand(suggestion, verb, flag)));
+function flagToAdd(suggestion: Suggestion): string | undefined {
+  // That is a repair of its own, and no repetition.
+  if (suggestsCommand(suggestion, '--rebuild')) return undefined;
+  return FLAGS_TO_ADD.find((flag) => ['up', 'run'].some((verb) => suggestsCommand(suggestion, verb, flag)));
+}
 
 /** Replaces a suggestion to repeat this command with the flag that has to be added. */
 function keepArguments(suggestion: Suggestion): Suggestion {

@@ -70,6 +70,8 @@ async function examine(voter: VoterFiles, epoch: number, progress: Progress | un
   }
   if (!recorded && !(await files.hasSnapshot())) return is('no-snapshot');
   if (!recorded?.logs.length && !(await files.hasLog())) return is('no-log');
+  // A snapshot that is newer than the record covers it, but not what was written afterwards.
+  if (recorded && (await files.missesLastLog(recorded.logs.at(-1)))) return is('incomplete');
   const hasUnrecordedEpoch = epoch > epochOf(BigInt(recorded?.zxid ?? 0));
   return is(hasUnrecordedEpoch && (await files.missesEpoch(epoch)) ? 'incomplete' : 'complete');
 }

@@ -87,6 +87,14 @@ export class StoredFiles {
     return !hasGap && epochOf(zxid) < epoch && (await this.hasRemovedLog(newestLog));
   }
 
+  /** Whether the log after the newest snapshot is gone. Reads no folder if `recordedLog` is the newest. */
+  async missesLastLog(recordedLog: string | undefined): Promise<boolean> {
+    const isRecordedThere = recordedLog !== undefined && (await this.has(`${LOG_FOLDER}/${recordedLog}`));
+    if (!(await this.hasRemovedLog(isRecordedThere ? recordedLog : undefined))) return false;
+    const { runs, newestLog, hasGap } = await this.data();
+    return runs.length === 0 && !hasGap && (await this.hasRemovedLog(newestLog));
+  }
+
   async #hasRecordedFiles({ zxid, snapshot, logs }: MemberProgress): Promise<boolean> {
     if (snapshot === null) return false;
     const paths = logs.map((name) => `${LOG_FOLDER}/${name}`);

@@ -38,8 +38,8 @@ export function refuseDataLoss(
     ...(progress && committedZxid(progress) > 0n ? [describeProgress(progress)] : []),
     ...emptied.members.map((member) => `member ${member.id}: ${describeFiles(member)}`),
   ];
-  // A rescue restarts the member that it continues with.
-  const canRescue = lost.length < voters.length && unsaved.length === 0;
+  // A rescue can continue with an observer, too. It restarts that member.
+  const canRescue = lost.length < members.length && unsaved.length === 0;
   throw new ZkdError('refused', lines.join('\n  '), {
     suggestions: canRescue ? rescueCures(name) : ['Put the data volumes back, if you have a copy', ...lossCures(name)],
     details: { membersWithoutData: ids, override: '--accept-data-loss', ...committedDetails(progress) },

@@ -3,7 +3,7 @@
  * Pure.
  */
 import { ZkdError } from '../../errors.js';
-import { cmd } from '../../runtime/text/suggestion.js';
+import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { changesServerList, type Outdated } from './change.js';
 import type { ClusterHealth } from './plan-roll.js';
 import { hasAlias } from '../model/alias.js';
@@ -24,17 +24,15 @@ export function existsAlready(name: string, observed: ObservedEnsemble): ZkdErro
 /** Rejects any start of members that may not have the data of a backup yet. */
 export function refuseUnfinishedRestore({ name, restore }: ObservedEnsemble): void {
   if (!restore || restore.isFilled) return;
-  throw new ZkdError(
-    'refused',
-    `Ensemble "${name}" is being restored from a backup, and not all members have its data`,
-    {
-      suggestions: [
-        'Run the same restore command again: it finishes the work',
-        cmd`zkd cluster down ${name} --volumes`,
-      ],
-      details: { cluster: name, reason: 'unfinished-restore' },
-    },
-  );
+  const again = 'Run the same restore command again: it finishes the work';
+  const giveUp = advice`To remove the ensemble and all its data instead: ${cmd`zkd cluster down ${name} --volumes`}`;
+  const state = restore.stopped
+    ? 'its members have the old data, and no file has their last writes yet'
+    : 'not all members have its data';
+  throw new ZkdError('refused', `Ensemble "${name}" is being restored from a backup, and ${state}`, {
+    suggestions: restore.stopped ? [again] : [again, giveUp],
+    details: { cluster: name, reason: 'unfinished-restore' },
+  });
 }
 
 /**

@@ -4,13 +4,13 @@ import type { Progress } from '../model/progress.js';
 import { checkProgress, type ProgressCheck } from '../observe/check-progress.js';
 import { lostVoters } from '../observe/examine.js';
 import { findEmptied, hasQuorum } from '../observe/member-files.js';
-import type { ObservedEnsemble } from '../observe/observe.js';
+import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { membersOf, PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
 import { chooseSetAside, refuseDataLoss, refuseEarlierLoss } from './data-loss.js';
 import type { UpContext } from './up-request.js';
 
 export interface DataCheck {
-  /** The voting members whose files have to be set aside. */
+  /** The members whose files have to be set aside. */
   readonly emptied: readonly number[];
   /** What was found in the running members. */
   readonly running: ProgressCheck;
@@ -18,6 +18,9 @@ export interface DataCheck {
   readonly acceptedLoss: Progress | undefined;
   readonly hasQuorum: boolean;
 }
+
+/** Otherwise its members have no data yet, or are getting that of a backup. */
+const hasOwnData = (observed: ObservedEnsemble): boolean => !observed.restore && !isNeverStarted(observed);
 
 /** Compares the members' files with what the ensemble had. Throws `refused` if no quorum has all of that. */
 export async function checkEmptied(
@@ -31,11 +34,16 @@ export async function checkEmptied(
   const acceptedLoss = [running.progress, emptied.progress].find((progress) => progress?.loss);
   if (!acceptDataLoss) refuseEarlierLoss(name, acceptedLoss);
   const found = { running, acceptedLoss, hasQuorum: hasQuorum(view) };
-  if (emptied.members.length === 0) return { ...found, emptied: [] };
   const lost = [...emptied.members.map(({ id }) => id), ...lostVoters(view)];
-  const voters = membersOf(observed).filter(({ role }) => role === 'participant');
+  const members = membersOf(observed);
+  const voters = members.filter(({ role }) => role === 'participant');
   const withoutData = voters.filter(({ id }) => lost.includes(id));
-  if (!acceptDataLoss) refuseDataLoss(name, voters, withoutData, { emptied, unsaved: running.unsaved });
+  if (!acceptDataLoss && emptied.members.length > 0)
+    refuseDataLoss(name, members, withoutData, { emptied, unsaved: running.unsaved });
   const intact = voters.map(({ id }) => id).filter((id) => !lost.includes(id));
-  return { ...found, emptied: chooseSetAside(emptied, intact, quorumOf(voters.length)) };
+  const quorum = quorumOf(voters.length);
+  const startsFromLess = acceptDataLoss && intact.length < quorum && hasOwnData(observed);
+  // An observer with more data than its leader would be overwritten, or could not follow it.
+  const observers = startsFromLess ? members.filter(({ role }) => role === 'observer').map(({ id }) => id) : [];
+  return { ...found, emptied: [...chooseSetAside(emptied, intact, quorum), ...observers] };
 }

@@ -3,6 +3,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { importerKeyFile } from './importer-key.js';
 import type { TreeRecord } from './record-format.js';
+import type { WriteTreeResult } from './write-tree-options.js';
 
 export function reserved(path: string): ZkdError {
   return new ZkdError('refused', `Nothing is written to "${path}": ZooKeeper keeps its own data there`, {
@@ -41,7 +42,7 @@ export function unreadFailure(path: string, { data, kind }: Pick<TreeRecord, 'da
 /** Adds the number of written nodes to the error if ZooKeeper became unavailable, or the export is not valid. */
 export function withWrittenCount(
   error: unknown,
-  done: { readonly target: string; readonly created: number; readonly changed: number },
+  done: Pick<WriteTreeResult, 'target' | 'created' | 'changed' | 'unchanged' | 'kept' | 'removed' | 'leftOut'>,
   isDryRun: boolean,
 ): unknown {
   if (!(error instanceof ZkdError)) return error;

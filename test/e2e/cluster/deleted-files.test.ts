@@ -81,6 +81,25 @@ it('a single server saves its memory after its log was deleted, and does not sta
   await expectZnodes('first');
 });
 
+itInSoak('the logs are missed although a snapshot is newer than the record', async () => {
+  const created = await start('--size', '1');
+  await docker('restart', ...containers([1]));
+  await keep(created, '/second', 'precious');
+  await docker('stop', ...containers([1]));
+  await succeed(['cluster', 'up', name, '--dry-run']);
+  await inVolumes([1], REMOVE_NEWEST_LOG);
+  await expectRefusal('up', 'is incomplete');
+});
+
+itInSoak('an observer with the only copy is rescued', async () => {
+  await start('--size', '1', '--observers', '1');
+  await cluster('stop');
+  await inVolumes([1], 'rm /data/version-2/* /datalog/version-2/*');
+  expect((await zkd(['cluster', 'up', name])).stderr).toContain(`zkd cluster rescue ${name}`);
+  await cluster('rescue', '--yes');
+  await expectZnodes('first');
+});
+
 itInSoak('members save their memory after the files of one, and then of all were deleted', async () => {
   await start();
   await inside([1], 'rm /data/version-2/snapshot.*');

@@ -336,7 +336,6 @@ it('an ensemble goes back to a moment of its own files, also if these are gone a
   const world = await createBackupWorld();
   world.zooKeeper.commit('zk', 6);
   for (const id of [1, 2, 3]) world.put(`zkd-zk-${id}`, '/data/version-2/snapshot.100000006', snapshotOf('newer'));
-  world.zooKeeper.commit('zk', 6);
   const request = (now: number) => ({
     file,
     from: { cluster: 'zk' },

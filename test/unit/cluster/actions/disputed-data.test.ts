@@ -5,6 +5,7 @@ import { dataOf, putData } from '../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { isListing } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
+import { runJson } from '../../../support/run-command.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 
@@ -150,6 +151,12 @@ describe('if one member stands against one', () => {
     const world = await undecided();
     expect((await failureOf(world[command]())).code).toBe('refused');
     expect(world.engine.container('zkd-zk-2').state).toBe('exited');
+  });
+
+  it('the command up prints the same choices as status', async () => {
+    const world = await undecided();
+    const { document } = await runJson('cluster:up', ['zk'], world);
+    expect(document).toMatchObject({ error: { suggestions: await adviceOf(world) } });
   });
 
   it('the user chooses the data to keep', async () => {

@@ -10,6 +10,7 @@ import {
 import { readRuns } from '../../../../src/cluster/observe/log-runs.js';
 import { missingFiles, type RunningFiles } from '../../../../src/cluster/observe/running-files.js';
 import { readStatus } from '../../../../src/cluster/index.js';
+import { LOG, SNAPSHOT } from '../../../fakes/fake-data.js';
 import { isListing } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
@@ -142,6 +143,18 @@ describe('a stopped ensemble with a record', () => {
     expect(await failureOf(world.up())).toMatchObject({ code: 'refused' });
   });
 
+  it('does not take a later snapshot for the log that followed it', async () => {
+    const world = await createStopped([5, 5, 5]);
+    for (const id of [1, 2, 3]) {
+      const { files } = world.engine.container(`zkd-zk-${id}`);
+      files.put({ path: '/data/version-2/snapshot.100000005', content: 'tree', ...OWNER });
+      files.put({ path: '/datalog/version-2/log.100000006', content: logOf(0x100000006n, 3), ...OWNER });
+    }
+    expect(await setAside(world)).toEqual([]);
+    for (const id of [1, 2, 3]) world.engine.container(`zkd-zk-${id}`).files.delete('/datalog/version-2/log.100000006');
+    expect(await failureOf(world.up())).toMatchObject({ code: 'refused' });
+  });
+
   it('starts after a restore', async () => {
     expect(await setAside(await createStopped([1, 1, 1], (1001n << 32n) + 1n))).toEqual([]);
   });
@@ -149,6 +162,16 @@ describe('a stopped ensemble with a record', () => {
   it.each([{ ensemble: 'another' }, { version: 2 }])('ignores a record with %j', async (changes) => {
     expect(await setAside(await createStopped([2, 2, 2], 0x100000001n, changes))).toEqual([]);
   });
+});
+
+it('the only copy on an observer is offered for a rescue, and set aside if the loss is accepted', async () => {
+  const world = createWorld();
+  await world.up({ given: { size: 1, observers: 1 } });
+  await world.stop();
+  for (const path of [LOG, SNAPSHOT]) world.engine.container('zkd-zk-1').files.delete(path);
+  expect((await failureOf(world.up())).suggestions).toContain('zkd cluster rescue zk');
+  const { plan } = await world.up({ acceptDataLoss: true });
+  expect(plan.join()).toContain('move the files of member 2');
 });
 
 describe('an ensemble that the engine has restarted', () => {
