@@ -38,6 +38,7 @@ describe('data', () => {
     const { stdout } = await execa(process.execPath, [join(ROOT, 'bin/run.js'), 'znode', 'get', '/story/data'], {
       env: only.env,
       encoding: 'buffer',
+      stripFinalNewline: false,
     });
     expect(Buffer.from(stdout).equals(bytes)).toBe(true);
   });
