@@ -24,8 +24,8 @@ export async function findCoveringMember(
       if (await hasAllSince({ ...source, wholeUntil }, since)) return member;
     }
     observer.caution(
-      'no single member has all changes since the restored state, so the backup of the present data has a gap. ' +
-        'If this restore is killed, it may be possible to restore only that backup',
+      'no single member has all changes since the restored state, so the backup of the present data is complete, ' +
+        'but does not cover every point in between',
     );
     return opened[0]?.member ?? members[0];
   });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findBackupMembers, readStatus } from '../../../../src/cluster/index.js';
+import { issueUser } from '../../../../src/cluster/member/certificates.js';
 import { PROGRESS_FILE } from '../../../../src/cluster/model/progress.js';
 import { dataOf, putData } from '../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
@@ -29,10 +30,10 @@ function listFiles({ engine }: World): void {
 }
 
 /** Member 3 leads, and every member that has missed a write gets a snapshot. */
-async function withZnode(size = 3): Promise<World> {
+async function withZnode(size = 3, settings: { readonly secure?: true } = {}): Promise<World> {
   const world = createWorld();
   listFiles(world);
-  await world.up({ given: { size } });
+  await world.up({ given: { size, ...settings } });
   world.zooKeeper.snapshotSyncAfter = 1;
   world.zooKeeper.write('zk', 'precious');
   return world;
@@ -85,6 +86,13 @@ describe('under a leader that lacks a znode', () => {
     loseZnode(world, 3);
     await world.up({ given: HEAP, rebuild: [3] });
     expect(holders(world)).toEqual([1, 2, 3]);
+  });
+
+  it('a change of the users is refused', async () => {
+    const world = await withZnode(3, { secure: true });
+    loseZnode(world, 3);
+    const { user } = await issueUser('alice', 3_600_000);
+    expect((await failureOf(world.up({ users: (present) => [...present, user] }))).code).toBe('refused');
   });
 
   it('a backup comes from the followers', async () => {
