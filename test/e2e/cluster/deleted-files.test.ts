@@ -157,8 +157,9 @@ for (const ids of [[1], ALL])
     await expectRefusal('up', 'has lost data');
     await cluster('up', '--accept-data-loss');
     await cluster('restart');
-    // The leader has taken a snapshot after the first reboot.
-    await expectZnodes('first');
+    // Only the leader of the first reboot has a snapshot with /first, and the two others may elect one of them.
+    expect((await look(name)).causes).toEqual([]);
+    expect((await zkd(['znode', 'get', '/second', '--cluster', name])).exitCode).toBe(3);
   });
 
 itInSoak('without a record, the removal of the newest log is noticed, but an unused ensemble starts', async () => {
