@@ -72,7 +72,7 @@ itInSoak('a leader that lacks a write is rebuilt, and no other member from it', 
   await damage(DAMAGE.gap, member(3));
   await docker('start', member(1));
   await expect.poll(async () => (await look(name)).cluster.leader, { timeout: 60_000 }).toBe(3);
-  expect((await look(name)).suggestions.join()).not.toContain('--rebuild');
+  expect((await look(name)).suggestions.join()).toContain('To keep the data of member 1');
   await docker('start', member(2));
   await expectFailure(rebuild(1).split(' ').slice(1), { exitCode: 12, code: 'refused', says: ['Cannot rebuild'] });
   await expectCure(name, /^its data differs from that of the majority/, rebuild(3));
