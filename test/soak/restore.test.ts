@@ -43,7 +43,7 @@ it('a new ensemble is whole, after whichever change the restore was killed', asy
     const args = ['cluster', 'restore', SAMPLE_BACKUP, name, ...HOW];
     if (!(await killAfter(args, change))) break;
     const { exitCode, stderr } = await zkd(args);
-    // After the last change, the ensemble was complete.
+    // The ensemble was complete.
     if (exitCode === 4) conflicts += 1;
     else expect(exitCode, `killed after change ${change}: ${stderr}`).toBe(0);
     const { healthy, cluster } = await look(name);
@@ -53,7 +53,8 @@ it('a new ensemble is whole, after whichever change the restore was killed', asy
     await ensembles.removeAll();
   }
   expect(change).toBeGreaterThan(20);
-  expect(conflicts).toBeLessThanOrEqual(1);
+  // The last change of the restore, and three requests for each member that record its progress.
+  expect(conflicts).toBeLessThanOrEqual(1 + 3 * 3);
 });
 
 it('a backup goes on if the leader is killed meanwhile', async () => {
