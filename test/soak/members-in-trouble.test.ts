@@ -6,6 +6,7 @@ import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
   belongingsOf,
   docker,
+  idleLag,
   keep,
   readFrom,
   look,
@@ -66,7 +67,7 @@ async function story(member: Member, cause: string, breakIt: () => Promise<unkno
   expect(rest.map(({ mode }) => mode).sort()).toEqual(['follower', 'leader']);
   if (member.mode === 'leader') expect(seen.cluster.epoch).toBeGreaterThan(cluster.epoch ?? 0);
   // Nobody writes: the zxids of the followers still show older epochs, and that is healthy.
-  for (const other of rest) expect(other).toMatchObject({ epoch: seen.cluster.epoch, lag: 0, error: null });
+  for (const other of rest) expect(other).toMatchObject({ epoch: seen.cluster.epoch, lag: idleLag(), error: null });
   const human = await zkd(['cluster', 'status', name]);
   expect(human).toMatchObject({ exitCode: 10, stderr: `next: zkd cluster up ${name}` });
   expect(human.stdout).toContain(`${name}: unhealthy`);
@@ -77,7 +78,7 @@ async function story(member: Member, cause: string, breakIt: () => Promise<unkno
   expect(repaired.plan.join('\n')).toMatch(step);
   const well = await look(name);
   expect(well).toMatchObject({ healthy: true });
-  for (const each of well.cluster.members) expect(each).toMatchObject({ epoch: well.cluster.epoch, lag: 0 });
+  for (const each of well.cluster.members) expect(each).toMatchObject({ epoch: well.cluster.epoch, lag: idleLag() });
   expect(await starts(others)).toEqual(before);
   expect(await belongingsOf(name)).toEqual(wholeEnsemble(name, 3));
 }

@@ -22,6 +22,10 @@ export async function docker(...args: string[]): Promise<string> {
   return (await execa('docker', args)).stdout;
 }
 
+/** The lag of an idle member of three. It may not have applied zkd's writes through the two others yet. */
+export const idleLag = (): number =>
+  expect.toSatisfy((lag: unknown) => typeof lag === 'number' && lag <= 2 * 3) as number;
+
 export interface Member {
   readonly id: number;
   readonly container: string;
