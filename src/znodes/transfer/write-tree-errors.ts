@@ -3,6 +3,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { importerKeyFile } from './importer-key.js';
 import type { TreeRecord } from './record-format.js';
+import type { WriteCounts } from './write-counts.js';
 
 export function reserved(path: string): ZkdError {
   return new ZkdError('refused', `Nothing is written to "${path}": ZooKeeper keeps its own data there`, {
@@ -38,18 +39,12 @@ export function unreadFailure(path: string, { data, kind }: Pick<TreeRecord, 'da
   );
 }
 
-interface WrittenCounts {
-  readonly target: string;
-  readonly created: number;
-  readonly changed: number;
-  readonly unchanged: number;
-  readonly kept: number;
-  readonly removed: number;
-  readonly leftOut: number;
-}
-
 /** Adds the number of written nodes to the error if ZooKeeper became unavailable, or the export is not valid. */
-export function withWrittenCount(error: unknown, done: WrittenCounts, isDryRun: boolean): unknown {
+export function withWrittenCount(
+  error: unknown,
+  done: WriteCounts & { readonly target: string },
+  isDryRun: boolean,
+): unknown {
   if (!(error instanceof ZkdError)) return error;
   const written = done.created + done.changed;
   const message = `${error.message}. ${written} nodes were written before`;

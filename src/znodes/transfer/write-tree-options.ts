@@ -4,6 +4,7 @@ import type { CounterReport, CounterScope } from './counters.js';
 import type { Extras, KeptExtras } from './extras.js';
 import type { MissingParent, ParentAcl } from './parents.js';
 import type { TreeRecord } from './record-format.js';
+import type { WriteCounts } from './write-counts.js';
 import type { NodeAction } from './write-tree-node.js';
 
 /**
@@ -57,18 +58,10 @@ export interface WriteTreeOptions {
   readonly onNode?: (path: string, action: NodeAction | 'removed') => void;
 }
 
-export interface WriteTreeResult extends KeptExtras {
+export interface WriteTreeResult extends WriteCounts, KeptExtras {
   readonly target: string;
   /** The parents of the target that were created. They do not count as `created`. */
   readonly parents: readonly MissingParent[];
-  readonly created: number;
-  readonly changed: number;
-  readonly unchanged: number;
-  /** Number of existing nodes that differ and were not changed. */
-  readonly kept: number;
-  readonly removed: number;
-  /** Number of omitted ephemeral nodes. */
-  readonly leftOut: number;
   /** The sequence counters that were lower than in the source. */
   readonly counters: CounterReport;
 }

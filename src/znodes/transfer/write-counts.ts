@@ -1,0 +1,11 @@
+/** What has happened to the nodes of a tree that is written. */
+export interface WriteCounts {
+  readonly created: number;
+  readonly changed: number;
+  readonly unchanged: number;
+  /** Number of existing nodes that differ and were not changed. */
+  readonly kept: number;
+  readonly removed: number;
+  /** Number of omitted ephemeral nodes. */
+  readonly leftOut: number;
+}
