@@ -6,7 +6,7 @@ import { counterOf } from './formats/epoch-change.js';
 import type { TransactionHeader } from './formats/transaction-log.js';
 import type { Stamp } from './log-point.js';
 
-/** A session that deletes nothing for longer starts a new operation. This outlasts a leader election. */
+/** A session that deletes nothing for longer starts a new operation. A leader election is shorter. */
 const MAX_PAUSE_MS = 60_000;
 /** At least so many recently created znodes are remembered. Older ones count as older than any deletion. */
 const MAX_CREATIONS = 50_000;

@@ -149,10 +149,11 @@ async function stopAndCopy(
     only: [id],
     level: 'in-sync',
   });
-  const proven = ensemble.members.find((member) => member.id === id);
-  if (ended !== 'ready' || !proven?.observed) throw unavailable(name, `A write through member ${id} does not succeed`);
-  const zxid = proven.health.status?.zxid ?? source.zxid;
-  const mounts = await placementOf(engine, record.settings).mountsOf(proven.observed.container);
+  const verified = ensemble.members.find((member) => member.id === id);
+  if (ended !== 'ready' || !verified?.observed)
+    throw unavailable(name, `A write through member ${id} does not succeed`);
+  const zxid = verified.health.status?.zxid ?? source.zxid;
+  const mounts = await placementOf(engine, record.settings).mountsOf(verified.observed.container);
   // Starting this container first keeps it out of the outage.
   await withFilesContainer(engine, { record, id, mounts }, async (containerId) => {
     await refuseStarted(engine, name, quorum);

@@ -48,7 +48,7 @@ interface RunningMember {
 interface CheckedMember extends RunningMember {
   readonly recorded: MemberProgress | undefined;
   readonly loss: Loss | undefined;
-  /** See `MemberProgress.hasGap`. Its data differs from that of the others, which the proof of health shows. */
+  /** See `MemberProgress.hasGap`. Its data differs from that of the others, which the health check shows. */
   readonly hasGap: boolean;
 }
 

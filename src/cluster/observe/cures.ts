@@ -4,7 +4,7 @@ import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '..
 import { quorumOf } from '../model/members.js';
 import { containerName } from '../model/names.js';
 import { DEFAULT_SETTINGS, MEMORY_BESIDE_HEAP } from '../model/settings.js';
-import { suggestChoice } from './dispute-cures.js';
+import { suggestChoice } from './dispute-choice.js';
 import { lostVoters } from './examine.js';
 import { activeCut } from './faults.js';
 import { suggestLastResort } from './last-resort.js';
