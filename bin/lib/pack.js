@@ -6,7 +6,8 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const [file, folder] = [`${root}/package.json`, `${root}/.cache`];
+const file = `${root}/package.json`;
+const folder = `${root}/.cache`;
 const original = `${folder}/package.json`;
 
 if (existsSync(original)) renameSync(original, file);

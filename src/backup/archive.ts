@@ -70,7 +70,8 @@ export class DataCopy {
 
   /** Returns the last bytes of the file. */
   async *#copyFile(folder: Folder, name: string): AsyncGenerator<Uint8Array, Uint8Array, undefined> {
-    const [path, sizeBytes] = [archivePath(folder, name), this.source.files[folder].get(name) ?? 0];
+    const path = archivePath(folder, name);
+    const sizeBytes = this.source.files[folder].get(name) ?? 0;
     let end: Uint8Array = new Uint8Array();
     if (sizeBytes === 0) return end;
     const hash = createHash('sha256');

@@ -93,7 +93,8 @@ async function tryEach<Visitor extends DataVisitor>(
   cut: Cut | undefined,
   newVisitor: () => Visitor,
 ) {
-  const [damaged, known]: [string[], bigint[]] = [[], []];
+  const damaged: string[] = [];
+  const known: bigint[] = [];
   let best: Attempt<Visitor> | undefined;
   for (const name of snapshotsIn([...source.files.data.keys()])) {
     if (cut && zxidIn(name) >= cut.zxid) continue;

@@ -4,7 +4,8 @@ import { formatSize } from '../runtime/text/quantities.js';
 import type { LoggedChange } from './formats/changes.js';
 import type { DataVisitor } from './load-data.js';
 
-const [LIMIT, TTL] = ['jute.maxbuffer', 'extendedTypesEnabled'];
+const LIMIT = 'jute.maxbuffer';
+const TTL = 'extendedTypesEnabled';
 const DEFAULT_LIMIT = 0xfffff;
 /** Every release reads so much more than its limit. */
 const MARGIN = 1024;

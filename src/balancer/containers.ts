@@ -146,7 +146,8 @@ export async function replaceBalancer(
   context: UpContext,
 ): Promise<string> {
   const { engine } = context;
-  const [before, after] = [old.creation.publish, wanted.creation.publish];
+  const before = old.creation.publish;
+  const after = wanted.creation.publish;
   const isPortShared = before !== null && before.port === after?.port;
   const wasUp = isUp(old.container);
   const furtherLabels = unknownLabels(old.container.labels, Object.values(LABEL));

@@ -187,7 +187,8 @@ class Reconciler {
   }
 
   #isNewlyHeld(name: string, { held }: Synced): boolean {
-    const [before, now] = [this.#held.get(name) ?? '', [...held].sort().join(' ')];
+    const before = this.#held.get(name) ?? '';
+    const now = [...held].sort().join(' ');
     this.#held.set(name, now);
     return now !== '' && now !== before;
   }

@@ -57,7 +57,8 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
   if (authorities.length === 0) throw wrong(ca, `has no certificate: --${prefix}-ca needs those of the authorities`);
   if (cert === undefined) return { ca: asPem(authorities) };
   const { key: keyFile = cert } = files;
-  const [own, other] = [await read(cert, 'The client certificate'), await read(keyFile, 'The private key')];
+  const own = await read(cert, 'The client certificate');
+  const other = await read(keyFile, 'The private key');
   if (own.certificates.length === 0)
     throw wrong(
       cert,

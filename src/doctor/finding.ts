@@ -22,7 +22,10 @@ export type OptionalCheck = (facts: Facts) => Finding | undefined;
 const finding =
   (status: Finding['status']) =>
   (message: string, ...cures: readonly Suggestion[]): Finding => ({ status, message, cures });
-export const [fail, warn, unknown, pass] = [finding('fail'), finding('warn'), finding('unknown'), finding('pass')];
+export const fail = finding('fail');
+export const warn = finding('warn');
+export const unknown = finding('unknown');
+export const pass = finding('pass');
 
 /** All failures and warnings, or else all that is unknown, or else all that has passed. */
 export function together(findings: readonly Finding[]): Finding {
@@ -56,7 +59,8 @@ export const leads = ({ status }: ServerFacts): boolean => status?.mode === 'lea
 
 /** So many ticks of a server, in milliseconds. */
 export function ticks(server: ServerFacts, limit: 'initLimit' | 'syncLimit'): number | undefined {
-  const [count, tickMs] = [setting(server, limit), setting(server, 'tickTime')];
+  const count = setting(server, limit);
+  const tickMs = setting(server, 'tickTime');
   return count && tickMs ? count * tickMs : undefined;
 }
 

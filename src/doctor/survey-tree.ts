@@ -30,7 +30,8 @@ export async function surveyTree(
   for await (const { path, depth, stat, isDenied } of walk(session, '/', { signal })) {
     if ((nodes += 1) % 1000 === 0) onProgress(nodes);
     above[depth] = { path, listBytes: 0, nodes: 0 };
-    const [parent, top] = [above[depth - 1], above[1]];
+    const parent = above[depth - 1];
+    const top = above[1];
     if (parent)
       facts.largestList = higher(facts.largestList, parent.path, (parent.listBytes += wireBytes(nodeName(path))));
     if (top) facts.largestSubtree = higher(facts.largestSubtree, top.path, (top.nodes += 1));

@@ -74,7 +74,8 @@ function storedCredentials(auths: unknown, key: string): RegistryCredentials | n
   const identitytoken = text('identitytoken');
   if (identitytoken !== undefined) return { serveraddress: key, identitytoken };
   const [, user, secret] = /^([^:]*):(.*)$/s.exec(Buffer.from(text('auth') ?? '', 'base64').toString('utf8')) ?? [];
-  const [username, password] = [user ?? text('username'), secret?.replace(/\0+$/, '') ?? text('password')];
+  const username = user ?? text('username');
+  const password = secret?.replace(/\0+$/, '') ?? text('password');
   return username === undefined || password === undefined ? null : { serveraddress: key, username, password };
 }
 
@@ -101,7 +102,8 @@ async function askHelper(
   } catch {
     throw new Error(`the credential helper ${program} did not answer with JSON`);
   }
-  const [username, password] = [property(found, 'Username'), property(found, 'Secret')];
+  const username = property(found, 'Username');
+  const password = property(found, 'Secret');
   if (typeof username !== 'string' || typeof password !== 'string' || password === '') return null;
   return username === TOKEN_USER
     ? { serveraddress: key, identitytoken: password }

@@ -126,6 +126,7 @@ function expiryIn(line: string, now: number): number | undefined {
 /** Java prints IPv6 addresses without brackets and unabbreviated. */
 function asAddress(text: string): string {
   const cut = text.lastIndexOf(':');
-  const [host, port] = [text.slice(0, cut), text.slice(cut + 1)];
+  const host = text.slice(0, cut);
+  const port = text.slice(cut + 1);
   return host.includes(':') && !host.startsWith('[') ? `[${host}]:${port}` : text;
 }

@@ -76,6 +76,7 @@ export class Monitor {
     const newEpoch = this.#epoch !== null && epoch !== this.#epoch ? epoch : null;
     if (this.samples.push({ timeMs, newEpoch, members: Object.fromEntries(figures) }) > MOST_SAMPLES)
       this.samples.shift();
-    [this.#received, this.#epoch] = [received, epoch ?? this.#epoch];
+    this.#received = received;
+    this.#epoch = epoch ?? this.#epoch;
   }
 }

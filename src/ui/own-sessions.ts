@@ -9,7 +9,8 @@ const MOST_ENDED = 100;
 const hasEnded = ({ state }: ZooKeeperSession): boolean => state === 'closed' || state === 'expired';
 
 export function trackSessions({ connect }: Pick<Ground, 'connect'>): Pick<Shared, 'connect' | 'ownSessions'> {
-  let [sessions, ended]: [ZooKeeperSession[], string[]] = [[], []];
+  let sessions: ZooKeeperSession[] = [];
+  let ended: string[] = [];
   const opening = new Set<Promise<unknown>>();
   return {
     connect() {

@@ -54,7 +54,8 @@ const STATUS: Readonly<Record<string, number>> = {
 
 /** Runs until the signal aborts. Rejects with `conflict` if the port is taken. */
 export async function serve(ground: Ground, { port, page, signal, onListen }: ServeOptions): Promise<void> {
-  const [monitor, token] = [new Monitor(), randomBytes(24).toString('base64url')];
+  const monitor = new Monitor();
+  const token = randomBytes(24).toString('base64url');
   const site = {
     shared: { ...ground, ...trackSessions(ground), monitor },
     token,
@@ -103,7 +104,8 @@ async function answer(request: IncomingMessage, response: ServerResponse, site: 
     response.writeHead(200, { ...HEADERS, 'content-type': `${served.type}; charset=utf-8` }).end(content);
     return;
   }
-  const [given, wanted] = [Buffer.from(authorization), Buffer.from(`Bearer ${site.token}`)];
+  const given = Buffer.from(authorization);
+  const wanted = Buffer.from(`Bearer ${site.token}`);
   if (given.length !== wanted.length || !timingSafeEqual(given, wanted))
     throw new ZkdError('denied', 'Open the whole address that "zkd ui" has printed. Each start has a new token');
   if (Number(headers['content-length']) > REQUEST.kilobytes * 1024)
@@ -113,7 +115,9 @@ async function answer(request: IncomingMessage, response: ServerResponse, site: 
   const body = storedFields(await readAtMost(request, REQUEST)) ?? {};
   const call = method === 'POST' ? url.replace(/^\/api\//, '') : '';
   if (call === 'tab') return openTab(response, site);
-  const [kind, tab, { keys }] = [WRITES.find((one) => one === call), site.tabs.get(String(body['tab'])), body];
+  const kind = WRITES.find((one) => one === call);
+  const tab = site.tabs.get(String(body['tab']));
+  const { keys } = body;
   if (kind) await write(kind, body, site.shared);
   else if (call === 'subscribe' && tab && Array.isArray(keys)) tab.subscribe(keys.slice(0, MOST_FEEDS).map(String));
   else throw new ZkdError('not-found', 'There is nothing at this address');
@@ -122,7 +126,8 @@ async function answer(request: IncomingMessage, response: ServerResponse, site: 
 
 async function openTab(response: ServerResponse, { shared, tabs }: Site): Promise<void> {
   const send = (line: string) => new Promise((resolve) => response.write(`${line}\n`, resolve));
-  const [id, tab] = [randomUUID(), new Tab(shared, send)];
+  const id = randomUUID();
+  const tab = new Tab(shared, send);
   tabs.set(id, tab);
   response.writeHead(200, HEADERS).once('close', () => {
     tabs.delete(id);

@@ -41,7 +41,8 @@ export function configBenches({ ensemble, rounds, zkdScript }) {
       `key-${index % 100}`,
     ]);
     const text = `${value} ${'x'.repeat(60)}`;
-    const [yaml, json] = [join(folder, `${app}.yaml`), join(folder, `${app}.json`)];
+    const yaml = join(folder, `${app}.yaml`);
+    const json = join(folder, `${app}.json`);
     writeFileSync(yaml, `${app}:\n${names.map(([group, key]) => `  ${group}.${key}: ${text}\n`).join('')}`);
     writeFileSync(
       json,

@@ -52,7 +52,8 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
         const taken = heard('first');
         watch = spawn(process.execPath, [zkdScript, ...argv], { env: { ...process.env, ...env }, stdio: 'ignore' });
         await taken;
-        const [byHand, byZkd] = [[], []];
+        const byHand = [];
+        const byZkd = [];
         for (let round = 0; round < rounds(CHANGES); round += 1) {
           // The container is looked at for a second after each.
           await sleep(1500);
@@ -85,7 +86,8 @@ export function deliveryBenches({ ensemble, rounds, image, zkdScript }) {
 const slowest = (values) => Math.max(...values);
 
 function figures(kind, pick, baseline, subject, limit) {
-  const [baselineMedian, subjectMedian] = [pick(baseline), pick(subject)];
+  const baselineMedian = pick(baseline);
+  const subjectMedian = pick(subject);
   return {
     unit: 'ms',
     name: `config set to the reload in the container, ${kind}`,

@@ -28,7 +28,8 @@ export function ensembleBenches({ ensemble: { up, remove, name, containers }, zk
           async measure() {
             const [theirUp, theirDown] = await upAndDown(documented);
             const [tunedUp, tunedDown] = await upAndDown(tuned);
-            const [ourUp, ourDown] = [await up(), await zkd('cluster', 'down', name, '--quiet')];
+            const ourUp = await up();
+            const ourDown = await zkd('cluster', 'down', name, '--quiet');
             await remove();
             return [theirUp, ourUp, theirDown, ourDown, tunedUp, ourUp, tunedDown, ourDown];
           },

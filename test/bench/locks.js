@@ -54,11 +54,9 @@ export function lockBenches({ ensemble, rounds, zkdScript }) {
           ],
           rounds: rounds(5),
           async measure() {
-            const [zkdTimes, kazooTimes, curatorTimes] = [
-              await timesOf('zkd'),
-              await timesOf('kazoo'),
-              await timesOf('curator'),
-            ];
+            const zkdTimes = await timesOf('zkd');
+            const kazooTimes = await timesOf('kazoo');
+            const curatorTimes = await timesOf('curator');
             return ['free', 'handed'].flatMap((what) => [
               kazooTimes[what],
               zkdTimes[what],

@@ -105,7 +105,8 @@ export function registryBenches({ ensemble, rounds, zkdScript }) {
           ],
           rounds: rounds(9),
           async measure() {
-            const [theirs, ours] = [await timeProcess('docker', ['inspect', ...ids]), await look()];
+            const theirs = await timeProcess('docker', ['inspect', ...ids]);
+            const ours = await look();
             return [theirs, ours, theirs, ours - median(starts)];
           },
         });
@@ -173,7 +174,8 @@ async function untilNode(session, path, isWanted) {
 function figures(name, samples) {
   const of = (which) => samples.map((sample) => sample[which]).sort((a, b) => a - b);
   const row = (kind, pick, limitMs) => {
-    const [baselineMedian, subjectMedian] = [pick(of('event')), pick(of('record'))];
+    const baselineMedian = pick(of('event'));
+    const subjectMedian = pick(of('record'));
     const limit = limitMs === undefined ? undefined : (baselineMedian + limitMs) / baselineMedian;
     const ratio = subjectMedian / baselineMedian;
     const met = ratio <= (limit ?? Infinity);

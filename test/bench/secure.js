@@ -15,7 +15,8 @@ async function longestPause(work, tls) {
   const session = await openSession({ servers, tls, sessionTimeoutMs: 30_000, timeoutMs: 30_000 });
   const state = { isOver: false };
   const working = work().finally(() => (state.isOver = true));
-  let [longest, last] = [0, performance.now()];
+  let longest = 0;
+  let last = performance.now();
   while (!state.isOver) {
     // A write whose answer was lost is not counted.
     if (await session.set('/', Buffer.from(String(last))).catch(() => undefined))
@@ -28,7 +29,8 @@ async function longestPause(work, tls) {
 
 export function secureBenches({ ensemble: { up, remove, name }, zkd, rounds }) {
   const upAndGet = async (...args) => {
-    const [upMs, reads] = [await up(...args), []];
+    const upMs = await up(...args);
+    const reads = [];
     for (let count = 0; count < 7; count += 1) reads.push(await zkd('znode', 'get', '/', '--cluster', name));
     await remove();
     return [upMs, median(reads)];
@@ -66,7 +68,8 @@ export function secureBenches({ ensemble: { up, remove, name }, zkd, rounds }) {
         ],
         rounds: rounds(5),
         async measure() {
-          const [plain, secure] = [await upAndGet(), await upAndGet('--secure')];
+          const plain = await upAndGet();
+          const secure = await upAndGet('--secure');
           return [plain[0], secure[0], plain[1], secure[1]];
         },
       }).finally(remove),

@@ -21,10 +21,8 @@ export const uiBenches = ({ ensemble: { up, remove, name }, rounds, zkdScript })
     await up('--heap', '512m');
     const { chromium } = await import('playwright-core');
     const browser = await chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell' });
-    const [page, session] = [
-      await browser.newPage(),
-      await openSession({ servers: [{ host: '127.0.0.1', port: 24181 }] }),
-    ];
+    const page = await browser.newPage();
+    const session = await openSession({ servers: [{ host: '127.0.0.1', port: 24181 }] });
     let child;
     const show = (view) => page.evaluate(`location.hash = '#/${view}'`);
     async function timeUntil(text, act) {

@@ -37,7 +37,9 @@ it('docs/json.md describes the documents as they are', async () => {
 it('the file of --result has the fields of the first release where zkd itself fails', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-released-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  const [world, path, file] = [await createLockWorld(), '/locks/job', join(folder, 'result.json')];
+  const world = await createLockWorld();
+  const path = '/locks/job';
+  const file = join(folder, 'result.json');
   world.znodes.put(path);
   await enqueue(await world.client('worker-1'), path);
   await world.run('lock:run', [path, '--no-wait', '--result', file, '--', 'true']);

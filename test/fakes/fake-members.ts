@@ -269,10 +269,8 @@ export class FakeMembers {
     }
     // Without a configuration the image's entrypoint invents a standalone one.
     const standalone = servers.size < 2 && !/^standaloneEnabled=false$/m.test(zooCfg);
-    const [isTlsOnly, hasClientPart] = [
-      zooCfg.includes('secureClientPort='),
-      servers.get(Number(myid))?.includes(';') ?? true,
-    ];
+    const isTlsOnly = zooCfg.includes('secureClientPort=');
+    const hasClientPart = servers.get(Number(myid))?.includes(';') ?? true;
     const staticPort = /^(?:secureC|c)lientPort=(\d+)$/m.exec(zooCfg)?.[1];
     const listedPort = /;(?:.*:)?(\d+)$/.exec(servers.get(Number(myid)) ?? '')?.[1];
     const port = listedPort ?? staticPort;

@@ -225,7 +225,8 @@ export class FakeTree {
 
   /** Puts a node and what its parent knows of it back to what they are now. */
   #undoer(path: string): () => void {
-    const [node, parent] = [this.#nodes.get(path), this.#nodes.get(parentOf(path))];
+    const node = this.#nodes.get(path);
+    const parent = this.#nodes.get(parentOf(path));
     const before = parent && { pzxid: parent.pzxid, creations: parent.creations };
     const own = node && { ...node };
     return () => {
@@ -272,7 +273,8 @@ export class FakeTree {
   }
 
   #newNode(data: Uint8Array, acl: readonly AclEntry[]): Znode {
-    const [zxid, now] = [this.#nextZxid(), Date.now()];
+    const zxid = this.#nextZxid();
+    const now = Date.now();
     const zxids = { czxid: zxid, mzxid: zxid, pzxid: zxid, ctime: now, mtime: now };
     const versions = { version: 0, creations: 0, aversion: 0 };
     return {

@@ -92,7 +92,8 @@ describe('the HTTP server', () => {
   it('told to stop serves on until that is enough, parts from each client with an answer, and ends with 0', async () => {
     const server = await start(['--env', 'GRACE_MS=60000']);
     const { port, container } = server;
-    const [old, silent] = [agent(), connect(port, '127.0.0.1')];
+    const old = agent();
+    const silent = connect(port, '127.0.0.1');
     await ask(port, '/', old);
     const slow = ask(port, '/slow?ms=2000', agent());
     await docker('kill', '--signal', 'TERM', container);

@@ -114,7 +114,8 @@ class Comparison {
   }
 
   #types(released: Type, current: Type, path: string): readonly string[] {
-    const [before, now] = [kindsOf(released), kindsOf(current)];
+    const before = kindsOf(released);
+    const now = kindsOf(current);
     if (before.has('anything') || (this.isCollected && now.has('anything'))) return [];
     const added = this.isCollected ? [] : [...now].filter((kind) => !before.has(kind));
     const lost = [...before].filter((kind) => !now.has(kind) && kind !== 'null');
@@ -190,7 +191,8 @@ export function findJsonBreaks(released: Shapes, current: Shapes): readonly stri
   const comparison = new Comparison(released, current);
   const documents = (['results', 'lines'] as const).flatMap((kind) =>
     Object.entries(released[kind]).flatMap(([command, shape]) => {
-      const [now, where] = [current[kind][command], `zkd ${command} --json${kind === 'lines' ? ', on each line' : ''}`];
+      const now = current[kind][command];
+      const where = `zkd ${command} --json${kind === 'lines' ? ', on each line' : ''}`;
       if (now === undefined) return [`${where}: no such document is found any more`];
       const compared = hasNewCall(released, command) ? now : withoutNewCalls(command, now, current);
       return comparison.shapes(shape, compared).map((what) => `${where}: ${what}`);
@@ -223,7 +225,8 @@ function strays(document: unknown, type: Type, names: Names, path: string): read
   );
   const asObject = partsOf(type, 'object').map(({ fields }) =>
     Object.entries(fields).flatMap(([name, text]) => {
-      const [value, place] = [values[bare(name)], inside(path, bare(name))];
+      const value = values[bare(name)];
+      const place = inside(path, bare(name));
       if (value === undefined) return isOptional(name) ? [] : [`${place} is missing`];
       return strays(value, parse(text, names), names, place);
     }),

@@ -34,7 +34,8 @@ const filesIn = (folder: string): readonly string[] =>
 
 /** Reads the documents out of a folder of sources. */
 export function readJsonShapes(sources: string): Shapes {
-  const [folder, hooks] = [join(sources, 'commands/'), filesIn(join(sources, 'hooks'))];
+  const folder = join(sources, 'commands/');
+  const hooks = filesIn(join(sources, 'hooks'));
   const commands = filesIn(folder);
   const program = createProgram([...commands, ...hooks]);
   const checker = program.getTypeChecker();

@@ -15,7 +15,9 @@ it.each([
   'a balancer is whole after the next zkd, killed when it %s the container, the first or its replacement',
   async (_, call) => {
     const server = at(await here.serve('killed', 1), 0);
-    const [name, port, other] = [here.balancerName(), await freePort(), await freePort()];
+    const name = here.balancerName();
+    const port = await freePort();
+    const other = await freePort();
     const args = ['lb', 'up', 'killed', '--name', name, '--image', 'zkd/haproxy:2.6', '--publish'];
     for (const publish of [port, other]) {
       expect(await here.endAt(call, [...args, String(publish)], 'SIGKILL')).toBe(137);

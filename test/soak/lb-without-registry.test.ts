@@ -9,7 +9,8 @@ import { expectFailure, run, succeed } from '../support/story.js';
 const here = useBalancedServices();
 
 it('a registry that cannot be reached leaves the servers, which are followed again afterwards', async () => {
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   const servers = await here.serve('away', 2);
   await here.up('away', name, '--publish', String(port));
   const watch = await here.watch(name, '--session-timeout', '4s');

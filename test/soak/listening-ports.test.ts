@@ -7,7 +7,9 @@ import { docker, IMAGE, up, useEnsembles, type Cluster, type Member } from '../s
 const ensembles = useEnsembles();
 afterEach(() => ensembles.removeAll());
 
-const [QUORUM_PORT, ELECTION_PORT, JMX_PORT] = [2888, 3888, 9010];
+const QUORUM_PORT = 2888;
+const ELECTION_PORT = 3888;
+const JMX_PORT = 9010;
 
 async function start(image: string, flags: readonly string[]): Promise<Cluster> {
   return (await up(ensembles.name(), '--image', image, '--client-port', 'auto', '--timeout', '5m', ...flags)).cluster;

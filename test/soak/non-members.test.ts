@@ -18,7 +18,8 @@ async function warningsOf(...target: string[]): Promise<readonly string[]> {
 
 /** Copies a member's volumes, as a lost host would keep them. Returns a function that starts a server on the copy. */
 async function keepCopy(name: string, id: number, image: string): Promise<() => Promise<string>> {
-  const [member, copy] = [`zkd-${name}-${id}`, `${name}-lost-${id}`];
+  const member = `zkd-${name}-${id}`;
+  const copy = `${name}-lost-${id}`;
   const mounts: string[] = [];
   for (const kind of ['conf', 'data', 'datalog']) {
     ensembles.later(() => docker('volume', 'rm', `${copy}-${kind}`));
@@ -51,7 +52,8 @@ it.each([IMAGE, IMAGE_3_8])('status and doctor name a former voter and a former 
     '1',
     ...PATIENTLY,
   );
-  const [startVoter, startObserver] = [await keepCopy(name, 2, image), await keepCopy(name, 3, image)];
+  const startVoter = await keepCopy(name, 2, image);
+  const startObserver = await keepCopy(name, 3, image);
   const { cluster } = await up(name, '--size', '1', '--observers', '0', ...PATIENTLY);
   expect(await warningsOf(name)).toEqual([]);
 

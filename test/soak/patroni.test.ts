@@ -18,7 +18,8 @@ const USER = { uid: 65_534, gid: 65_534 };
 async function startPatroni(name: string, connect: string) {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-patroni-'));
   await chown(folder, USER.uid, USER.gid);
-  const [api, address] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
+  const api = `127.0.0.1:${await freePort()}`;
+  const address = `127.0.0.1:${await freePort()}`;
   const login = (username: string) => ({ username, password: 'example' });
   const settings = {
     name,

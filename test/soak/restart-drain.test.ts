@@ -14,7 +14,8 @@ const image = useZkdImage();
 const here = useBalancedServices();
 
 it('no request fails while a file is delivered, also if zkd is interrupted or killed', async () => {
-  const [service, port] = [`${here.cluster.name}-restarted`, await freePort()];
+  const service = `${here.cluster.name}-restarted`;
+  const port = await freePort();
   const names = [1, 2, 3].map((number) => `${service}-${number}`);
   const sync = ['config', 'sync', 'shop', '--service', service, '--path', '/tmp/shop.json', '--format', 'json'];
   const greet = (greeting: string) => succeed(['config', 'set', 'shop/greeting', greeting], here.only);

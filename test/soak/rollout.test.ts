@@ -14,7 +14,9 @@ const base = useZkdImage();
 const here = useBalancedServices();
 const imageOf = (version: number | string): string => `zkdtest/shop-${process.pid}:${version}`;
 const rollout = (version: number | string): string[] => ['containers', 'rollout', service, '--image', imageOf(version)];
-let [service, port, count] = ['', 0, 0];
+let service = '';
+let port = 0;
+let count = 0;
 
 beforeAll(async () => {
   const container = await docker('create', base);

@@ -49,7 +49,8 @@ it('two containers never run on one volume, even if the new one fails or zkd is 
   const settings = ['--service', service, '--port', '5432', '--volume', `${service}:/data`, '--wait'];
   await succeed(['containers', 'run', ...settings, imageOf('a')], here.only);
 
-  let [current, other] = ['a', 'b'];
+  let current = 'a';
+  let other = 'b';
   for (const call of [/containers\/create/, /\/stop/, /containers\/.*\/start/, /^DELETE/]) {
     expect(await here.endAt(call, rollout('broken'), 'SIGKILL')).toBe(137);
     expect(await zkd(rollout('broken'), here.only)).toMatchObject({ exitCode: 7 });

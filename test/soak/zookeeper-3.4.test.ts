@@ -18,7 +18,9 @@ it('everyday commands work with ZooKeeper 3.4', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-old-server-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   await execa('bash', ['-c', UNPACK, folder]);
-  const [host, port, settings] = ['127.0.0.1', await freePort(), join(folder, 'zoo.cfg')];
+  const host = '127.0.0.1';
+  const port = await freePort();
+  const settings = join(folder, 'zoo.cfg');
   await writeFile(settings, `tickTime=2000\ndataDir=${folder}\nclientPortAddress=${host}\nclientPort=${port}\n`);
   const jars = ['zookeeper', 'slf4j-api', 'log4j-1.2'].map((name) => join(folder, `usr/share/java/${name}.jar`));
   const main = 'org.apache.zookeeper.server.ZooKeeperServerMain';

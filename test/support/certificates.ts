@@ -29,7 +29,9 @@ export function makeCertificates(folder: string, hosts: readonly string[]): TlsO
 /** A self-signed certificate for a host whose time was over long ago; paths of it and its key. */
 export function makeExpiredCertificate(folder: string, host: string): { readonly cert: string; readonly key: string } {
   const inside = (name: string): string => join(folder, name);
-  const [cert, key, request] = [inside('cert.pem'), inside('key.pem'), inside('request.pem')];
+  const cert = inside('cert.pem');
+  const key = inside('key.pem');
+  const request = inside('request.pem');
   const section =
     '[ca]\ndefault_ca=own\n[own]\ndatabase=index\nserial=serial\nnew_certs_dir=.\ndefault_md=sha256\npolicy=any\nx509_extensions=names\n';
   writeFileSync(inside('ca.conf'), `${section}[any]\ncommonName=supplied\n[names]\nsubjectAltName=DNS:${host}\n`);

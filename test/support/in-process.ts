@@ -94,7 +94,8 @@ export async function runInProcess(
   env: Readonly<Record<string, string | undefined>>,
   input: string | Readable = '',
 ): Promise<InProcessResult> {
-  const [stdout, stderr] = [new Sink(), new Sink()];
+  const stdout = new Sink();
+  const stderr = new Sink();
   let markExited = (): void => undefined;
   const exited = new Promise<void>((resolve) => (markExited = resolve));
   const own: Record<PropertyKey, unknown> = {

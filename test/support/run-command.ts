@@ -72,7 +72,8 @@ export interface RunResult {
 
 /** Does one thing after the other, each once the command has said something more. */
 export function stepByStep(...steps: (() => void)[]): Pick<RunOptions, 'onOutput'> {
-  let [next, seen] = [0, 0];
+  let next = 0;
+  let seen = 0;
   return {
     onOutput({ stdout, stderr }) {
       if (stdout.length + stderr.length === seen) return;

@@ -12,8 +12,10 @@ export function linesOnScreen(written: string): string[] {
   let column = 0;
   for (const [part, count, action] of written.matchAll(PARTS)) {
     const line = lines[row] ?? '';
-    if (part === '\n') [row, column] = [row + 1, 0];
-    else if (part === '\r' || action === 'G') column = 0;
+    if (part === '\n') {
+      row = row + 1;
+      column = 0;
+    } else if (part === '\r' || action === 'G') column = 0;
     else if (action === 'A') row = Math.max(0, row - Number(count || 1));
     else if (action === 'B') row += Number(count || 1);
     else if (action === 'K') lines[row] = count === '2' ? '' : line.slice(0, column);

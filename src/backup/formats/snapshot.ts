@@ -144,7 +144,8 @@ class RecordInput {
   }
 
   async seal(): Promise<void> {
-    const [expected, at] = [this.#checksum, this.offset];
+    const expected = this.#checksum;
+    const at = this.offset;
     if (!(await this.one((record) => record.number() === expected && record.string() === '/')))
       throw new Damage(`the checksum at byte ${at} is wrong`);
   }
@@ -164,7 +165,8 @@ class RecordInput {
 
   #readHeld(read: (record: PacketReader, held: Buffer) => boolean): boolean {
     const record = new PacketReader(this.#held);
-    let [used, goesOn] = [0, true];
+    let used = 0;
+    let goesOn = true;
     try {
       while (goesOn) {
         goesOn = read(record, this.#held);

@@ -122,7 +122,9 @@ export class LogReader {
 
   /** Waits for the rest of a record, or finds out why it is not whole. */
   #keep(rest: Buffer): void {
-    [this.#held, this.#heldBytes, this.#wanted] = [[rest], rest.length, HEAD_BYTES];
+    this.#held = [rest];
+    this.#heldBytes = rest.length;
+    this.#wanted = HEAD_BYTES;
     if (rest.length < HEAD_BYTES) return;
     const bytes = HEAD_BYTES + rest.readUInt32BE(8) + 1;
     if (bytes > LARGEST_BYTES || endsEarlier(rest.subarray(0, bytes - 1))) this.end = WRONG_LENGTH;
@@ -161,9 +163,11 @@ function* possibleEnds(record: Buffer): Generator<number> {
 
 /** Whether the checksum fits a shorter record than the length says. */
 function endsEarlier(record: Buffer): boolean {
-  let [sum, start] = [1, HEAD_BYTES];
+  let sum = 1;
+  let start = HEAD_BYTES;
   for (const end of possibleEnds(record)) {
-    [sum, start] = [adler32(record, start, end, sum), end];
+    sum = adler32(record, start, end, sum);
+    start = end;
     // The next record begins with four zeros.
     if (sum === record.readUInt32BE(4) && isZeros(record.subarray(end + 1, end + 5))) return true;
   }
@@ -187,7 +191,8 @@ export function formatLog(transactions: readonly NewTransaction[]): Buffer {
   const records = transactions.flatMap(({ session, zxid, timeMs, type, writeBody }) => {
     const writer = new PacketWriter().long(BigInt.asIntN(64, session)).int(0).long(zxid).long(BigInt(timeMs)).int(type);
     writeBody?.(writer);
-    const [checksum, packet] = [Buffer.alloc(8), writer.packet()];
+    const checksum = Buffer.alloc(8);
+    const packet = writer.packet();
     checksum.writeUInt32BE(adler32(packet, 4), 4);
     return [checksum, packet, Buffer.of(END_OF_RECORD)];
   });

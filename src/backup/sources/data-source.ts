@@ -50,7 +50,8 @@ export function sourceOf(found: Readonly<Record<Folder, FolderInPlace | undefine
   return {
     files,
     async *read(folder, name) {
-      const [within, size] = [found[folder], files[folder].get(name)];
+      const within = found[folder];
+      const size = files[folder].get(name);
       if (within && size) yield* beginningOf(within.place.read(posix.join(within.path, name), size), size);
     },
   };
@@ -72,7 +73,8 @@ export interface ReadContext {
 
 /** Reading ends at an interruption, and reports how far it has come. */
 export function watchedSource(source: DataSource, signal: AbortSignal, onProgress: (note: string) => void): DataSource {
-  let [bytes, reportedAt] = [0, performance.now()];
+  let bytes = 0;
+  let reportedAt = performance.now();
   const watch = (one: DataSource): DataSource => ({
     ...one,
     ...(one.ensemble && { ensemble: { ...one.ensemble, members: one.ensemble.members.map(watch) } }),

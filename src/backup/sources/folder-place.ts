@@ -28,7 +28,8 @@ export async function folderPlace(root: string): Promise<DataPlace> {
   const seen = new Set<string>();
   let refusal: ZkdError | undefined;
   const visit = async (path: string): Promise<void> => {
-    const [folder, name] = [dirname(path), basename(path)];
+    const folder = dirname(path);
+    const name = basename(path);
     try {
       const found = await stat(path);
       if (found.isFile() && isAnyDataFile(name))

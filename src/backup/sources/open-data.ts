@@ -52,7 +52,8 @@ export const factsOf = ({ record, version, hasDisputedDigests }: BackupMember): 
 });
 
 async function openEnsemble(name: string, context: SourceContext): Promise<OpenData> {
-  const [timeMs, engine] = [Date.now(), await context.openEngine()];
+  const timeMs = Date.now();
+  const engine = await context.openEngine();
   const members = await findBackupMembers(engine, name, context);
   const opened = await openMembers(engine, members, context);
   // Each member has applied all that was acknowledged before the search, so the lowest zxid is enough.

@@ -32,7 +32,8 @@ export async function shellPlace(shell: ContainerShell, roots: readonly string[]
 
 /** The data of a member of an ensemble. */
 export async function memberSource(shell: ContainerShell): Promise<DataSource> {
-  const [data, datalog] = [`/data/${VERSION_FOLDER}`, `/datalog/${VERSION_FOLDER}`];
+  const data = `/data/${VERSION_FOLDER}`;
+  const datalog = `/datalog/${VERSION_FOLDER}`;
   const place = await shellPlace(shell, [data, datalog]);
   return sourceOf({ data: { place, path: data }, datalog: { place, path: datalog } });
 }

@@ -124,7 +124,8 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return async () => {
       try {
         const session = await this.session(flags);
-        [hasBegun, reported] = [true, undefined];
+        hasBegun = true;
+        reported = undefined;
         return session;
       } catch (error) {
         const cause = messageOf(error);

@@ -24,7 +24,8 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
     },
   ): Promise<Streamed> {
     const inquire = async (): Promise<Inquiry> => {
-      const [isFirst, connected] = [!this.sessions.hasConnected, await this.connect(flags)];
+      const isFirst = !this.sessions.hasConnected;
+      const connected = await this.connect(flags);
       if (isFirst && (await connected.session.exists(path)) === null)
         this.talk(`Watching "${path}", which does not exist yet`);
       return this.inquiry(flags, connected);

@@ -12,7 +12,8 @@ import { repeated } from './repeated.js';
 const GROUP = 'CONTAINER';
 const many = { multiple: true, multipleNonGreedy: true, helpGroup: GROUP } as const;
 /** The least memory that engines accept, and more than any machine has. */
-const [LEAST_MEMORY, MOST_MEMORY] = [6 * 1024 ** 2, 1024 ** 4];
+const LEAST_MEMORY = 6 * 1024 ** 2;
+const MOST_MEMORY = 1024 ** 4;
 
 const duration = (name: string, summary: string) =>
   custom<number>({

@@ -37,7 +37,8 @@ export interface EngineFlagValues {
  * typed.
  */
 export function engineChoice(flags: EngineFlagValues, argv: readonly string[]): EndpointOptions {
-  const [isHostTyped, isContextTyped] = [isTyped(argv, 'docker-host', 'H'), isTyped(argv, 'context')];
+  const isHostTyped = isTyped(argv, 'docker-host', 'H');
+  const isContextTyped = isTyped(argv, 'context');
   if (isHostTyped && isContextTyped)
     throw new ZkdError('usage', 'Two engines are named: give --docker-host or --context, not both');
   const dockerHost = isContextTyped ? undefined : flags['docker-host'];

@@ -53,7 +53,8 @@ function valueWords(value: Buffer | null): string {
 /** For long texts, returns the lines around the first difference. */
 function changeWords(before: Buffer, after: Buffer): string {
   if (!isShowable(before) || !isShowable(after)) return `${valueWords(before)} -> ${valueWords(after)}`;
-  const [old, now] = [before.toString(), after.toString()];
+  const old = before.toString();
+  const now = after.toString();
   if (old.length <= MOST && now.length <= MOST) return `${JSON.stringify(old)} -> ${JSON.stringify(now)}`;
   let same = 0;
   while (same < old.length && old[same] === now[same]) same += 1;

@@ -85,7 +85,8 @@ function queueLines(lines: readonly Line[], style: Style): string[] {
  * Several are shown as a range.
  */
 function waits({ waitsFor }: Contender, lines: readonly Line[]): string {
-  const [first, last] = [waitsFor[0], waitsFor.at(-1)];
+  const first = waitsFor[0];
+  const last = waitsFor.at(-1);
   if (first === undefined || last === undefined) return '';
   const markOf = (node: string): string =>
     lines.find(({ contender }) => contender.node === node)?.mark ?? nodeName(node).slice(-10);

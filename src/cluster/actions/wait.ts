@@ -135,7 +135,8 @@ export async function waitForServers(
   timeoutMs: number,
   { ask, observer, signal }: Omit<ActionContext, 'engine'>,
 ): Promise<WaitResult> {
-  const [startedAt, cluster] = [performance.now(), connection.servers.map(formatServer).join()];
+  const startedAt = performance.now();
+  const cluster = connection.servers.map(formatServer).join();
   const step = `wait until ${cluster} is ready`;
   let causes: readonly MemberCause[] = [];
   const lines = (): string[] => causes.map(({ member, cause }) => `member ${member}: ${cause}`);

@@ -55,7 +55,8 @@ async function isolate(
   context: FaultContext,
 ): Promise<Pick<FaultResult, 'members' | 'until'>> {
   const { engine, signal } = context;
-  const [earlier, living] = [activeCut(observed), livingMembers(observed)];
+  const earlier = activeCut(observed);
+  const living = livingMembers(observed);
   if (earlier && (earlier.kind !== 'isolate' || earlier.target !== String(target))) throw cutInForce(observed, earlier);
   if (typeof target === 'number' && living.every(({ id }) => id !== target)) runningMember(observed, target);
   if (living.length < 2)

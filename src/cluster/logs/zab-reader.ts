@@ -57,7 +57,9 @@ export class ZabReader {
     [
       /^New election\. My id = +\d+, proposed zxid=(0x[\da-f]+)/,
       ([zxid]) => {
-        [this.#own, this.#last, this.#isElecting] = [undefined, undefined, true];
+        this.#own = undefined;
+        this.#last = undefined;
+        this.#isElecting = true;
         return { kind: 'election', text: `election: votes for itself, with zxid ${zxid}` };
       },
     ],

@@ -38,7 +38,8 @@ export async function confFiles(
   { security, settings }: EnsembleRecord,
   secrets: Secrets,
 ): Promise<ConfFile[]> {
-  const [cache, keys] = [open(JAVA_SECURITY, ADDRESS_CACHE), await secrets.keys()];
+  const cache = open(JAVA_SECURITY, ADDRESS_CACHE);
+  const keys = await secrets.keys();
   if (!security || !keys) return [cache];
   const { container, host } = member;
   const dialled = [

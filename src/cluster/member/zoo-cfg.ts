@@ -159,7 +159,9 @@ export function updateZooCfg(
   written: string,
   wanted: string,
 ): { readonly text: string; readonly changed: readonly string[] } {
-  const [found, last, next] = [parseProperties(text), parseProperties(written), parseProperties(wanted)];
+  const found = parseProperties(text);
+  const last = parseProperties(written);
+  const next = parseProperties(wanted);
   const isMovedAway = (key: string): boolean => key.startsWith('server.') && !found.has(key);
   // ZooKeeper itself removes the port while the server list names one, so its absence is not a manual edit.
   const isEdited = (key: string): boolean => key !== PORT_KEY && found.get(key) !== last.get(key);

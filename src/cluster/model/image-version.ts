@@ -29,7 +29,8 @@ const partsOf = (version: string): number[] =>
 
 /** Compares the leading numbers of two versions. Negative if `a` is older; a missing patch release counts as 0. */
 export function compareVersions(a: string, b: string): number {
-  const [left, right] = [partsOf(a), partsOf(b)];
+  const left = partsOf(a);
+  const right = partsOf(b);
   return [0, 1, 2].map((index) => (left[index] ?? 0) - (right[index] ?? 0)).find((difference) => difference !== 0) ?? 0;
 }
 

@@ -203,9 +203,12 @@ export const readRestoreMark = (labels: Labels): RestoreMark => JSON.parse(label
 /** Reads the record from labels; undefined if they contain no valid one. */
 export function readRecord(labels: Labels): EnsembleRecord | undefined {
   try {
-    const [cluster, ensemble] = [labels[LABEL.cluster], labels[LABEL.ensemble]];
+    const cluster = labels[LABEL.cluster];
+    const ensemble = labels[LABEL.ensemble];
     if (cluster === undefined || ensemble === undefined) return undefined;
-    const [hosts, membership, owner] = [labels[LABEL.hosts], labels[LABEL.members], labels[LABEL.run]];
+    const hosts = labels[LABEL.hosts];
+    const membership = labels[LABEL.members];
+    const owner = labels[LABEL.run];
     return {
       cluster,
       ensemble,

@@ -44,7 +44,8 @@ export function crashProblem(member: MemberView): Problem | undefined {
     cause: `it keeps crashing (restarts: ${restarts})${loggedReason(lastCrash)}`,
     cure: known?.cure ?? LOGS,
   };
-  const [isRepeated, isYoung] = [restarts >= CRASH_LOOP_RESTARTS, uptimeMs(member) < CRASH_LOOP_UPTIME_MS];
+  const isRepeated = restarts >= CRASH_LOOP_RESTARTS;
+  const isYoung = uptimeMs(member) < CRASH_LOOP_UPTIME_MS;
   if (!known) return isRepeated && isYoung ? found : undefined;
   if (known.cure.by === 'room') return member.evidence?.hasRoom ? undefined : found;
   // Other causes keep a server from starting, so they are gone.

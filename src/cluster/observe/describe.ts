@@ -148,7 +148,8 @@ export function describeCluster(
 ): Cluster {
   const record = recordInUse(observed);
   if (!record) throw new TypeError(`Ensemble "${observed.name}" has no record to describe`);
-  const [leader, { verdicts }] = [findLeader(members), judge(members)];
+  const leader = findLeader(members);
+  const { verdicts } = judge(members);
   const describe = ({ id, health, observed: there }: MemberView): Member =>
     describeMember(
       id,

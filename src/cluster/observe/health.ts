@@ -166,7 +166,8 @@ export function epochUnder(leader: MemberHealth | undefined, health: MemberHealt
 
 /** Number of transactions a member is behind the leader; null if unknown. */
 export function lagBehind(leader: MemberHealth | undefined, health: MemberHealth): number | null {
-  const [own, leading] = [health.status?.zxid ?? null, leader?.status?.zxid ?? null];
+  const own = health.status?.zxid ?? null;
+  const leading = leader?.status?.zxid ?? null;
   if (own === null || leading === null) return null;
   if (health.epoch !== leader?.epoch) return isFreshLeader(leader) ? 0 : null;
   return own >= leading ? 0 : Number(leading - own);

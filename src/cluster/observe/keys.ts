@@ -85,7 +85,8 @@ function withTls(keys: Keys, { security }: EnsembleRecord): OwnKeys {
 }
 
 export async function demandKeys(engine: Engine, observed: ObservedEnsemble): Promise<OwnKeys> {
-  const [keys, { name }] = [await keysOf(engine, observed), observed];
+  const keys = await keysOf(engine, observed);
+  const { name } = observed;
   if (keys) return keys;
   throw new ZkdError('zookeeper-unavailable', `No container of ensemble "${name}" has its keys`, {
     suggestions: [cmd`zkd cluster up ${name}`],

@@ -114,7 +114,8 @@ function membershipCause(member: MemberView, { members, claimant: leader }: Cont
   if (leader && reference && !reference.has(member.id))
     return `not in the peer list of the leader (member ${leader.id})`;
   const listed = (map: ReadonlyMap<number, string>): string => [...map].sort(([a], [b]) => a - b).join('\n');
-  const [own, leading] = [listed(servers), listed(reference ?? servers)];
+  const own = listed(servers);
+  const leading = listed(reference ?? servers);
   // During a conversion to TLS, one of them may have dropped the client parts before the other.
   const isSame = [own, withoutClientPart(own)].includes(leading) || own === withoutClientPart(leading);
   return isSame ? null : 'it lists other servers than the leader';
@@ -139,7 +140,8 @@ function roleProblem(member: MemberView, context: Context): Problem | undefined 
       ? problem(`leads, but only ${synced} of ${voters - 1} followers are in sync`, 'nothing')
       : undefined;
   }
-  const [own, leading] = [epochUnder(claimant.health, health), claimant.health.epoch];
+  const own = epochUnder(claimant.health, health);
+  const leading = claimant.health.epoch;
   if (mode === 'leader')
     return problem(`it says that it leads, but member ${claimant.id} leads in epoch ${leading}`, 'restart');
   const wanted = health.role === 'observer' ? 'observer' : 'follower';

@@ -37,11 +37,9 @@ export async function placedContainer(member: WantedMember, request: SpecRequest
   const { host, port } = member;
   if (!host) throw new TypeError(`Member ${member.id} has no host`);
   const spec = memberContainer(member, members, record, network);
-  const [settings, servers, credential] = [
-    serverSettings(record, member),
-    serversKnownTo(member, members),
-    await request.secrets.credential(),
-  ];
+  const settings = serverSettings(record, member);
+  const servers = serversKnownTo(member, members);
+  const credential = await request.secrets.credential();
   const isNew = !observed.volumes.has(volumeKey(member.id, 'data')) || isNeverStarted(observed);
   const prefix = `zkd-${record.cluster}`;
   const place: SwarmPlace = {

@@ -62,7 +62,8 @@ function withVoter(members: readonly MemberEntry[], voter: number): MemberEntry[
 
 /** Warns if members were left out. */
 export function shrinkWarnings(before: EnsembleRecord, after: EnsembleRecord): Suggestion[] {
-  const [had, has] = [allOf(before), allOf(after)];
+  const had = allOf(before);
+  const has = allOf(after);
   const size = had.filter(({ role }) => role === 'participant').length;
   const observers = had.length > size ? ['--observers', had.length - size] : [];
   const grow = cmd`zkd cluster up ${before.cluster} --size ${size} ${observers}`;

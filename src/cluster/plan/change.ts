@@ -92,12 +92,14 @@ export function changeWarnings(living: EnsembleRecord, wanted: EnsembleRecord): 
 export function changesOf(own: EnsembleRecord, wanted: EnsembleRecord, id: number): string[] {
   if (own.revision === wanted.revision) return [];
   const changes = settingsThat('replace').flatMap((key): string[] => {
-    const [is, becomes] = [formatSetting(key, own.settings[key]), formatSetting(key, wanted.settings[key])];
+    const is = formatSetting(key, own.settings[key]);
+    const becomes = formatSetting(key, wanted.settings[key]);
     return is === becomes ? [] : [`${SETTINGS[key].flag} ${is} -> ${becomes}`];
   });
   const keys = [...new Set([...Object.keys(own.settings.set), ...Object.keys(wanted.settings.set)])].sort();
   const sets = keys.flatMap((key): string[] => {
-    const [is, becomes] = [own.settings.set[key], wanted.settings.set[key]];
+    const is = own.settings.set[key];
+    const becomes = wanted.settings.set[key];
     return is === becomes ? [] : [`${key} ${is ?? 'none'} -> ${becomes ?? 'none'}`];
   });
   const sameName = own.image.used === wanted.image.used ? ' (a newer image of this name)' : '';

@@ -59,7 +59,8 @@ export function rollOperations(
     ({ member, changes, isMoved, keepsContainer }): RollingOperation[] => {
       const old = observed.members.get(member.id);
       // A new port needs a quorum, so always wait for one.
-      const [isHealthy, position] = [isMoved || health.healthy.has(member.id), positionOf(member, health)];
+      const isHealthy = isMoved || health.healthy.has(member.id);
+      const position = positionOf(member, health);
       if (old && keepsContainer)
         return [
           {
@@ -104,7 +105,8 @@ export function restartOperations(
     health,
   ).flatMap(({ member }): RollingOperation[] => {
     const old = observed.members.get(member.id);
-    const [isHealthy, position] = [health.healthy.has(member.id), positionOf(member, health)];
+    const isHealthy = health.healthy.has(member.id);
+    const position = positionOf(member, health);
     return old
       ? [{ key: `restart-${member.id}`, after: [], kind: 'restart-member', member, old, isHealthy, position }]
       : [];

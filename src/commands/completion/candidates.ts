@@ -54,7 +54,8 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
   /** Options on the typed line override the environment variables, which are in the flags of this command. */
   async #askEngine({ what, line }: Expected, flags: Asked): Promise<readonly Candidate[]> {
     const typed = (name: string): string | undefined => line.flags.get(name)?.at(-1);
-    const [dockerHost, context] = [typed('docker-host'), typed('context')];
+    const dockerHost = typed('docker-host');
+    const context = typed('context');
     const named = { 'docker-host': dockerHost, context };
     // Load this only here: most completions need no engine, and each loaded module delays them.
     const { listClusters, listMemberStates } = await import('../../cluster/index.js');

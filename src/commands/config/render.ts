@@ -141,7 +141,8 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
   async #watch(followed: AsyncIterable<Sources>, write: Write): Promise<Rendered> {
     this.isStream = true;
     const signal = this.interruption();
-    let [isFirst, trouble] = [true, ''];
+    let isFirst = true;
+    let trouble = '';
     await this.stream(async () => {
       for await (const sources of followed) {
         const rendered = await write(sources).catch((error: unknown) => {
@@ -152,7 +153,8 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
         });
         if (!rendered) continue;
         if ((isFirst || trouble !== '' || rendered.changed === true) && !(await this.#tell(rendered, isFirst))) break;
-        [isFirst, trouble] = [false, ''];
+        isFirst = false;
+        trouble = '';
       }
     });
     return {} as Rendered;

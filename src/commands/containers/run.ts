@@ -161,7 +161,8 @@ With --connect, you have to give --network, too.`;
     { service, containers }: RunResult,
     { root, timeout: timeoutMs }: { readonly root: string; readonly timeout: number },
   ): Promise<void> {
-    const [progress, signal] = [await this.progress(), this.interruption()];
+    const progress = await this.progress();
+    const signal = this.interruption();
     const step = `wait for ${containers.length} registrations of ${service}`;
     const onWait = (missing: number): void => progress.update(step, `${missing} to come`);
     progress.start(step);

@@ -55,13 +55,15 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
 
   async run(): Promise<DiffResult> {
     const { args, flags } = await this.parse(ZnodeDiff);
-    const [a, b] = [sideOf(args.a), sideOf(args.b)];
+    const a = sideOf(args.a);
+    const b = sideOf(args.b);
     const { ephemerals } = flags;
     const different: Difference[] = [];
     await this.inSession(flags, async (session, signal) => {
       const other = (await this.connectOtherSide(flags))?.session ?? session;
       const read = (side: Side, on: ZooKeeperSession) => this.#read(side, on, { ephemerals, signal });
-      const [first, second] = [await read(a, session), await read(b, other)];
+      const first = await read(a, session);
+      const second = await read(b, other);
       for await (const difference of diffTrees(first, second)) {
         this.endWith('negative');
         // A JSON document must be complete, but lines can be printed one by one.

@@ -77,7 +77,8 @@ export async function writeRecord(
   { isNew }: { readonly isNew: boolean },
 ): Promise<void> {
   const data = Buffer.from(JSON.stringify({ ...record, version: VERSION }));
-  const [path, acl] = [recordPath(record), record.isSecret ? CLOSED_ACL : OPEN_ACL];
+  const path = recordPath(record);
+  const acl = record.isSecret ? CLOSED_ACL : OPEN_ACL;
   try {
     // Set the ACL before there is anything to read.
     if (isNew) await session.setAcl(path, acl);

@@ -148,7 +148,8 @@ async function readRecords(
   }
 > {
   await session.sync(TARGETS);
-  const [denied, newer]: [string[], string[]] = [[], []];
+  const denied: string[] = [];
+  const newer: string[] = [];
   const read = async (node: string): Promise<TargetRecord | undefined> => {
     try {
       return await readRecord(session, joinPath(TARGETS, node));

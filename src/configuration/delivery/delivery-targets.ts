@@ -30,7 +30,8 @@ export interface Target extends NamedTarget {
 /** `web-1:/etc/app.conf`. Throws `usage` for anything else. */
 export function parseTarget(input: string): NamedTarget {
   const cut = input.indexOf(':');
-  const [container, path] = [input.slice(0, cut), input.slice(cut + 1)];
+  const container = input.slice(0, cut);
+  const path = input.slice(cut + 1);
   if (cut < 1 || !/^[\w.-]+$/.test(container))
     throw new ZkdError(
       'usage',
@@ -63,7 +64,8 @@ export interface FoundTargets {
  * run. Pure.
  */
 export function findNamed(wanted: readonly NamedTarget[], { containers }: EngineView): FoundTargets {
-  const [targets, missing] = [new Map<string, Target>(), new Map<string, ZkdError>()];
+  const targets = new Map<string, Target>();
+  const missing = new Map<string, ZkdError>();
   for (const { container, path } of wanted) {
     const found = containers.find(
       ({ name, id }) => name === container || (container.length >= 12 && id.startsWith(container)),

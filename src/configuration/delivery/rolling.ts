@@ -34,9 +34,7 @@ export function nextTargets<S extends RolloutTarget>(targets: readonly S[], most
   if (targets.some(({ progress }) => progress === 'failed')) return [];
   const underWay = targets.filter(({ progress }) => progress === 'under-way').length;
   const waiting = targets.filter(({ progress }) => progress === 'waiting');
-  const [unhealthy, healthy] = [
-    waiting.filter(({ isHealthy }) => !isHealthy),
-    waiting.filter(({ isHealthy }) => isHealthy),
-  ];
+  const unhealthy = waiting.filter(({ isHealthy }) => !isHealthy);
+  const healthy = waiting.filter(({ isHealthy }) => isHealthy);
   return [...unhealthy, ...healthy].slice(0, Math.max(0, most - underWay));
 }

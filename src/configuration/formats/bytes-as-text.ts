@@ -24,7 +24,8 @@ export const templateText = (template: string | Uint8Array): string =>
 /** Converts text to bytes and restores those that were not UTF-8. */
 export function bytesOf(text: string): Buffer {
   const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
-  let [length, from] = [0, 0];
+  let length = 0;
+  let from = 0;
   for (const { 0: lone, index } of text.matchAll(LONE)) {
     length += bytes.write(text.slice(from, index), length);
     // `latin1` writes the low byte of each character.

@@ -36,7 +36,8 @@ export function findJsonErrorLine(text: string): number | undefined {
   if (syntaxErrorOf(text) === undefined) return undefined;
   // Not every message of JSON.parse has a position. So search for the fewest lines that cannot be the start of JSON.
   const lines = linesOf(text.trimEnd());
-  let [first, last] = [1, lines.length];
+  let first = 1;
+  let last = lines.length;
   while (first < last) {
     const middle = Math.floor((first + last) / 2);
     if (canStartJson(`${lines.slice(0, middle).join('\n')}\n`)) first = middle + 1;

@@ -80,11 +80,15 @@ function nested(texts: ReadonlyMap<string, string>): object {
   const root = empty();
   for (const [name, text] of texts) {
     const parts = partsOf(name);
-    let [folder, above] = [root, ''];
+    let folder = root;
+    let above = '';
     for (const part of parts.slice(0, -1)) {
       const next = (folder[`${above}${part}`] ??= empty());
       if (typeof next === 'string') above = `${above}${part}.`;
-      else [folder, above] = [next, ''];
+      else {
+        folder = next;
+        above = '';
+      }
     }
     folder[`${above}${parts.at(-1) ?? ''}`] = text;
   }

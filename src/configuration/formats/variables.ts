@@ -107,7 +107,8 @@ const PIECE = 25_000;
  * shell decodes them and then replaces itself with the command.
  */
 export function launchWith(variables: Variables, { command, env }: Launch): Launch {
-  const [texts, raw] = [new Map<string, string>(), new Map<string, Buffer>()];
+  const texts = new Map<string, string>();
+  const raw = new Map<string, Buffer>();
   for (const [name, value] of variables) {
     if (isUtf8(value)) texts.set(name, value.toString());
     else raw.set(name, value);

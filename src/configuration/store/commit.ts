@@ -23,7 +23,8 @@ import { withFolders } from './tree.js';
 
 /** Returns the step that sets the next state if nobody has changed it since. */
 export function stateStep(root: string, { version }: KnownState, next: RootState): TransactionStep {
-  const [path, data] = [statePath(root), formatState(next)];
+  const path = statePath(root);
+  const data = formatState(next);
   return version === null ? { kind: 'create', path, data, acl: OPEN_ACL } : { kind: 'set', path, data, version };
 }
 
@@ -89,7 +90,8 @@ const isRefusedByState = (root: string, error: unknown): boolean =>
 function isUntouched(before: RootState, now: RootState, keys: readonly string[]): boolean {
   const changed = keysChangedBetween(before, now);
   if (!changed) return false;
-  const [ours, theirs] = [withFolders(keys), withFolders(changed)];
+  const ours = withFolders(keys);
+  const theirs = withFolders(changed);
   return !changed.some((key) => ours.has(key)) && !keys.some((key) => theirs.has(key));
 }
 

@@ -133,7 +133,8 @@ class Followed {
     const isOutage = (error: unknown): boolean => isUnavailable(error) || hasReason(error, 'closed');
     return outlast({ signal: this.#context.signal, isOutage }, () => {
       const touched = this.#touched;
-      [this.#touched, this.#hasNews] = [new Set(), false];
+      this.#touched = new Set();
+      this.#hasNews = false;
       if (!this.#session) throw new TypeError('The configuration is read before it is watched');
       return this.#reader.read(this.#session, touched);
     });

@@ -71,7 +71,8 @@ export class ConfigurationReader {
   async read(session: ZooKeeperSession, touched: Iterable<string> = []): Promise<Configuration> {
     // Nothing reports that a denied node has become readable or is gone, so everything is read again.
     const hasDenied = this.#seen !== undefined && this.#seen.tree.denied.length > 0;
-    let [seen, unread] = [hasDenied ? undefined : this.#seen, [...touched]];
+    let seen = hasDenied ? undefined : this.#seen;
+    let unread = [...touched];
     // If this read fails, the next one starts from the beginning.
     this.#seen = undefined;
     for (;;) {

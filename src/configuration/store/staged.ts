@@ -43,7 +43,8 @@ export function packChanges(
     open.set(name, part);
     if (part.bytes > 0 && part.bytes + bytes > PART_SHARE * room) {
       parts.push({ acl, data: formatPart(part.changes) });
-      [part.changes, part.bytes] = [[], 0];
+      part.changes = [];
+      part.bytes = 0;
     }
     part.changes.push(change);
     part.bytes += bytes;

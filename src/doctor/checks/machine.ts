@@ -69,7 +69,8 @@ export const memory = eachServer((server) => {
   const [given, most, total = 0, free = 0] = ['heap', 'os.memory.max', 'os.memory.total', 'os.memory.free'].map((key) =>
     bytesOf(settings.get(key)),
   );
-  const [heap, limit] = [given ?? most, container?.memoryBytes ?? 0];
+  const heap = given ?? most;
+  const limit = container?.memoryBytes ?? 0;
   const [moreHeap, moreMemory] = [2 * (heap ?? 512 * MB), Math.max(2 * limit, 1.5 * (heap ?? 0))].map((bytes) =>
     Math.ceil(bytes / MB),
   );

@@ -33,7 +33,8 @@ export const treeSize: Check = (facts) => {
 };
 
 export const largeZnodes: Check = (facts) => {
-  const [{ tree, servers }, limit] = [facts, bufferLimit(facts)];
+  const { tree, servers } = facts;
+  const limit = bufferLimit(facts);
   const answered = Math.max(...servers.map((server) => figure(server, 'max_client_response_size') ?? 0));
   const ofLimit = (bytes: number): string => `${bytes} bytes, of a jute.maxbuffer of ${limit}`;
   if (!tree)

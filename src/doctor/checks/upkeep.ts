@@ -57,7 +57,8 @@ export const certificates: Check = ({ certificates: all, servers, nowMs }) => {
         ],
   );
   const ends = all.map(({ of, expiresAt, cure: renewal }) => {
-    const [leftMs, day] = [Date.parse(expiresAt) - nowMs, expiresAt.slice(0, 10)];
+    const leftMs = Date.parse(expiresAt) - nowMs;
+    const day = expiresAt.slice(0, 10);
     if (leftMs < 0) return fail(`that of ${of} has expired on ${day}`, renewal);
     return leftMs < SOON_MS ? warn(`that of ${of} expires on ${day}`, renewal) : pass('none expires within 30 days');
   });

@@ -51,7 +51,8 @@ export class SwarmApi {
 
   /** Without credentials of this user, the service keeps those that it has. */
   async updateService({ ID, Version }: SwarmService, spec: ServiceSpec): Promise<void> {
-    const [credentials, next] = [await this.#credentialsFor(spec), { ...spec, version: Version.Index }];
+    const credentials = await this.#credentialsFor(spec);
+    const next = { ...spec, version: Version.Index };
     await this.ask(`change service "${spec.Name}"`, (docker) => {
       // The library's types lack the form with credentials.
       const service = docker.getService(ID) as unknown as {

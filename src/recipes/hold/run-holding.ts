@@ -124,7 +124,8 @@ const isLeft = (started: StartedWork): boolean => started.foreign().some(({ pid 
 async function startAndStay(request: RunWhileHolding, passing: Passing): Promise<RunEnd> {
   const { session, acquired, watchdog, work } = request;
   const heldFrom = performance.now();
-  let [suspended, stopLooking] = [(): void => undefined, (): void => undefined];
+  let suspended = (): void => undefined;
+  let stopLooking = (): void => undefined;
   const holding = await hold(session, acquired.node, request.rules, {
     onProof: (proof, rules) => watchdog.tell({ kind: 'proof', proof, rules }),
     onSuspend: () => suspended(),

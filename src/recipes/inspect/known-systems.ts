@@ -76,7 +76,8 @@ function protobufFields(data: Buffer): ReadonlyMap<number, Buffer | number> | un
 /** `host:port`, from the fields with these numbers; null if the data has another form. */
 function serverIn(data: Buffer, hostField: number, portField: number): string | null {
   const fields = protobufFields(data);
-  const [host, port] = [fields?.get(hostField), fields?.get(portField)];
+  const host = fields?.get(hostField);
+  const port = fields?.get(portField);
   return Buffer.isBuffer(host) && typeof port === 'number' ? `${host.toString()}:${port}` : null;
 }
 

@@ -97,7 +97,8 @@ const VALUES: Partial<Record<Family, (number: string) => number>> = {
  * comes after the writer. Any other pair with the same number is sorted by name.
  */
 export function compareContenders(one: ContenderName, other: ContenderName): number {
-  const [a, b] = [one.number ?? '', other.number ?? ''];
+  const a = one.number ?? '';
+  const b = other.number ?? '';
   if (a === b && one.mode !== other.mode) return one.mode === 'read' ? 1 : -1;
   if (a === b) return one.name < other.name ? -1 : 1;
   const valueOf = VALUES[one.family];

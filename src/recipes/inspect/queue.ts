@@ -28,7 +28,10 @@ export function lineUp(contenders: readonly ContenderName[]): QueueEntry[] {
     const waitsFor = !isReader && readers.length > 0 ? readers : (behindWriter ?? []);
     const entry = { contender, waitsFor, position: waitsFor.length === 0 ? 0 : ++position };
     if (isReader) readers.push(name);
-    else [readers, writer] = [[], entry];
+    else {
+      readers = [];
+      writer = entry;
+    }
     return entry;
   });
 }

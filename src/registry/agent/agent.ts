@@ -252,7 +252,8 @@ class Agent {
 
   /** Checks that the held records still exist, and removes those that earlier agents of this engine left behind. */
   async #verify(): Promise<void> {
-    const [reconciler, session] = [this.#reconciler, this.#session];
+    const reconciler = this.#reconciler;
+    const session = this.#session;
     if (!reconciler || !session) return;
     try {
       const lost = await reconciler.verify();

@@ -11,7 +11,8 @@ export interface OutagePolicy {
   readonly onOutage?: ((error: unknown, isFirst: boolean) => void) | undefined;
 }
 
-const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [500, 1000];
+const FIRST_PAUSE_MS = 500;
+const LONGEST_PAUSE_MS = 1000;
 
 /**
  * Begins the work again after each outage, until it is done. Rejects with the reason of the signal. Work that lasts
@@ -21,7 +22,8 @@ export async function outlast<T>(
   { signal, isOutage = isUnavailable, onOutage }: OutagePolicy,
   work: (recovered: () => void) => Promise<T>,
 ): Promise<T> {
-  let [failures, cause] = [0, ''];
+  let failures = 0;
+  let cause = '';
   for (;;) {
     try {
       return await work(() => (failures = 0));

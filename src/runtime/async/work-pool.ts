@@ -54,7 +54,10 @@ export class WorkPool {
     if (next) this.#next += 1;
     else this.#underWay -= 1;
     // Removing the first element of a long array is slow, so this is done for many at once.
-    if (this.#next > 1024) [this.#waiting, this.#next] = [this.#waiting.slice(this.#next), 0];
+    if (this.#next > 1024) {
+      this.#waiting = this.#waiting.slice(this.#next);
+      this.#next = 0;
+    }
     next?.();
   }
 

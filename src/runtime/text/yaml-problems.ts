@@ -33,7 +33,8 @@ export function checkStructure(
     return false;
   }
   const anchors = new Set<string>();
-  let [aliases, isWithin] = [0, true];
+  let aliases = 0;
+  let isWithin = true;
   const stop = (at: number, what: string): symbol => {
     complain(at, what);
     isWithin = false;

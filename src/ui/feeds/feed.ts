@@ -38,7 +38,8 @@ export async function* repeat<Data>(
   }: { readonly signal: AbortSignal; readonly everyMs: number; readonly revision?: () => number },
 ): AsyncGenerator<Data, never, undefined> {
   for (;;) {
-    const [startedAt, seen] = [performance.now(), revision()];
+    const startedAt = performance.now();
+    const seen = revision();
     const data = await read();
     const tookMs = performance.now() - startedAt;
     yield data;
@@ -70,7 +71,8 @@ export class Changes {
       .next()
       .catch(() => 'disconnected')
       .then((signal) => {
-        [this.isWatching, this.#isLost] = [false, signal === 'disconnected'];
+        this.isWatching = false;
+        this.#isLost = signal === 'disconnected';
         this.note();
       });
   }
@@ -82,7 +84,8 @@ export async function* onTreeChange<Data>(
   read: () => Promise<Data>,
   { connect, signal }: FeedContext,
 ): AsyncGenerator<Data, void, undefined> {
-  const [changes, { session }] = [new Changes(), await connect()];
+  const changes = new Changes();
+  const { session } = await connect();
   try {
     const watch = await session.watchTree(root, () => changes.note());
     if (watch) changes.follow(watch.connection);

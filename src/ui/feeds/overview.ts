@@ -65,7 +65,8 @@ export const election = {
   },
 };
 
-const [BEFORE_MS, AFTER_MS] = [1000, 1000];
+const BEFORE_MS = 1000;
+const AFTER_MS = 1000;
 /** Longer than servers need to notice silence. */
 const FAULT_MS = 30_000;
 

@@ -18,7 +18,8 @@ const MOST_HEX_BYTES = 65_536;
 export const children = {
   command: (path: string) => cmd`zkd znode ls ${path}`,
   async *follow(path: string, { inquire, signal }: FeedContext) {
-    const [changes, { session }] = [new Changes(), await inquire()];
+    const changes = new Changes();
+    const { session } = await inquire();
     const read = async (): Promise<readonly string[]> => {
       const found = await session.watchChildren(checkPath(path));
       changes.follow(found.watch);
@@ -83,7 +84,8 @@ function describeData(path: string, stored: Buffer, { caution }: Inquiry) {
 export const node = {
   command: (path: string) => cmd`zkd znode get ${path} --pretty`,
   async *follow(path: string, context: FeedContext) {
-    const [changes, inquiry] = [new Changes(), await context.inquire()];
+    const changes = new Changes();
+    const inquiry = await context.inquire();
     const { session } = inquiry;
     const read = async () => {
       if (!changes.isWatching) changes.follow((await session.watchNode(checkPath(path))).watch);
@@ -143,4 +145,5 @@ const search = (field: 'name' | 'data') => ({
   },
 });
 
-export const [findName, findData] = [search('name'), search('data')];
+export const findName = search('name');
+export const findData = search('data');

@@ -60,7 +60,8 @@ function subscribe(): void {
 function receive(message: Greeting | Update): void {
   if ('key' in message) updates.set(message.key, { ...updates.get(message.key), ...message });
   else {
-    [link.greeting, link.problem] = [message, undefined];
+    link.greeting = message;
+    link.problem = undefined;
     subscribe();
   }
   announce('key' in message ? message.key : LINK);

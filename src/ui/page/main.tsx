@@ -33,7 +33,9 @@ function ThemeButton() {
 }
 
 function Page() {
-  const [{ view, query }, { greeting, problem }, status] = [useAddress(), useLink(), useFeed('status')];
+  const { view, query } = useAddress();
+  const { greeting, problem } = useLink();
+  const status = useFeed('status');
   const { id, title, View } = VIEWS.find((one) => one.id === view) ?? VIEWS[0];
   const known = problem || status.problem ? undefined : status.data;
   const isAway = id !== 'overview' && known?.healthy === false && !known.cluster.members.some(({ inSync }) => inSync);

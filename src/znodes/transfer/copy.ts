@@ -59,7 +59,8 @@ async function readParentAcl(
  * would remove the source.
  */
 async function refuseOverlap(from: TreeLocation, to: TreeLocation, isMirror: boolean): Promise<void> {
-  const [source, target] = [wholePath(from), wholePath(to)];
+  const source = wholePath(from);
+  const target = wholePath(to);
   const isInto = isWithin(source, target);
   if (!isInto && !(isMirror && isWithin(target, source))) return;
   if (!(await isOneEnsemble(from, to))) return;
@@ -97,7 +98,8 @@ async function isOneEnsemble(from: TreeLocation, to: TreeLocation): Promise<bool
  * data is the same in every ensemble, returns any node below it.
  */
 async function findLandmark(from: TreeLocation, to: TreeLocation): Promise<string | undefined> {
-  const [source, target] = [wholePath(from), wholePath(to)];
+  const source = wholePath(from);
+  const target = wholePath(to);
   const outer = isWithin(source, target) ? source : target;
   // All three are on one path from the root, so the longest is the deepest.
   const ways = [outer, from.session.chroot ?? '/', to.session.chroot ?? '/'];

@@ -46,7 +46,10 @@ export async function exportTree(
   { ephemerals = false, readZxid = () => Promise.resolve(null), signal, onProgress }: ExportOptions = {},
 ): Promise<ExportResult> {
   const failures = new Failures();
-  let [nodes, bytes, newest, pending] = [0, 0, 0n, ''];
+  let nodes = 0;
+  let bytes = 0;
+  let newest = 0n;
+  let pending = '';
   const records = readTree(session, root, { ephemerals, ...(signal && { signal }) });
   const firstZxid = await readZxid();
   let record = await records.next();

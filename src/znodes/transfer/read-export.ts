@@ -32,7 +32,8 @@ interface Line {
 }
 
 async function* recordsOf(lines: AsyncGenerator<Line, void, undefined>): AsyncGenerator<TreeRecord, void, undefined> {
-  let [count, last] = [0, ''];
+  let count = 0;
+  let last = '';
   for await (const { text, number } of lines) {
     const line = parseLine(text, number);
     if (line.type === 'header') throw formatError(`Line ${number} of the export is a second header`, number);
@@ -54,7 +55,8 @@ async function* recordsOf(lines: AsyncGenerator<Line, void, undefined>): AsyncGe
       );
     if (count > 0 && comparePaths(last, path) >= 0)
       throw formatError(`Line ${number} of the export is out of order: ${path}`, number);
-    [count, last] = [count + 1, path];
+    count = count + 1;
+    last = path;
     yield line.record;
   }
   throw formatError(`The export is cut off: its last line is missing (${count} nodes read)`, count + 1);
@@ -63,12 +65,16 @@ async function* recordsOf(lines: AsyncGenerator<Line, void, undefined>): AsyncGe
 /** Splits at the line ends of any system: in JSON strings they are escaped. Skips empty lines. */
 async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenerator<Line, void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let [rest, number] = ['', 0];
+  let rest = '';
+  let number = 0;
   for await (const chunk of chunks) {
     decoder ??= decoderFor(chunk);
     let text = textOf(chunk, decoder, number + 1);
     // It may be the first half of a Windows line end.
-    if (rest.endsWith('\r')) [rest, text] = [rest.slice(0, -1), `\r${text}`];
+    if (rest.endsWith('\r')) {
+      rest = rest.slice(0, -1);
+      text = `\r${text}`;
+    }
     const pieces = text.split(/\n|\r(?=[^\n])/);
     pieces[0] = `${rest}${pieces[0] ?? ''}`;
     rest = pieces.pop() ?? '';

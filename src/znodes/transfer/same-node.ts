@@ -28,7 +28,8 @@ function isSameData(one: Buffer, other: Buffer): boolean {
 /** The order of entries and permissions does not matter. */
 function isSameAcl(one: readonly AclEntry[], other: readonly AclEntry[]): boolean {
   if (one.length !== other.length) return false;
-  const [left, right] = [one.map(textOf).sort(), other.map(textOf).sort()];
+  const left = one.map(textOf).sort();
+  const right = other.map(textOf).sort();
   return left.every((text, index) => text === right[index]);
 }
 

@@ -201,7 +201,8 @@ class TreeWriter {
   }
 
   #enter(path: string, record: AnnotatedRecord): Begun {
-    let [settle, fail]: [Begun['settle'], Begun['fail']] = [() => undefined, () => undefined];
+    let settle: Begun['settle'] = () => undefined;
+    let fail: Begun['fail'] = () => undefined;
     const isThere = new Promise<boolean>((resolve, reject) => ([settle, fail] = [resolve, reject]));
     // The pool reports a failure; this promise only passes it on to children that wait, and there may be none.
     isThere.catch(() => undefined);
@@ -229,7 +230,8 @@ class TreeWriter {
   async #flush(): Promise<void> {
     const nodes = this.#together;
     if (nodes.length === 0) return;
-    [this.#together, this.#bytesTogether] = [[], 0];
+    this.#together = [];
+    this.#bytesTogether = 0;
     await this.#pool.add(() => (nodes.length === 1 ? this.#writeEach(nodes) : this.#createTogether(nodes)));
   }
 

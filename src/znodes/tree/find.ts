@@ -43,7 +43,8 @@ export async function* findNodes(
   { signal }: { readonly signal?: AbortSignal } = {},
 ): AsyncGenerator<FoundNode, void, undefined> {
   const failures = new Failures();
-  const [name, data] = [query.name && stateless(query.name), query.data && stateless(query.data)];
+  const name = query.name && stateless(query.name);
+  const data = query.data && stateless(query.data);
   const limits = { ...(query.depth !== undefined && { depth: query.depth }), ...(signal && { signal }) };
   let looked = 0;
   for await (const node of walk(session, root, { withData: data !== undefined, ...limits })) {

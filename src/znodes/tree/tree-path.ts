@@ -33,10 +33,12 @@ export function isReserved(path: string, chroot: string | null): boolean {
  * first.
  */
 export function comparePaths(one: string, other: string): number {
-  const [a, b] = [one === '/' ? '' : one, other === '/' ? '' : other];
+  const a = one === '/' ? '' : one;
+  const b = other === '/' ? '' : other;
   const length = Math.min(a.length, b.length);
   for (let at = 0; at < length; at += 1) {
-    const [left, right] = [a.charCodeAt(at), b.charCodeAt(at)];
+    const left = a.charCodeAt(at);
+    const right = b.charCodeAt(at);
     if (left !== right) return rank(left) - rank(right);
   }
   return a.length - b.length;

@@ -49,7 +49,8 @@ export async function viewTree(
   const denied: string[] = [];
   /** The path from the root to the node read last. */
   const open: Drawn[] = [];
-  let [nodes, leftOut] = [0, 0];
+  let nodes = 0;
+  let leftOut = 0;
   const close = (): void => {
     const node = open.pop();
     // A child created after the count was read may be in the list of names.

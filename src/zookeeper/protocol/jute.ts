@@ -95,7 +95,9 @@ export interface Grant extends SessionKey {
 export function readGrant(packet: Buffer): Grant {
   const reader = new PacketReader(packet);
   reader.int();
-  const [timeoutMs, id, password] = [reader.int(), reader.long(), Buffer.from(reader.buffer())];
+  const timeoutMs = reader.int();
+  const id = reader.long();
+  const password = Buffer.from(reader.buffer());
   return { timeoutMs, id, password, isReadOnly: !reader.isAtEnd && reader.bool() };
 }
 

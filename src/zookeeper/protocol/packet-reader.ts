@@ -117,7 +117,8 @@ export class PacketReader {
   /** `MultiResponse`: the step that was refused and its error code; undefined if all steps were executed. */
   refusedStep(): { readonly index: number; readonly code: number } | undefined {
     for (let index = 0; ; index++) {
-      const [type, isEnd] = [this.int(), this.bool()];
+      const type = this.int();
+      const isEnd = this.bool();
       this.int();
       if (isEnd) return undefined;
       if (type === OP.create) this.string();

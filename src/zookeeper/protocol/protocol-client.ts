@@ -112,7 +112,8 @@ export class ProtocolClient implements Client {
   }
 
   restore(watches: Watches): void {
-    let [paths, size] = [noPaths(), 0];
+    let paths = noPaths();
+    let size = 0;
     for (const path of watches.trees()) paths.trees.push(wholePath(this.#chroot, path));
     // Without its watches, the session would miss changes. So drop the connection and let the next one try again.
     const restored = (code: number): void => {
@@ -124,7 +125,8 @@ export class ProtocolClient implements Client {
       const sent = paths;
       this.#restoring += 1;
       this.#queue.send((xid) => setWatchesPacket(xid, this.#zxid, sent), restored);
-      [paths, size] = [noPaths(), 0];
+      paths = noPaths();
+      size = 0;
     };
     for (const { kind, path, isAbsent } of watches.all()) {
       const whole = wholePath(this.#chroot, path);

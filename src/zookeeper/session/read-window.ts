@@ -43,7 +43,10 @@ export class ReadWindow {
       this.#waiting[this.#next++]?.();
     }
     // Removing the first element of a long array is slow, so this is done for many at once.
-    if (this.#next > 1024) [this.#waiting, this.#next] = [this.#waiting.slice(this.#next), 0];
+    if (this.#next > 1024) {
+      this.#waiting = this.#waiting.slice(this.#next);
+      this.#next = 0;
+    }
   }
 
   get #hasRoom(): boolean {

@@ -50,7 +50,8 @@ const LOST: readonly number[] = [-4, -7, -2];
 /** The session has ended, possibly before the request: invalid state, expired, closing. */
 const OVER: readonly number[] = [-9, -112, -116];
 const NOT_SENT = -9;
-const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [20, 200];
+const FIRST_PAUSE_MS = 20;
+const LONGEST_PAUSE_MS = 200;
 
 export class SessionRequests {
   readonly #connection: SessionConnection;

@@ -1,7 +1,8 @@
 // Reads what a writer prints, and prints the longest time without ACK after the first one, in milliseconds.
 import { createInterface } from 'node:readline';
 
-const [moments, others] = [[], []];
+const moments = [];
+const others = [];
 for await (const line of createInterface({ input: process.stdin })) {
   if (line.startsWith('ACK')) moments.push(performance.now());
   else others.push(line);

@@ -238,7 +238,8 @@ describe('config render --watch', () => {
   });
 
   it('tries again what comes after the file until it succeeds, though nothing changes', async () => {
-    const [log, broken] = [join(folder, 'log'), join(folder, 'broken')];
+    const log = join(folder, 'log');
+    const broken = join(folder, 'broken');
     const signal = signalsFromNow();
     const { stdout, stderr } = await watch(
       ['--exec', `echo >>${log}; test ! -e ${broken}`],

@@ -97,11 +97,9 @@ it.each([
 
 it('a new instance is registered when it has its file, or when the delivery has ended', async () => {
   await start('old');
-  const [gate, session, view] = [
-    new Gate('/docker', 'web'),
-    await openFakeSession(world.znodes),
-    await viewEngine(world.engine),
-  ];
+  const gate = new Gate('/docker', 'web');
+  const session = await openFakeSession(world.znodes);
+  const view = await viewEngine(world.engine);
   await gate.close(session, view);
   const [served] = [await start('served'), await start('waiting')];
   expect(await registered()).toBe('web/old\n');
@@ -127,7 +125,8 @@ it('a file is due in living instances, also in one that is not healthy yet, whic
 
 it('an instance that is stopped during its delivery stays stopped, and the next one gets the file', async () => {
   await config('set', 'shop/color', 'blue');
-  const [first, second] = [await start('first'), await start('second')];
+  const first = await start('first');
+  const second = await start('second');
   world.engine.setHealth(first, 'healthy');
   await registered();
   const syncing = config('sync', 'shop', '--service', 'web', '--path', '/app.env', '--exec', 'reload');

@@ -24,12 +24,10 @@ describe('containers diff', () => {
   });
 
   it('tells each difference, and ends with 10', async () => {
-    const [gone, ill, moved, ignored] = [
-      await start('api-gone'),
-      await start('api-ill'),
-      await start('api-moved'),
-      await start('api-ignored', { 'zkd.service': 'api', 'zkd.health': 'ignore' }),
-    ];
+    const gone = await start('api-gone');
+    const ill = await start('api-ill');
+    const moved = await start('api-moved');
+    const ignored = await start('api-ignored', { 'zkd.service': 'api', 'zkd.health': 'ignore' });
     await world.run('agent', ['--once']);
     await world.serve('web', 'web-1');
     const twin = world.znodes.text('/docker/web/web-1') ?? '';

@@ -202,7 +202,8 @@ describe('containers run', () => {
   it('takes variables from files and variables in the encodings of Windows, and names another one', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-run-'));
     onTestFinished(() => rm(folder, { recursive: true }));
-    const [utf16, latin1] = [join(folder, 'utf16.env'), join(folder, 'latin1.env')];
+    const utf16 = join(folder, 'utf16.env');
+    const latin1 = join(folder, 'latin1.env');
     await writeFile(utf16, '\uFEFFCITY=Köln\r\nTRAIL=a \r\n', 'utf16le');
     await writeFile(latin1, 'CITY=Köln\n', 'latin1');
     await run(['--env-from', utf16, 'web:1']);
@@ -362,43 +363,41 @@ describe('containers run once more', () => {
   });
 
   it('does not mind the order of what has none', async () => {
-    const [one, two] = [
-      [
-        '--env',
-        'A=1',
-        '--env',
-        'B=2',
-        '-p',
-        '80',
-        '-p',
-        '81',
-        '--label',
-        'x',
-        '--label',
-        'y',
-        '--metadata',
-        'm=1',
-        '--metadata',
-        'n=2',
-      ],
-      [
-        '--metadata',
-        'n=2',
-        '--metadata',
-        'm=1',
-        '--label',
-        'y',
-        '--label',
-        'x',
-        '-p',
-        '81',
-        '-p',
-        '80',
-        '--env',
-        'B=2',
-        '--env',
-        'A=1',
-      ],
+    const one = [
+      '--env',
+      'A=1',
+      '--env',
+      'B=2',
+      '-p',
+      '80',
+      '-p',
+      '81',
+      '--label',
+      'x',
+      '--label',
+      'y',
+      '--metadata',
+      'm=1',
+      '--metadata',
+      'n=2',
+    ];
+    const two = [
+      '--metadata',
+      'n=2',
+      '--metadata',
+      'm=1',
+      '--label',
+      'y',
+      '--label',
+      'x',
+      '-p',
+      '81',
+      '-p',
+      '80',
+      '--env',
+      'B=2',
+      '--env',
+      'A=1',
     ];
     await run([...one, 'web:1']);
     expect((await json([...two, 'web:1'])).document).toMatchObject({ changed: false });
@@ -702,7 +701,8 @@ describe('containers run --wait', () => {
 
   it('looks below --root, and at records that can be used', async () => {
     world.engine.onStart = ({ name }) => {
-      const [service, id] = ['web', world.engine.container(name).id];
+      const service = 'web';
+      const id = world.engine.container(name).id;
       world.znodes.put(`/other/${service}/x`, {
         data: JSON.stringify({ name: service, id: 'x', zkd: { container: { id } } }),
       });

@@ -76,7 +76,8 @@ describe('lb sync', () => {
     await world.serve('web', 'web-3');
     world.forget('web', 'web-1');
     const { stdout, exitCode } = await world.run('sync', []);
-    const [came, went] = [await server('web-3'), await server('web-1')];
+    const came = await server('web-3');
+    const went = await server('web-1');
     expect([exitCode, stdout]).toEqual([
       0,
       ['second', 'zkd-lb-web'].map((name) => `${name}: added ${came}; removed ${went} (on ${CONNECT})\n`).join(''),

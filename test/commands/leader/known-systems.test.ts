@@ -5,7 +5,8 @@ import { createLockWorld } from '../../support/worlds/lock-world.js';
 
 it('lists each election once, under any root, and no node that only has such a name', async () => {
   const world = await createLockWorld();
-  const [one, two] = [await openFakeSession(world.znodes), await openFakeSession(world.znodes)];
+  const one = await openFakeSession(world.znodes);
+  const two = await openFakeSession(world.znodes);
   const shard = '/solr/collections/c';
   for (const [session, path, data] of [
     [one, '/db/shop/leader', 'pg1'],

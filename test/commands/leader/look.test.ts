@@ -26,7 +26,8 @@ describe('leader inspect', () => {
   it('without a path shows all that ls finds, with their candidates', async () => {
     await enqueue(first, PATH, 'latch-');
     await enqueue(second, PATH, 'latch-');
-    const [all, one] = [await world.run('leader:inspect', []), await world.run('leader:inspect', [PATH])];
+    const all = await world.run('leader:inspect', []);
+    const one = await world.run('leader:inspect', [PATH]);
     expect(all.stdout).toContain('worker-2');
     expect(withoutAges(all.stdout)).toBe(withoutAges(one.stdout));
     expect((await world.json('leader:inspect', [])).document).toMatchObject({ elections: [{ path: PATH }] });

@@ -10,7 +10,8 @@ import { SAMPLE_BACKUP, useFolder } from '../../support/worlds/backup-world.js';
 import { CONNECT, createZnodeWorld, type ZnodeWorld } from '../../support/worlds/znode-world.js';
 
 const inFolder = useFolder();
-const [app, job] = [stepsOf(0xan), stepsOf(0xbn)];
+const app = stepsOf(0xan);
+const job = stepsOf(0xbn);
 const LOG = logOf(1n, [
   app.create('/app/config', 'blue'),
   job.create('/app/lock', '{"zkd":{"host":"runner","pid":7}}', true),

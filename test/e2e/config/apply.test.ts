@@ -133,7 +133,8 @@ describe('an apply', () => {
   );
 
   it('beside another one is all of it or a conflict', async () => {
-    const [one, two] = [await fileOf('both', 'one'), await fileOf('both', 'two')];
+    const one = await fileOf('both', 'one');
+    const two = await fileOf('both', 'two');
     for (let round = 0; round < 2; round += 1) {
       const ends = (await Promise.all([apply(one), apply(two)])).map(endOf);
       for (const { exitCode, stdout } of ends) expect([0, 4], stdout).toContain(exitCode);
@@ -203,10 +204,8 @@ describe('others', () => {
     watch.stdout.on('data', (chunk) => (told += String(chunk)));
     await new Promise<void>((resolve) => watch.stderr.once('data', () => resolve()));
     const [{ container, internalAddress: address } = { container: '', internalAddress: '' }] = cluster.members;
-    const [kazoo, zkCli] = [
-      await openKazoo(cluster.connect, ALICE),
-      await openZkCli({ container, address, auth: ALICE }),
-    ];
+    const kazoo = await openKazoo(cluster.connect, ALICE);
+    const zkCli = await openZkCli({ container, address, auth: ALICE });
     const node = (path: string, text: string) => ({
       path,
       data: Buffer.from(text),

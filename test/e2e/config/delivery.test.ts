@@ -22,7 +22,8 @@ const here = useBalancedServices();
 const { awaitFile, containerName, deliver, fileIn, set, startShell, statusOf } = deliveriesOf(here);
 
 it('makes a HAProxy follow its keys and services under load: no request fails, and a thousand changes are one reload', async () => {
-  const [name, port] = [containerName(), await freePort()];
+  const name = containerName();
+  const port = await freePort();
   const servers = await here.serve('shop', 2);
   await set('proxy/color', 'blue');
   await set('proxy/maxconn', '500');
@@ -52,7 +53,8 @@ it('makes a HAProxy follow its keys and services under load: no request fails, a
 
   await set('proxy/color', 'red');
   await awaitColor('red');
-  const [first, third] = [at(servers, 0), at(await here.serve('shop', 1), 0)];
+  const first = at(servers, 0);
+  const third = at(await here.serve('shop', 1), 0);
   await here.forget('shop', first);
   await load.hears([third.name]);
   const isInStep = async () => ((await statusOf(name))?.inStep ? true : undefined);

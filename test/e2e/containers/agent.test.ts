@@ -74,10 +74,8 @@ describe('what an agent registers', () => {
       '--label',
       'SERVICE_81_NAME=admin',
     );
-    const [one, other] = [
-      await serve('one', '--env', 'SERVICE_NAME=same'),
-      await serve('other', '--env', 'SERVICE_NAME=same'),
-    ];
+    const one = await serve('one', '--env', 'SERVICE_NAME=same');
+    const other = await serve('other', '--env', 'SERVICE_NAME=same');
     const host = await serve(
       'host',
       ...label('host'),
@@ -181,7 +179,8 @@ describe('an agent lives through', () => {
 
   itInSoak('an ensemble that is stopped while containers come and go', async () => {
     const { serve, agent, shows } = story('outage');
-    const [stays, goes] = [await serve('a', ...label('web')), await serve('b', ...label('web'))];
+    const stays = await serve('a', ...label('web'));
+    const goes = await serve('b', ...label('web'));
     const keeper = await agent('--session-timeout', '4s');
     await shows(stays, goes);
     const member = cluster.members[0]?.container ?? '';
@@ -203,7 +202,8 @@ describe('an agent lives through', () => {
     let isAway = false;
     const door = await openDoor((socket) => (isAway ? socket.destroy() : toEngine(socket)));
     ensembles.later(async () => door.close());
-    const [stays, goes] = [await serve('a', ...label('web')), await serve('b', ...label('web'))];
+    const stays = await serve('a', ...label('web'));
+    const goes = await serve('b', ...label('web'));
     const keeper = await agent('--docker-host', `tcp://127.0.0.1:${door.port}`);
     await shows(stays, goes);
     isAway = true;

@@ -16,7 +16,8 @@ it('one server becomes five, and two, and no request fails; one that is killed t
     session: () => here.session,
     topic: 'load',
   });
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   const agent = await story.agent('--session-timeout', '10s');
   await agent.tells('leading');
   /**
@@ -49,7 +50,8 @@ it('one server becomes five, and two, and no request fails; one that is killed t
   await expect.poll(said).toContainEqual(expect.stringMatching(new RegExp(`^${name}: added`)));
   await load.hears(['1', '2', '3', '4', '5']);
 
-  const [stays, dies] = [at(others, 2), at(others, 3)];
+  const stays = at(others, 2);
+  const dies = at(others, 3);
   const going = [first, at(others, 0), at(others, 1)].map(({ name: container }) => container);
   const gone = going.map((container) => docker('stop', '--time', '60', container));
   await here.awaitServers(name, [stays, dies]);

@@ -45,7 +45,9 @@ async function ask(port: number, headers = {}): Promise<'first' | 'renewed'> {
 
 it('a renewed certificate replaces the first one without a failed request, and stays whoever comes next', async () => {
   await here.serve('secure', 2);
-  const [name, port, other] = [here.balancerName(), await freePort(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
+  const other = await freePort();
   const { balancer } = await here.up('secure', name, '--publish', String(port), ...flagsOf('first'));
   expect(balancer).toMatchObject({ up: 2, certificate: { names: ['127.0.0.1'] } });
   const load = startLoad(port, trusted);
@@ -79,7 +81,8 @@ it('servers are told that their clients use HTTPS; with --mode tcp they get what
   await once(server, 'listening');
   const { port: serverPort } = server.address() as AddressInfo;
   await here.register('scheme', { id: 'a'.repeat(64), name: 'scheme-1', address: bridgeAddress() }, 1, serverPort);
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   await here.up('scheme', name, '--publish', String(port), ...flagsOf('first'));
   await ask(port, { 'x-forwarded-proto': 'http' });
   await here.up('scheme', name, '--mode', 'tcp');

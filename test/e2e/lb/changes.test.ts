@@ -27,9 +27,11 @@ const sync = (name: string): Promise<SyncDocument> => succeed<SyncDocument>(['lb
 
 describe('a change of the servers', () => {
   it('reaches HAProxy by its socket: no other worker, no failed request', async () => {
-    const [name, port] = [here.balancerName(), await freePort()];
+    const name = here.balancerName();
+    const port = await freePort();
     const servers = await here.serve('runtime', 2);
-    const [first, second] = [at(servers, 0), at(servers, 1)];
+    const first = at(servers, 0);
+    const second = at(servers, 1);
     await here.up('runtime', name, '--publish', String(port));
     const { worker } = await here.haproxy(name);
     const third = await here.start('runtime');
@@ -64,7 +66,8 @@ describe('a change of the servers', () => {
   });
 
   it('is a reload where there are more than slots, which no client notices', async () => {
-    const [name, port] = [here.balancerName(), await freePort()];
+    const name = here.balancerName();
+    const port = await freePort();
     const servers = await here.serve('shape', 2);
     await here.up('shape', name, '--publish', String(port), '--slots', '2');
     const load = startLoad(port);
@@ -109,7 +112,8 @@ it('HAProxy is read in full while its master reloads, which drops the connection
 
 itInSoak('host names that no name server answers for keep the servers they had, and delay no other one', async () => {
   const name = here.balancerName();
-  const [first, second] = [await here.start('named'), await here.start('named')];
+  const first = await here.start('named');
+  const second = await here.start('named');
   await here.register('named', { ...first, address: first.name });
   await here.up('named', name);
   expect((await here.haproxy(name)).servers).toEqual([first.key]);
@@ -125,7 +129,8 @@ itInSoak('host names that no name server answers for keep the servers they had, 
 
 describe('a configuration that HAProxy does not take', () => {
   it('is refused beforehand, or taken back: the servers serve on', async () => {
-    const [name, port] = [here.balancerName(), await freePort()];
+    const name = here.balancerName();
+    const port = await freePort();
     const server = at(await here.serve('broken', 1), 0);
     await here.up('broken', name, '--publish', String(port));
     const load = startLoad(port);
@@ -166,7 +171,8 @@ describe('a configuration that HAProxy does not take', () => {
 
 describe('the lines of a user', () => {
   it('are checked by HAProxy first: a mistake names the line, and changes nothing', async () => {
-    const [name, port] = [here.balancerName(), await freePort()];
+    const name = here.balancerName();
+    const port = await freePort();
     await here.serve('lines', 1);
     const folder = await mkdtemp(join(tmpdir(), 'zkd-lb-lines-'));
     here.ensembles.later(() => rm(folder, { recursive: true }));
@@ -204,7 +210,8 @@ describe('the lines of a user', () => {
 itInSoak(
   'a registry that loses its records all at once: the servers are held, by several processes, and then go',
   async () => {
-    const [name, port] = [here.balancerName(), await freePort()];
+    const name = here.balancerName();
+    const port = await freePort();
     const servers = await here.serve('held', 2);
     const keys = servers.map(({ key }) => key).sort();
     await here.up('held', name, '--publish', String(port));

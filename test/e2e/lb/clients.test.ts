@@ -24,7 +24,8 @@ it('a server is told the address and the scheme of its client, and checked by th
   await once(server, 'listening');
   const { port: serverPort } = server.address() as AddressInfo;
   await here.register('told', { id: 'a'.repeat(64), name: 'told-1', address: bridgeAddress() }, 1, serverPort);
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   const check = ['--check-path', '/', '--check-host', 'shop.example', '--check-status', '200'];
   const { balancer } = await here.up('told', name, '--publish', String(port), ...check);
   expect(balancer).toMatchObject({ up: 1, checkHost: 'shop.example' });
@@ -41,7 +42,8 @@ it('a request that takes longer than --request-timeout ends with 504', async () 
   await once(server, 'listening');
   const { port: serverPort } = server.address() as AddressInfo;
   await here.register('slow', { id: 'd'.repeat(64), name: 'slow-1', address: bridgeAddress() }, 1, serverPort);
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   await here.up('slow', name, '--publish', String(port), '--request-timeout', '300ms');
   expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(504);
 });
@@ -52,7 +54,9 @@ it('a health check that fails says what it received, for each server', async () 
   for (const one of [server, silent]) here.ensembles.later(async () => void one.close());
   await Promise.all([once(server, 'listening'), once(silent, 'listening')]);
   const portOf = (one: { address(): unknown }): number => (one.address() as AddressInfo).port;
-  const [answering, quiet, closed] = [portOf(server), portOf(silent), await freePort(bridgeAddress())];
+  const answering = portOf(server);
+  const quiet = portOf(silent);
+  const closed = await freePort(bridgeAddress());
   for (const port of [answering, quiet, closed])
     await here.register('ill', { id: 'c'.repeat(64), name: `ill-${port}`, address: bridgeAddress() }, 1, port);
   const { balancer } = await here.up('ill', here.balancerName(), '--check-path', '/');
@@ -79,7 +83,8 @@ it('a TCP server gets a header of the PROXY protocol', async () => {
   await once(server, 'listening');
   const { port: serverPort } = server.address() as AddressInfo;
   await here.register('raw', { id: 'b'.repeat(64), name: 'raw-1', address: bridgeAddress() }, 1, serverPort);
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   await here.up('raw', name, '--publish', String(port), '--mode', 'tcp', '--proxy-protocol');
   const client = connect(port, '127.0.0.1');
   client.write('hello');
@@ -89,7 +94,8 @@ it('a TCP server gets a header of the PROXY protocol', async () => {
 
 it('a client with a cookie stays with its server, also after a restart of the balancer', async () => {
   const servers = await here.serve('sticky', 3);
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   await here.up('sticky', name, '--publish', String(port), '--sticky');
   const ask = async (cookie = ''): Promise<{ server: string; cookie: string }> => {
     const response = await fetch(`http://127.0.0.1:${port}/`, { headers: { cookie } });
@@ -106,7 +112,8 @@ it('a client with a cookie stays with its server, also after a restart of the ba
 
 it('a TCP client stays with its server by its address, and servers with another weight can join', async () => {
   await here.serve('steady', 2);
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   await here.up('steady', name, '--publish', String(port), '--mode', 'tcp', '--sticky');
   await here.register('steady', await here.start('steady'), 3);
   expect((await here.up('steady', name)).balancer).toMatchObject({ up: 3, problem: null });

@@ -13,8 +13,12 @@ import { followZkd, zkd } from '../../support/zkd.js';
 const here = useBalancedServices();
 
 it('a drain waits for open connections, and a rollout keeps the settings', async () => {
-  const [service, balancer, port] = [`${here.cluster.name}-rolled`, here.balancerName(), await freePort()];
-  const [name, old, next] = [`${service}-1`, await httpServerImage(), await httpServerImage('checked')];
+  const service = `${here.cluster.name}-rolled`;
+  const balancer = here.balancerName();
+  const port = await freePort();
+  const name = `${service}-1`;
+  const old = await httpServerImage();
+  const next = await httpServerImage('checked');
   const containers = (...args: string[]) => zkd(['containers', ...args], here.only);
   const run = (image: string) =>
     containers(

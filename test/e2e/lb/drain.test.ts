@@ -25,9 +25,11 @@ function keepAlive(port: number): () => Promise<string> {
 }
 
 it('connections from before a reload do not reach a drained container, and the other servers stay', async () => {
-  const [balancer, port] = [here.balancerName(), await freePort()];
+  const balancer = here.balancerName();
+  const port = await freePort();
   const served = await here.serve('drained', 2);
-  const [drained, other] = [at(served, 0), at(served, 1)];
+  const drained = at(served, 0);
+  const other = at(served, 1);
   await here.up('drained', balancer, '--publish', String(port), '--hold', '0s');
   const clients = [keepAlive(port), keepAlive(port), keepAlive(port), keepAlive(port)];
   for (const request of clients) await request();

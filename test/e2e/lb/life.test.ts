@@ -179,7 +179,8 @@ it('a balancer is made for a service without an instance, with an odd name, and 
 });
 
 it('a server that is killed is bridged by the checks, and nobody notices when its record goes', async () => {
-  const [name, port] = [here.balancerName(), await freePort()];
+  const name = here.balancerName();
+  const port = await freePort();
   const servers = await here.serve('bridge', 3);
   const names = servers.map((server) => server.name);
   await here.up('bridge', name, '--publish', String(port));

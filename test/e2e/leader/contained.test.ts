@@ -11,7 +11,8 @@ const inspect = (container: string, field: string): Promise<string> =>
 
 it('what a killed zkd has left running is stopped by its restart, and by the next leader', async () => {
   const { name, network } = (await ensembles.share(3)).cluster;
-  const [first, second] = [`${name}-first`, `${name}-second`];
+  const first = `${name}-first`;
+  const second = `${name}-second`;
   ensembles.later(() => docker('rm', '--force', '--volumes', first, second));
   await docker('create', '--name', first, '--entrypoint', 'sleep', IMAGE, '300');
   await docker('create', '--name', second, '--entrypoint', 'true', IMAGE);

@@ -28,7 +28,8 @@ const enter = (session: ZooKeeperSession) =>
 
 describe('a queue of ten thousand', () => {
   it('is shown in its order; one that goes wakes the next one only, and the last one gets the lock when all have gone', async () => {
-    const [looking, waiting] = [await open(), await open()];
+    const looking = await open();
+    const waiting = await open();
     await looking.create('/long', Buffer.alloc(0));
     await looking.create(PATH, Buffer.alloc(0));
     const first = await enter(waiting);

@@ -209,7 +209,8 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
     expect(withoutDots((await session.get('/config/shop/key-9')).data)).toBe('first');
 
     await succeed(['config', 'set', 'app/size', 'large'], only);
-    const [root, closed] = ['/config/shop', '/config/shop/closed'];
+    const root = '/config/shop';
+    const closed = '/config/shop/closed';
     const nodes = [
       ...[0, 1, 2, 3, 4, 6, 7, 8, 9, 10].map((key) => `${root}/key-${key}`),
       `${closed}/key-5`,
@@ -298,7 +299,9 @@ describe.each(RELEASES)('what %s has stored:', (release) => {
   });
 
   itWithBalancer('a balancer keeps its certificate when its container is replaced', async () => {
-    const [name, port, other] = [`${cluster.name}-lb`, await freePort(), await freePort()];
+    const name = `${cluster.name}-lb`;
+    const port = await freePort();
+    const other = await freePort();
     ensembles.later(() => docker('rm', '--force', '--volumes', name));
     const words = { oldone: cluster.name, 28131: String(port), '127.0.9.3': address };
     const sample = readSample(`${release}/tls-balancer.json`, words);

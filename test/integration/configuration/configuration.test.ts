@@ -125,7 +125,8 @@ describe('the configuration', () => {
 
   it('takes any bytes up to nearly 1 MiB, and keeps closed what is to be closed', async () => {
     const root = '/values';
-    const [alice, bob] = [await open({ auth: [ALICE] }), await open()];
+    const alice = await open({ auth: [ALICE] });
+    const bob = await open();
     await alice.create(root, Buffer.alloc(0));
     await alice.create(`${root}/secret`, Buffer.alloc(0), { acl: HERS });
     const bytes = Buffer.alloc(1_047_000, Buffer.from(Array.from({ length: 256 }, (_, index) => index)));
@@ -147,7 +148,9 @@ describe('the configuration', () => {
 
   it('is followed through cut connections and the end of sessions', async () => {
     const root = '/followed';
-    const [writer, proxy, end] = [await open(), await openServerProxy(servers), new AbortController()];
+    const writer = await open();
+    const proxy = await openServerProxy(servers);
+    const end = new AbortController();
     const following = followConfiguration(
       {
         open: () => openSession({ servers: [proxy.address], sessionTimeoutMs: 4000, timeoutMs: 3000 }),

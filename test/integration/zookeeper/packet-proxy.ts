@@ -57,7 +57,8 @@ export async function openPacketProxy(target: ServerAddress, disguise?: Disguise
   const server = createServer((client) => {
     const upstream = createConnection(target);
     const requests = new Map([[EVENT.xid, EVENT]]);
-    const [asked, answered] = [new PacketCutter(), new PacketCutter()];
+    const asked = new PacketCutter();
+    const answered = new PacketCutter();
     let isFirst = true;
     // Somebody may ask for a four-letter word, or for TLS.
     let isSession: boolean | undefined;

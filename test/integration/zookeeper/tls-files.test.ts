@@ -43,7 +43,8 @@ describe.each(['rsa:2048', 'ec -pkeyopt ec_paramgen_curve:P-256'])('with a key o
     'me.pem umlaut.p12',
     'java8.p12 java8.p12 java8.p12',
   ])('%s is the same as plain PEM', async (names) => {
-    const [given, plain] = [await read(names), await read('me.pem me.pem me.key')];
+    const given = await read(names);
+    const plain = await read('me.pem me.pem me.key');
     expect(given).toEqual(plain);
     expect(new X509Certificate(given.cert ?? '').subject).toBe('CN=me');
   });

@@ -73,7 +73,8 @@ it('a server that watches no trees says so and ends the connection, and the sess
 });
 
 it('a connection that ends between two events of one transaction loses neither', async () => {
-  const [data, paths] = [Buffer.alloc(0), ['/first', '/second']];
+  const data = Buffer.alloc(0);
+  const paths = ['/first', '/second'];
   const writer = await openSession({ servers: [server] });
   await writer.transact(paths.map((path) => ({ kind: 'create', path, data, acl: OPEN_ACL })));
   const fired: string[] = [];

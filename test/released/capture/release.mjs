@@ -26,7 +26,9 @@ for (const folder of [checkout, files, out]) mkdirSync(folder);
 export const IMAGE = BUILT_IMAGE;
 export const PROXY = 'zkd/haproxy:2.6';
 /** The names of ensembles are words that stand nowhere else. */
-export const [THREE, ONE, RESTORED] = ['oldthree', 'oldone', 'oldrestored'];
+export const THREE = 'oldthree';
+export const ONE = 'oldone';
+export const RESTORED = 'oldrestored';
 export const SECURE = 'oldsecure';
 export const ABANDONED = 'oldrun';
 export const CONTAINERS = ['web-1', 'web-2', 'web-3', 'shop-1', 'api-1', 'conf-1'].map((name) => `${ONE}-${name}`);

@@ -122,7 +122,8 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
     buffer: false,
     reject: false,
   });
-  let [stdout, stderr] = ['', ''];
+  let stdout = '';
+  let stderr = '';
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));
   child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
   let typed = 0;
@@ -133,7 +134,8 @@ export async function openZkCli({ container, address, auth }: ZkCliOptions): Pro
     // zkCli.sh prints a prompt on stdout after each command. On stderr, the error about a missing node marks the end.
     const mark = `get /no-such-${typed}`;
     const complaint = `Node does not exist: ${mark.slice('get '.length)}`;
-    const [before, toldBefore] = [typed, stderr.length];
+    const before = typed;
+    const toldBefore = stderr.length;
     typed += commands.length + 1;
     child.stdin.write([...commands, mark, ''].join('\n'));
     const isDone = async (): Promise<true | undefined> =>

@@ -240,7 +240,8 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
 
     describe('volumes', () => {
       it('are made by the container that mounts them, with its labels; existing ones keep their own', async () => {
-        const [made, there] = [fresh('vol'), fresh('vol')];
+        const made = fresh('vol');
+        const there = fresh('vol');
         await engine.createVolume(there, { ...labels, owner: 'first' });
         const mounts = [made, there].map((volume, index) => ({
           volume,
@@ -279,7 +280,8 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       });
 
       it('take over what the image has at the target, unless told not to', async () => {
-        const [full, empty] = [fresh('vol'), fresh('vol')];
+        const full = fresh('vol');
+        const empty = fresh('vol');
         const one = await create({ mounts: [{ volume: full, target: '/etc/skel', labels }] });
         const other = await create({ mounts: [{ volume: empty, target: '/etc/skel', labels, noCopy: true }] });
         expect((await engine.readFiles(one, '/etc/skel')).size).toBeGreaterThan(0);
@@ -471,8 +473,10 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       });
 
       it('goes on under another name, which one container of several gets', async () => {
-        const [first, second] = [await create(), await create()];
-        const [old, name] = [(await found(first)).name, fresh()];
+        const first = await create();
+        const second = await create();
+        const old = (await found(first)).name;
+        const name = fresh();
         await engine.renameContainer(first, name);
         await engine.renameContainer(first, name);
         expect(await found(name)).toMatchObject({ id: first, state: 'created' });

@@ -236,10 +236,8 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         expect(await session.create(`${root}/${mode}`, bytes(mode), { mode })).toBe(`${root}/${mode}`);
       }
       for (const mode of ['persistent-sequential', 'ephemeral-sequential'] as const) {
-        const [first, second] = [
-          await session.create(`${root}/s-`, bytes(''), { mode }),
-          await session.create(`${root}/s-`, bytes(''), { mode }),
-        ];
+        const first = await session.create(`${root}/s-`, bytes(''), { mode });
+        const second = await session.create(`${root}/s-`, bytes(''), { mode });
         expect([first, second].every((path) => /\/s-\d{10}$/.test(path))).toBe(true);
         expect(second > first).toBe(true);
       }
@@ -352,7 +350,9 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
 
     it('sets, deletes and checks in a transaction, on condition of versions, and gives all its steps one zxid', async () => {
       await fresh();
-      const [a, b, c] = [`${root}/a`, `${root}/b`, `${root}/c`];
+      const a = `${root}/a`;
+      const b = `${root}/b`;
+      const c = `${root}/c`;
       for (const path of [a, b, c]) await session.create(path, bytes('0'));
       await session.transact([
         { kind: 'check', path: c, version: 0 },
@@ -363,7 +363,9 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
         { kind: 'create', path: b, data: bytes('new'), acl: OPEN_ACL },
         { kind: 'check', path: b },
       ]);
-      const [first, second, third] = [await session.get(a), await session.get(b), await session.get(c)];
+      const first = await session.get(a);
+      const second = await session.get(b);
+      const third = await session.get(c);
       expect([first, second, third].map(({ data, stat }) => [data.toString(), stat.version])).toEqual([
         ['2', 2],
         ['new', 0],
@@ -485,7 +487,8 @@ export function describeSession(name: string, makeSubject: () => Promise<Session
       await fresh();
       const other = await open({ isBreakable: true });
       const { watch } = await other.watchNode(root);
-      const [first, second] = [watch.next(), refusal(watch.next(), 'closed', root)];
+      const first = watch.next();
+      const second = refusal(watch.next(), 'closed', root);
       await session.set(root, bytes('changed'));
       expect(await first).toBe('fired');
       await second;

@@ -11,7 +11,8 @@ import { askFourLetterWord, type ServerAddress, type TlsOptions } from '../../..
 import { makeCertificates } from '../certificates.js';
 import { docker, IMAGE, type Ensembles } from '../story.js';
 
-const [PLAIN, SECURE] = [2181, 2281];
+const PLAIN = 2181;
+const SECURE = 2281;
 
 const ZOO_CFG = `dataDir=/data
 dataLogDir=/datalog

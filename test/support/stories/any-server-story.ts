@@ -13,10 +13,8 @@ export async function expectEverydayWork(only: ZkdOptions): Promise<void> {
     created: true,
     stat: { dataLength: 3 },
   });
-  const [tree, keys] = [
-    followZkd(['znode', 'watch', '/config', '--recursive'], only),
-    followZkd(['config', 'watch'], only),
-  ];
+  const tree = followZkd(['znode', 'watch', '/config', '--recursive'], only);
+  const keys = followZkd(['config', 'watch'], only);
   await Promise.all([tree.says('Watching'), keys.says('Watching')]);
   await type('config set shop/db.url here');
   await Promise.all([tree.says('/config/shop/db/url'), keys.says('shop/db.url')]);

@@ -59,7 +59,8 @@ export function registryStory({
 }: RegistryStoryOptions): RegistryStory {
   const only = { env: { ZKD_CONNECT: connect } };
   ensembles.later(() => removeContainers(`${prefix}-`));
-  const [root, prefix] = [`/${topic}`, `${cluster}-${topic}`];
+  const root = `/${topic}`;
+  const prefix = `${cluster}-${topic}`;
   const list = async (): Promise<readonly Registration[]> => {
     const { registrations } = await listRegistrations(session(), { root }, viewEngine(ensembles.engine));
     return registrations.filter(({ container }) => container === null || container.name.startsWith(prefix));

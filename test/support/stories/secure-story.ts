@@ -166,7 +166,8 @@ export function testSecuring(image: string): void {
   });
 
   it('a removed user is out, also with an open connection, and other sessions live on', async () => {
-    const [shop, bob] = [await connect(await tlsOf('shop')), await connect(await tlsOf('bob'))];
+    const shop = await connect(await tlsOf('shop'));
+    const bob = await connect(await tlsOf('bob'));
     ensembles.later(() => Promise.all([shop.close(), bob.close()]));
     await user('rm', 'bob');
     expect(bob.state).not.toBe('connected');

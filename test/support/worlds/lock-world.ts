@@ -32,7 +32,9 @@ export interface LockWorld {
 
 /** Fake host ports are to be in use. */
 export async function createLockWorld(): Promise<LockWorld> {
-  const [world, znodes, watchdog] = [createWorld(), new FakeZooKeeper(), new FakeWatchdog()];
+  const world = createWorld();
+  const znodes = new FakeZooKeeper();
+  const watchdog = new FakeWatchdog();
   const { engine, zooKeeper } = world;
   const { cluster } = await world.up({ given: { size: 3 } });
   const { connect, network, members = [] } = cluster ?? { connect: '', network: '' };

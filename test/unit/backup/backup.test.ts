@@ -91,7 +91,8 @@ describe('a backup', () => {
   });
 
   it('that was killed leaves no data behind when the ensemble is removed with its volumes', async () => {
-    let [isKilled, isBackup] = [false, false];
+    let isKilled = false;
+    let isBackup = false;
     const killed = await createBackupWorld((engine) =>
       interceptEngine(engine, ({ method }) => {
         if (method === 'startContainer' || method === 'removeContainer') isKilled ||= isBackup;
@@ -100,7 +101,8 @@ describe('a backup', () => {
     );
     isBackup = true;
     await expect(killed.backUp(inFolder('killed.tar.gz'))).rejects.toThrow('killed');
-    [isKilled, isBackup] = [false, false];
+    isKilled = false;
+    isBackup = false;
     const isCopy = (entry: string): boolean => entry.includes('-backup-');
     await killed.down();
     expect((await killed.inventory()).filter(isCopy)).toHaveLength(1);

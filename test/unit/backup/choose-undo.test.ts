@@ -4,7 +4,9 @@ import { chooseUndo, History, parseLogPoint } from '../../../src/backup/index.js
 import { renderUndo } from '../../../src/cli/render/undo.js';
 import { snapshotOf, sourceWith, START_MS, stepsOf, type Step } from '../../support/data-files.js';
 
-const [app, admin, other] = [stepsOf(0xan), stepsOf(0xbn), stepsOf(0xcn)];
+const app = stepsOf(0xan);
+const admin = stepsOf(0xbn);
+const other = stepsOf(0xcn);
 const HOUR = 3_600_000;
 const JOBS = ['/app/jobs/a', '/app/jobs/b', '/app/jobs/c', '/app/jobs/d'];
 const QUEUE = [1, 2, 3, 4].map((number) => `/app/jobs/n-000000000${number}`);
@@ -19,7 +21,8 @@ type Item = Step | number | 'here' | 'gap' | 'since';
 async function adviceFor(items: readonly Item[], snapshotName = 'snapshot.0') {
   const transactions = [];
   const marks = new Map<string, string>();
-  let [zxid, timeMs] = [1n, START_MS];
+  let zxid = 1n;
+  let timeMs = START_MS;
   for (const item of [app.open(), admin.open(), other.open(), ...items]) {
     if (typeof item === 'number') timeMs += item;
     else if (typeof item === 'object') transactions.push({ ...item, zxid: zxid++, timeMs });
@@ -36,7 +39,8 @@ async function adviceFor(items: readonly Item[], snapshotName = 'snapshot.0') {
   return { notes: marked(notes.join('\n')), next: next && marked(String(next)) };
 }
 
-const [START, REST] = [remove(JOBS.slice(0, 2)), remove([...JOBS.slice(2), '/app/jobs'])];
+const START = remove(JOBS.slice(0, 2));
+const REST = remove([...JOBS.slice(2), '/app/jobs']);
 const RESTORE = 'zkd znode restore /app --before HERE';
 
 describe('the suggested restore', () => {

@@ -106,7 +106,8 @@ describe('incomplete data', () => {
   });
 
   it('is not a log that its server writes to while it is read', async () => {
-    const [later, first] = [sourceWith(FILES), [Buffer.from(FILES['log.5']).fill(0, 202, 230)]];
+    const later = sourceWith(FILES);
+    const first = [Buffer.from(FILES['log.5']).fill(0, 202, 230)];
     const read: DataSource['read'] = (folder, name) =>
       name === 'log.5' && first.length > 0 ? Readable.from(first.splice(0)) : later.read(folder, name);
     expect(await load({}, { source: { ...later, read } })).toEqual({ value: '7', warnings: [] });

@@ -14,7 +14,8 @@ function make(name: string): { readonly certificate: string; readonly key: strin
   const read = (file: string): string => readFileSync(join(folder, name, file), 'utf8');
   return { certificate: read('cert.pem'), key: read('key.pem') };
 }
-const [shop, authority] = [make('shop'), make('authority')];
+const shop = make('shop');
+const authority = make('authority');
 const parse = (text: string, key?: string) =>
   parseCertificate({ path: 'cert.pem', text }, key === undefined ? undefined : { path: 'key.pem', text: key });
 

@@ -30,7 +30,8 @@ describe('keys', () => {
     const parts = fc.array(part, { minLength: 1, maxLength: 5 });
     fc.assert(
       fc.property(parts, parts, (one, other) => {
-        const [key, prefix] = [parseKey(one.join('.')), parseKey(other.join('/'))];
+        const key = parseKey(one.join('.'));
+        const prefix = parseKey(other.join('/'));
         expect(partsOf(key)).toEqual(one);
         expect(foldersOf(key).map((folder) => partsOf(folder))).toEqual(
           one.slice(1).map((_, index) => one.slice(0, -1 - index)),

@@ -126,7 +126,8 @@ describe('a held lock', () => {
   });
 
   it('by a writer of Curator that goes on as a reader is not had by the writer behind it', async () => {
-    const [writer, reader] = [`${LOCK}/${curator.write(0)}`, `${LOCK}/${curator.read(0)}`];
+    const writer = `${LOCK}/${curator.write(0)}`;
+    const reader = `${LOCK}/${curator.read(0)}`;
     world.server.put(writer);
     const next = await world.asking({ contender: { kind: 'write' } });
     expect(await next.waits).toEqual([writer]);

@@ -140,7 +140,8 @@ describe('breaking', () => {
   async function held() {
     const server = new FakeZooKeeper();
     server.put('/lock');
-    const [owner, session] = [await openFakeSession(server), await openFakeSession(server)];
+    const owner = await openFakeSession(server);
+    const session = await openFakeSession(server);
     const node = `/lock/${curator.mutex(0)}`;
     await owner.create(node, Buffer.from('me'), { mode: 'ephemeral' });
     const [holder = HOLDER] = (await inspectLock(session, '/lock')).state.holders;

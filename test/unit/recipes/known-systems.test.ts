@@ -81,7 +81,8 @@ describe('an election of such a system', () => {
       const server = new FakeZooKeeper();
       const open = (): ReturnType<typeof openFakeSession> =>
         openFakeSession(server, { servers: [], ...(chroot === undefined ? {} : { chroot }) });
-      const [one, other] = [await open(), await open()];
+      const one = await open();
+      const other = await open();
       server.put(`${chroot ?? ''}/service/pg/members/not-a-member`);
       await other.create('/service/pg/members/pg-2', Buffer.from('two'), { mode: 'ephemeral' });
       await one.create('/service/pg/members/pg-1', Buffer.from('one'), { mode: 'ephemeral' });
@@ -159,7 +160,8 @@ describe('the leader of a system that writes protocol buffers', () => {
 
   it('has the names of the masters of HBase that would be next', async () => {
     const server = new FakeZooKeeper();
-    const [active, backup] = [await openFakeSession(server), await openFakeSession(server)];
+    const active = await openFakeSession(server);
+    const backup = await openFakeSession(server);
     const standby = Buffer.concat([field(1, 'hm2.example'), field(2, 16_000), field(3, 1_700_000_000_456)]);
     server.put('/hbase/backup-masters');
     await active.create('/hbase/master', Buffer.concat(master), { mode: 'ephemeral' });

@@ -129,7 +129,9 @@ describe('watching who holds', () => {
   let watching: Promise<void>;
   /** Sessions last so long. */
   const watch = (sessionTimeoutMs = 30_000): void => {
-    [stop, seen, opened] = [new AbortController(), [], []];
+    stop = new AbortController();
+    seen = [];
+    opened = [];
     const look = (asked: ZooKeeperSession) => readHolders(asked, '/lock', 'lock');
     const open = async (): Promise<ZooKeeperSession> => {
       const next = await openFakeSession(server, { servers: [], sessionTimeoutMs });

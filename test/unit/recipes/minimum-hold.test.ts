@@ -54,7 +54,8 @@ describe('who gets a lock with a minimum hold', () => {
   it('does not wait for what has passed while it queued', async () => {
     holdForAMinute();
     const queuedAt = performance.now();
-    const [holder, next] = [await world.holding(), await world.asking()];
+    const holder = await world.holding();
+    const next = await world.asking();
     await next.waits;
     await sleep(50_000);
     await holder.release();

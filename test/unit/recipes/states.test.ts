@@ -42,7 +42,8 @@ const electionOf = (children: Readonly<Record<string, Given>>, given: Partial<Sn
 
 describe('a lock', () => {
   it('names the holder and the waiters, since when they wait and for whom', () => {
-    const [first, second] = [curator.mutex(1), curator.mutex(2)];
+    const first = curator.mutex(1);
+    const second = curator.mutex(2);
     expect(lockOf({ [first]: { data: '10.0.0.1', session: '0xa' }, [second]: { data: Buffer.from([0xff]) } })).toEqual({
       state: {
         path: '/lock',

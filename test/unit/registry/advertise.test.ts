@@ -75,10 +75,8 @@ it('the host’s address has to be said', async () => {
 
 it('in a swarm, the published port takes the place of an address that each host has', () => {
   const overlay = { name: 'app', id: 'n1', address: '172.18.0.5' };
-  const [bridge, given] = [
-    { networks: [{ ...overlay, gateway: '172.18.0.1' }] },
-    { swarmAddress: '10.0.0.2', port: 81 },
-  ];
+  const bridge = { networks: [{ ...overlay, gateway: '172.18.0.1' }] };
+  const given = { swarmAddress: '10.0.0.2', port: 81 };
   expect(place(given, bridge)).toEqual({ address: '10.0.0.2', port: 8081 });
   for (const own of [
     place(given, { networks: [overlay] }),

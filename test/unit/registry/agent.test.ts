@@ -134,7 +134,8 @@ describe('an agent', () => {
   });
 
   it('goes by the health check, unless it is told not to', async () => {
-    const [one, other] = [await run('web-1'), await run('web-2', { labels: { ...WEB, 'zkd.health': 'ignore' } })];
+    const one = await run('web-1');
+    const other = await run('web-2', { labels: { ...WEB, 'zkd.health': 'ignore' } });
     engine.setHealth(one, 'starting');
     engine.setHealth(other, 'unhealthy');
     start();
@@ -216,7 +217,8 @@ describe('an agent', () => {
   });
 
   it('takes the record of a container away that was removed while ZooKeeper did not answer, and says so', async () => {
-    const [one, other] = [await run('web-1'), await run('web-2')];
+    const one = await run('web-1');
+    const other = await run('web-2');
     const agent = start();
     await shows('web/web-1 IP:80', 'web/web-2 IP:80');
     server.failNext('delete', 'connection-lost');
@@ -232,7 +234,8 @@ describe('an agent', () => {
   });
 
   it('goes on with another stream of events where one breaks, and sees what it missed', async () => {
-    const [ended, removed] = [await run('web-1'), await run('web-0')];
+    const ended = await run('web-1');
+    const removed = await run('web-0');
     const agent = start();
     await shows('web/web-0 IP:80', 'web/web-1 IP:80');
     engine.failNext('listContainers', new ZkdError('engine-unavailable', 'the engine is away'));

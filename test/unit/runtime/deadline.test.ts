@@ -16,7 +16,8 @@ describe('what has passed between two moments', () => {
   });
 
   it('is measured by this process as by any other of the machine', () => {
-    const [one, other] = [thisMoment(), thisMoment()];
+    const one = thisMoment();
+    const other = thisMoment();
     expect(other.monotonicMs).toBeGreaterThanOrEqual(one.monotonicMs);
     expect(one.monotonicMs).toBeLessThanOrEqual(Number(process.hrtime.bigint()) / 1e6);
   });

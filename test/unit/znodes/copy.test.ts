@@ -23,7 +23,8 @@ const below = (server: FakeZooKeeper, root: string): string[] =>
 test('copies data, kinds and times to live, within an ensemble and to another one', async () => {
   const { server, session } = await world();
   await session.create('/from/mine', Buffer.alloc(0), { mode: 'ephemeral' });
-  const [there, other] = [new FakeZooKeeper(), await openFakeSession(new FakeZooKeeper())];
+  const there = new FakeZooKeeper();
+  const other = await openFakeSession(new FakeZooKeeper());
   const elsewhere = await openFakeSession(there);
   const from = { session, path: '/from' };
   expect(await copyTree(from, { session, path: '/deep/to' }, { mode: 'create' })).toMatchObject({
@@ -206,10 +207,8 @@ test('takes "/zookeeper" below a chroot for what it is, a node as any other', as
   const { server } = await world();
   server.putAll(['/from/zookeeper', '/from/zookeeper/x']);
   const session = await openFakeSession(server, { servers: [], chroot: '/from' });
-  const [own, other] = [
-    await openFakeSession(server, { servers: [], chroot: '/zookeeper' }),
-    await openFakeSession(new FakeZooKeeper()),
-  ];
+  const own = await openFakeSession(server, { servers: [], chroot: '/zookeeper' });
+  const other = await openFakeSession(new FakeZooKeeper());
   expect(await copyTree({ session, path: '/' }, { session: other, path: '/all' }, { mode: 'create' })).toMatchObject({
     created: 7,
   });

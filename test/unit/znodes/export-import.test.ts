@@ -57,7 +57,8 @@ async function serverWith(
 test('what was exported and imported again is no different, whatever the tree is like', async () => {
   await fc.assert(
     fc.asyncProperty(records, async (all) => {
-      const [here, there] = [new FakeZooKeeper(), new FakeZooKeeper()];
+      const here = new FakeZooKeeper();
+      const there = new FakeZooKeeper();
       for (const { path, kind, ttlMs, data, acl } of all) {
         const node = {
           data: data ?? '',
@@ -67,7 +68,8 @@ test('what was exported and imported again is no different, whatever the tree is
         };
         here.put(path === '/' ? '/from' : `/from${path}`, node);
       }
-      const [from, to] = [await openFakeSession(here), await openFakeSession(there)];
+      const from = await openFakeSession(here);
+      const to = await openFakeSession(there);
       const text = await exported(from, '/from');
       const { created } = await imported(to, text, '/deep/below/to');
       expect(created).toBe(all.length);

@@ -7,7 +7,8 @@ const NOTHING = Buffer.alloc(0);
 
 test('a session that expires takes its ephemerals along, and says so to requests and watches', async () => {
   const server = new FakeZooKeeper();
-  const [session, other] = [await openFakeSession(server), await openFakeSession(server)];
+  const session = await openFakeSession(server);
+  const other = await openFakeSession(server);
   await session.create('/mine', NOTHING, { mode: 'ephemeral' });
   const { watch } = await other.watchNode('/mine');
   const own = await session.watchNode('/mine');

@@ -272,7 +272,9 @@ describe('a large tree', () => {
   beforeEach(() => server.putAll(['/large', ...Array.from({ length: 4200 }, (_, number) => leaf(number))]));
 
   it('is watched before it is read, and what happens to a node that was not read yet is told', async () => {
-    const [changed, deleted, replaced] = [leaf(4000), leaf(4001), leaf(4002)];
+    const changed = leaf(4000);
+    const deleted = leaf(4001);
+    const replaced = leaf(4002);
     let requests = 0;
     const watch = watching('/large', true, {
       onStart: () => {

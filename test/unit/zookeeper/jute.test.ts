@@ -55,7 +55,8 @@ describe('packets', () => {
       { kind: 'check', path: '/a', version: 5 },
       { kind: 'check', path: '/a' },
     ] as const;
-    const [a, any] = ['000000022f61', '00ffffffff'];
+    const a = '000000022f61';
+    const any = '00ffffffff';
     const body =
       `000000070000000e` +
       `00000005${any}${a}000000017800000003` +

@@ -148,7 +148,9 @@ describe('a client', () => {
 });
 
 describe('reads that are made together', () => {
-  const [GET, EXISTS, MULTI_READ] = [4, 3, 22];
+  const GET = 4;
+  const EXISTS = 3;
+  const MULTI_READ = 22;
   /** The types and numbers of the requests that were sent since the last call. */
   const sent = (written: Buffer[]): readonly (readonly [type: number, xid: number])[] =>
     [...new PacketCutter().cut(Buffer.concat(written.splice(0)))].map((packet) => [

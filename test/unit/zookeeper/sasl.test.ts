@@ -14,7 +14,8 @@ describe('an answer by DIGEST-MD5', () => {
   });
 
   it('keeps what a name has in it, and is another one each time', () => {
-    const [one, two] = [answerChallenge(CHALLENGE, 'a"b\\c:x'), answerChallenge(CHALLENGE, 'a"b\\c:x')];
+    const one = answerChallenge(CHALLENGE, 'a"b\\c:x');
+    const two = answerChallenge(CHALLENGE, 'a"b\\c:x');
     expect(one?.response).toContain('username="a\\"b\\\\c",');
     expect(one?.response).not.toBe(two?.response);
     expect(`${one?.response}`).not.toContain(':x');

@@ -7,11 +7,9 @@ import { failureOf } from '../../support/failure-of.js';
 describe('watches of a session', () => {
   it('fire for their node and kind only, once, all that are there', async () => {
     const watches = new Watches();
-    const [one, other, children] = [
-      watches.add('node', '/a', '1 1'),
-      watches.add('node', '/a', '1 2'),
-      watches.add('children', '/a', '1 1'),
-    ];
+    const one = watches.add('node', '/a', '1 1');
+    const other = watches.add('node', '/a', '1 2');
+    const children = watches.add('children', '/a', '1 1');
     const waiting = one.next();
     watches.fire('node', '/b');
     watches.fire('node', '/a');
@@ -37,7 +35,8 @@ describe('watches of a session', () => {
 
   it('end with the session, after what they were told before', async () => {
     const watches = new Watches();
-    const [told, waiting] = [watches.add('node', '/a', '1 1'), watches.add('children', '/b', '1 1')];
+    const told = watches.add('node', '/a', '1 1');
+    const waiting = watches.add('children', '/b', '1 1');
     const failing = failureOf(waiting.next());
     watches.fire('node', '/a');
     watches.endAll((path) => sessionError('session-expired', { verb: 'watch', path }));
@@ -50,11 +49,9 @@ describe('watches of a session', () => {
 
   it('fire, of those left at another state than the one there is now', async () => {
     const watches = new Watches();
-    const [old, young, absent] = [
-      watches.add('node', '/a', '1 1'),
-      watches.add('node', '/a', '1 2'),
-      watches.add('node', '/b', 'absent'),
-    ];
+    const old = watches.add('node', '/a', '1 1');
+    const young = watches.add('node', '/a', '1 2');
+    const absent = watches.add('node', '/b', 'absent');
     watches.compare('node', '/a', '1 2');
     watches.compare('node', '/b', 'absent');
     watches.tellAll('connected');

@@ -51,7 +51,8 @@ On one engine, ZooKeeper 3.8.5 or later needs no restart. Otherwise the members 
   async run(): Promise<UserChange<AddedUser>> {
     const { args, flags } = await this.parse(UserAdd);
     const { out, renew, timeout: timeoutMs, 'dry-run': dryRun } = flags;
-    const [names, validMs] = [args.name.map(parseUserName), parseLifetimeMs(flags.valid, 'Validity')];
+    const names = args.name.map(parseUserName);
+    const validMs = parseLifetimeMs(flags.valid, 'Validity');
     const cluster = await this.clusterName({ args: {}, flags });
     const result = await addUsers({ cluster, names, out, validMs, renew, timeoutMs, dryRun }, await this.acting(flags));
     if (dryRun) {

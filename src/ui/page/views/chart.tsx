@@ -5,7 +5,8 @@ import type { Sample } from '../../monitor.js';
 
 /** These can be read in both themes. */
 const COLOURS = ['#3b82f6', '#e0860a', '#14a38b', '#b45fd6', '#e0567c', '#7d9b1e', '#8a7f72'];
-const [INK, GRID] = ['#7b8594', '#7b859426'];
+const INK = '#7b8594';
+const GRID = '#7b859426';
 const STEPS = [1, 10, 100, 1000, 10_000, 100_000].flatMap((unit) => [unit, 2 * unit, 5 * unit]);
 const HEIGHT = 140;
 
@@ -32,7 +33,9 @@ function markElections(plot: uPlot, samples: readonly Sample[]): void {
 }
 
 export function Chart({ title, figure, ids, samples }: ChartProps) {
-  const [place, plot, shown] = [useRef<HTMLDivElement>(null), useRef<uPlot>(null), useRef(samples)];
+  const place = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot>(null);
+  const shown = useRef(samples);
   useEffect(() => {
     const element = place.current;
     if (!element) return undefined;

@@ -29,8 +29,10 @@ export function Editor({
   onEnd,
 }: Change & { readonly path: string; readonly now: Read | null; readonly onEnd: () => void }) {
   const before = kind === 'create' ? '' : (read.content?.text ?? '');
-  const [[text, setText], [name, setName]] = [useState(before), useState('')];
-  const [[problem, setProblem], [isBusy, setBusy]] = [useState<Problem>(), useState(false)];
+  const [text, setText] = useState(before);
+  const [name, setName] = useState('');
+  const [problem, setProblem] = useState<Problem>();
+  const [isBusy, setBusy] = useState(false);
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, [type=button]')?.focus(), []);
   const other = kind === 'set' && problem?.code === 'conflict' && now?.stat.mzxid !== read.stat.mzxid ? now : null;

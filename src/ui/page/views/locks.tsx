@@ -45,7 +45,8 @@ const head = ({ path, recipe, warnings }: Pick<ElectionState, 'path' | 'recipe' 
 );
 
 export function Locks({ query: { path } }: { readonly query: Query }) {
-  const [locks, leaders] = [useFeed('locks', path ?? '/'), useFeed('leaders', path ?? '/')];
+  const locks = useFeed('locks', path ?? '/');
+  const leaders = useFeed('leaders', path ?? '/');
   return (
     <div class="stack queues">
       <Filter view="locks" text={path} />

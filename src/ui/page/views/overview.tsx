@@ -66,12 +66,10 @@ function Findings({ checks }: { readonly checks: readonly CheckResult<string>[] 
 }
 
 export function Overview() {
-  const [status, samples, election, doctor] = [
-    useFeed('status'),
-    useFeed('samples'),
-    useFeed('election'),
-    useFeed('doctor'),
-  ];
+  const status = useFeed('status');
+  const samples = useFeed('samples');
+  const election = useFeed('election');
+  const doctor = useFeed('doctor');
   const { greeting } = useLink();
   const ids = status.data?.cluster.members.map(({ id }) => id) ?? [];
   return (

@@ -29,7 +29,8 @@ function listRows(childrenOf: (path: string) => readonly string[] | undefined): 
 export function Tree({ selected }: { readonly selected: string }) {
   const [open, setOpen] = useState<readonly string[]>(['/', selected]);
   const [first, setFirst] = useState(0);
-  const [box, facts] = [useRef<HTMLDivElement>(null), useRef(new Map<string, DataOf<'rows'>[number][1]>())];
+  const box = useRef<HTMLDivElement>(null);
+  const facts = useRef(new Map<string, DataOf<'rows'>[number][1]>());
   const children = useFeeds('children', open);
   const rows = useMemo(
     () => listRows((path) => (open.includes(path) ? children.get(path).data : undefined)),
@@ -68,12 +69,10 @@ export function Tree({ selected }: { readonly selected: string }) {
     event.preventDefault();
   };
   const row = (path: string, index: number) => {
-    const [isOpen, depth, { data: names, problem }, fact] = [
-      open.includes(path),
-      above(path).length,
-      children.get(path),
-      facts.current.get(path),
-    ];
+    const isOpen = open.includes(path);
+    const depth = above(path).length;
+    const { data: names, problem } = children.get(path);
+    const fact = facts.current.get(path);
     const count = names?.length ?? fact?.count ?? 0;
     const choose = (): void => {
       if (path === selected || !isOpen) toggle(path);

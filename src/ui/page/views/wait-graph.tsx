@@ -5,7 +5,9 @@ import { linkTo } from '../address.js';
 import { Alert } from '../parts.js';
 
 const MOST = 24;
-const [STEP, WIDTH, HALF_HEIGHT] = [216, 176, 23];
+const STEP = 216;
+const WIDTH = 176;
+const HALF_HEIGHT = 23;
 
 const cut = (text: string, most: number): string => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
 
@@ -22,16 +24,16 @@ export function WaitGraph({ locks, graph: { edges, deadlocks } }: DataOf<'locks'
   const arcs = edges
     .filter(({ waiter, holder }) => sessions.includes(waiter) && sessions.includes(holder))
     .map((edge) => {
-      const [from, to] = [middle(edge.waiter), middle(edge.holder)];
+      const from = middle(edge.waiter);
+      const to = middle(edge.holder);
       // Arrows to the left run above the row, the others below it.
-      const [side, span] = [Math.sign(to - from), Math.min(Math.abs(to - from) / STEP, 4)];
+      const side = Math.sign(to - from);
+      const span = Math.min(Math.abs(to - from) / STEP, 4);
       const inset = side * (60 - 20 * span);
       return { ...edge, from: from + inset, to: to - inset, side, far: side * (HALF_HEIGHT + 6 + 26 * span) };
     });
-  const [top, bottom] = [
-    Math.min(-HALF_HEIGHT, ...arcs.map(({ far }) => far)) - 32,
-    Math.max(HALF_HEIGHT, ...arcs.map(({ far }) => far)) + 32,
-  ];
+  const top = Math.min(-HALF_HEIGHT, ...arcs.map(({ far }) => far)) - 32;
+  const bottom = Math.max(HALF_HEIGHT, ...arcs.map(({ far }) => far)) + 32;
   return (
     <>
       {deadlocks.map((cycle) => (

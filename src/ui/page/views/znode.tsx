@@ -124,7 +124,8 @@ const History = ({ path }: { readonly path: string }) => (
 );
 
 export function Znode({ path }: { readonly path: string }) {
-  const [feed, { greeting }] = [useFeed('node', path), useLink()];
+  const feed = useFeed('node', path);
+  const { greeting } = useLink();
   const [change, setChange] = useState<Change>();
   const [showsHistory, showHistory] = useState(false);
   const body = (node: Read | null) => {

@@ -73,7 +73,8 @@ describe('an ensemble whose settings volume and containers were pruned', () => {
     ['no member that has left', { size: 1 }],
   ])('comes back with %s', async (_, given) => {
     const world = await worldAfter({ size: 3 }, given);
-    const [record, environment] = [await recordOf(world), await readEnvironment(world.engine, 'zk')];
+    const record = await recordOf(world);
+    const environment = await readEnvironment(world.engine, 'zk');
     await prune(world);
     expect(await readEnvironment(world.engine, 'zk')).toEqual(environment);
     await world.up(OPTIONS);

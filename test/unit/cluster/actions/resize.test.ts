@@ -97,7 +97,8 @@ it('a leader that leaves is stopped as soon as others lead, since its clients ca
   const world = await createEnsemble(3);
   const { engine, zooKeeper } = world;
   expect(zooKeeper.leader('zk')).toBe(3);
-  const [exec, stop] = [engine.exec.bind(engine), engine.stopContainer.bind(engine)];
+  const exec = engine.exec.bind(engine);
+  const stop = engine.stopContainer.bind(engine);
   let changedAt = Infinity;
   engine.exec = async (...call) => {
     const result = await exec(...call);

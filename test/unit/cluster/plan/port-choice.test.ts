@@ -68,10 +68,8 @@ describe('ports for auto', () => {
         fc.integer({ min: 1, max: 9 }),
         fc.integer({ min: 0, max: 9 }),
         async (name, size, observers) => {
-          const [one, other] = [
-            await choose(new FakeEngine(), 'auto', { size, observers }, name),
-            await choose(new FakeEngine(), 'auto', { size, observers }, name),
-          ];
+          const one = await choose(new FakeEngine(), 'auto', { size, observers }, name);
+          const other = await choose(new FakeEngine(), 'auto', { size, observers }, name);
           expect(one).toEqual(other);
           const ports = Object.values(one.ports);
           expect(ports).toEqual(ports.map((_, index) => (ports[0] ?? 0) + index));
