@@ -22,9 +22,10 @@ import { LogChain, type LogFault } from './formats/log-chain.js';
 import type { BackupFile } from './formats/manifest.js';
 import { LogReader } from './formats/transaction-log.js';
 import type { DataSource } from './sources/data-source.js';
+import { MIB } from '../runtime/bytes.js';
 
 const OWNER = { uid: ZOOKEEPER_UID, gid: ZOOKEEPER_UID };
-const ZEROS = Buffer.alloc(1024 ** 2);
+const ZEROS = Buffer.alloc(MIB);
 /** Each chunk passes several streams, so few large ones are much faster than the many that an engine sends. */
 const CHUNK_BYTES = ZEROS.length;
 

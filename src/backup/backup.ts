@@ -1,12 +1,10 @@
 /** Backs up an ensemble: copies the files of one of its members, and has a temporary server load them. */
 import { findBackupMembers, withCompleteFiles, type BackupMember } from '../cluster/index.js';
-import type { Engine } from '../engine/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { gzip } from '../runtime/streams/compress.js';
-import type { StepObserver } from '../runtime/step-observer.js';
 import type { Bytes } from '../runtime/streams/tar.js';
-import { formatHex, type ServerProbe } from '../zookeeper/index.js';
+import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, endArchive } from './archive.js';
 import { CheckServer, unloadable } from './check-server.js';
 import { findCoveringMember } from './covering-member.js';
@@ -18,13 +16,7 @@ import { watchedSource } from './sources/data-source.js';
 import { factsOf } from './sources/open-data.js';
 import { memberSource } from './sources/shell-place.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
-
-export interface BackupContext {
-  readonly engine: Engine;
-  readonly ask: ServerProbe;
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
-}
+import type { ActionContext } from '../action-context.js';
 
 export interface BackupRequest {
   /** Name of the ensemble. */
@@ -49,14 +41,14 @@ export type BackupWriter = (bytes: Bytes) => Promise<unknown>;
 export const backUp = async (
   request: BackupRequest,
   write: BackupWriter,
-  context: BackupContext,
+  context: ActionContext,
 ): Promise<BackupManifest> => (await backUpMember(request, write, context)).manifest;
 
 /** Like {@link backUp}, and also returns the member that was copied. */
 export async function backUpMember(
   request: BackupRequest,
   write: BackupWriter,
-  context: BackupContext,
+  context: ActionContext,
 ): Promise<{ readonly manifest: BackupManifest; readonly member: BackupMember }> {
   const createdAt = new Date().toISOString();
   const found = request.members ?? (await findBackupMembers(context.engine, request.name, context));
@@ -104,7 +96,7 @@ async function copyMember(
     createdAt,
   }: BackupRequest & { readonly member: BackupMember; readonly createdAt: string },
   write: BackupWriter,
-  context: BackupContext,
+  context: ActionContext,
 ): Promise<BackupManifest> {
   const { engine, observer, signal } = context;
   const { image, settings } = member.record;

@@ -13,6 +13,7 @@ import type { StepObserver } from '../runtime/step-observer.js';
 import { formatHex, parseMonitor, parseServerStatus } from '../zookeeper/index.js';
 import { LARGEST_BYTES } from './formats/transaction-log.js';
 import { LIFETIME_MS, removeAbandoned, temporaryLabels } from './sources/temporary-containers.js';
+import { MIB } from '../runtime/bytes.js';
 
 /** The folder for the data is none of the image's volumes, because podman cannot unpack one archive into several. */
 const HOME = '/conf';
@@ -70,7 +71,7 @@ export class CheckServer {
   static async create(engine: Engine, spec: CheckServerSpec): Promise<CheckServer> {
     await removeAbandoned(engine);
     const { cluster, image, settings, signal } = spec;
-    const heapMib = Math.floor(settings.heapBytes / 1024 ** 2);
+    const heapMib = Math.floor(settings.heapBytes / MIB);
     const id = await engine.createContainer({
       name: `zkd-${cluster}-backup-${randomBytes(4).toString('hex')}`,
       image,

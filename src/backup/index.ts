@@ -1,5 +1,5 @@
 /** Reads ZooKeeper's files: backups, restores and history. Commands import only from here. */
-export { backUp, previewManifest, type BackupContext, type BackupRequest, type BackupWriter } from './backup.js';
+export { backUp, previewManifest, type BackupRequest, type BackupWriter } from './backup.js';
 export { backupName, checkBackupFile, findOldest, writeBackupFile } from './backup-file.js';
 export type { BackupManifest } from './formats/manifest.js';
 export type { Deletion, UndoPoint } from './deletions.js';

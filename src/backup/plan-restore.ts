@@ -19,7 +19,6 @@ import { hasReason, messageOf, ZkdError } from '../errors.js';
 import type { StepObserver } from '../runtime/step-observer.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, tapped } from './archive.js';
-import type { BackupContext } from './backup.js';
 import { CheckServer } from './check-server.js';
 import { archivePath, FOLDERS, snapshotsIn } from './formats/data-files.js';
 import type { BackupFile, BackupManifest } from './formats/manifest.js';
@@ -31,6 +30,7 @@ import type { SourceContext } from './sources/engine-places.js';
 import type { EnsembleFacts, OpenData } from './sources/open-data.js';
 import { temporaryImage } from './sources/temporary-containers.js';
 import { TemporaryPlace } from './sources/temporary-place.js';
+import type { ActionContext } from '../action-context.js';
 
 export interface RestorePlan {
   readonly data: DataSource;
@@ -71,7 +71,7 @@ export async function planRestore(
   request: RestoreRequest & { readonly name: string },
   opened: OpenData,
   target: RestoreTarget,
-  context: BackupContext & SourceContext,
+  context: ActionContext & SourceContext,
 ): Promise<RestorePlan> {
   try {
     return await planWithNewest(request, opened, target, context);
@@ -90,7 +90,7 @@ async function planWithNewest(
   request: RestoreRequest & { readonly name: string },
   { source, backup, ensemble = { cluster: request.name, zookeeper: null, settings: DEFAULT_SETTINGS } }: OpenData,
   target: RestoreTarget,
-  context: BackupContext & SourceContext,
+  context: ActionContext & SourceContext,
 ): Promise<RestorePlan> {
   const { name, before, dryRun } = request;
   const chosen = request.settings(target.kept ?? settingsOf(ensemble, name));
@@ -179,7 +179,7 @@ interface Trial extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss' | 'dryRun
 async function tryInServer(
   data: DataSource,
   trial: Trial,
-  context: BackupContext,
+  context: ActionContext,
 ): Promise<Partial<Pick<BackupManifest, 'znodes' | 'digest'>>> {
   const { engine, observer, signal } = context;
   const { hasDisputedDigests } = trial;

@@ -18,7 +18,6 @@ import { ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { epochOf } from '../zookeeper/index.js';
 import { folderArchive } from './archive.js';
-import { type BackupContext } from './backup.js';
 import { FOLDERS, zxidIn } from './formats/data-files.js';
 import { epochAfter, restoreLog } from './formats/restore-log.js';
 import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
@@ -31,6 +30,7 @@ import { openData, type DataOrigin } from './sources/open-data.js';
 import { executeChange, type ChangePlan } from '../runtime/change.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { warnOnce } from '../runtime/step-observer.js';
+import type { ActionContext } from '../action-context.js';
 
 /**
  * Restores a backup. Rejects with `usage` if the backup is damaged, with `conflict` if the ensemble exists, and with
@@ -145,7 +145,7 @@ async function write(
   request: Named,
   plan: WritePlan,
   target: RestoreTarget,
-  context: BackupContext,
+  context: ActionContext,
 ): Promise<RestoreResult> {
   const { exists, earlier, kept } = target;
   const { name } = request;

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { messageOf, ZkdError } from '../errors.js';
 import { backupName, checkBackupFile, writeBackupFile } from './backup-file.js';
-import { backUp, backUpMember, type BackupContext, type BackupRequest, type BackupWriter } from './backup.js';
+import { backUp, backUpMember, type BackupRequest, type BackupWriter } from './backup.js';
 import { archivePath, snapshotsIn } from './formats/data-files.js';
 import type { BackupManifest } from './formats/manifest.js';
 import type { RestorePlan } from './plan-restore.js';
@@ -12,6 +12,7 @@ import { memberSource } from './sources/shell-place.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { findVotingSources, type BackupMember, type FinalCopy } from '../cluster/index.js';
+import type { ActionContext } from '../action-context.js';
 
 export interface SaveOptions extends Pick<BackupRequest, 'since'> {
   readonly folder: string;
@@ -36,7 +37,7 @@ export interface PresentData {
 export async function savePresent(
   name: string,
   options: SaveOptions,
-  context: BackupContext,
+  context: ActionContext,
 ): Promise<PresentData | null> {
   const { since } = options;
   const file = fileIn(options.folder, name);
@@ -70,7 +71,7 @@ export async function savePresent(
 function hasNewSnapshot(
   { containerId }: BackupMember,
   { files }: BackupManifest,
-  { engine, signal }: BackupContext,
+  { engine, signal }: ActionContext,
 ): Promise<boolean> {
   return withCleanUp(async (later) => {
     const shell = await ContainerShell.open(engine, containerId, signal);
@@ -86,7 +87,7 @@ export async function saveSource(
   target: { readonly name: string; readonly file: string },
   plan: RestorePlan,
   options: SaveOptions,
-  context: BackupContext,
+  context: ActionContext,
 ): Promise<boolean> {
   try {
     await writeSource(target.file, plan);
@@ -98,7 +99,7 @@ export async function saveSource(
 }
 
 /** Rejects like {@link savePresent} if no member can be copied or the folder is not writable, but writes nothing. */
-export async function checkSavePresent(name: string, options: SaveOptions, context: BackupContext): Promise<void> {
+export async function checkSavePresent(name: string, options: SaveOptions, context: ActionContext): Promise<void> {
   const file = fileIn(options.folder, name);
   try {
     await findVotingSources(context.engine, name, context);
@@ -112,7 +113,7 @@ export async function checkSavePresent(name: string, options: SaveOptions, conte
 function refuseUnlessAccepted(
   error: unknown,
   { name, file, acceptDataLoss, isUnfinished }: SaveOptions & { readonly name: string; readonly file: string },
-  context: BackupContext,
+  context: ActionContext,
 ): void {
   const code = error instanceof ZkdError ? error.code : 'failure';
   if (context.signal.aborted || code === 'engine-unavailable') throw error;

@@ -4,8 +4,7 @@ import type { Certificate } from './model/certificate.js';
 import SCRIPT from './haproxy/inside.pl';
 import { CONFIGURATION, FOLDER, HAPROXY_UID, MEMORY, PORT, SOCKET } from './model/names.js';
 import { balancerLabels, type CreationSettings } from './model/settings.js';
-
-const MEBIBYTE = 1024 ** 2;
+import { MIB } from '../runtime/bytes.js';
 
 /** Corrects the addresses of the servers in the configuration, then runs the command that follows. */
 const START = ['sh', '-c', 'perl -e "$0" start; exec "$@"', SCRIPT];
@@ -30,7 +29,7 @@ export function balancerContainer(name: string, settings: CreationSettings, imag
     pidsLimit: 4096,
     dropAllCapabilities: true,
     noNewPrivileges: true,
-    logRotation: { maxSizeBytes: 10 * MEBIBYTE, maxFiles: 3 },
+    logRotation: { maxSizeBytes: 10 * MIB, maxFiles: 3 },
   };
 }
 

@@ -5,6 +5,7 @@ import { newerFormat } from '../runtime/stored-format.js';
 import type { Certificate, CertificateSummary } from './model/certificate.js';
 import { CONFIGURATION, FOLDER, LABEL, MEMORY, ROLE, SCHEMA, successorName } from './model/names.js';
 import { readCreationSettings, readLiveSettings, type CreationSettings, type LiveSettings } from './model/settings.js';
+import { compare } from '../runtime/compare.js';
 
 export interface Balancer {
   readonly name: string;
@@ -19,7 +20,7 @@ export async function findBalancers(
 ): Promise<Balancer[]> {
   const containers = await engine.listContainers({ [LABEL.role]: ROLE });
   for (const why of containers.map(newerBalancer)) if (why) onNewer(why);
-  return containers.flatMap((container) => asBalancer(container) ?? []).sort((a, b) => (a.name < b.name ? -1 : 1));
+  return containers.flatMap((container) => asBalancer(container) ?? []).sort((a, b) => compare(a.name, b.name));
 }
 
 /** Finds the container that is to replace a balancer, or that an interrupted replacement has left. */

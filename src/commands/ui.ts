@@ -11,9 +11,7 @@ import { parseWholeNumber } from '../runtime/text/quantities.js';
 import { openBrowser } from '../ui/open-browser.js';
 import { serve } from '../ui/server.js';
 import { formatConnectString } from '../zookeeper/index.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../cli/base/output-command.js';
 
 export default class Ui extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'zookeeper-unavailable', 'refused'];

@@ -3,6 +3,7 @@ import { hostname, networkInterfaces } from 'node:os';
 import { isUp, type ContainerDetails, type ContainerSummary, type Engine, type PortBinding } from '../engine/index.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Address } from '../zookeeper/index.js';
+import { isLoopback } from '../runtime/loopback.js';
 
 const WILDCARDS = ['0.0.0.0', '::', ''];
 const AT_ONCE = 16;
@@ -17,7 +18,7 @@ export async function findServerContainer(
   const ip = host === 'localhost' ? '127.0.0.1' : host;
   const isThisMachine =
     given === hostname() ||
-    ip.startsWith('127.') ||
+    isLoopback(ip) ||
     Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === ip));
   const isEnginesHost = remoteHost === null ? isThisMachine && !own : given === remoteHost;
   const isAt = ({ hostAddress, hostPort }: PortBinding): boolean =>

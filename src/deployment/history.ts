@@ -9,11 +9,12 @@ import { hasReason } from '../errors.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { eachOf } from '../runtime/async/work-pool.js';
 import { newerFormat, storedFields } from '../runtime/stored-format.js';
+import { MIB } from '../runtime/bytes.js';
 
 const PATH = '/.zkd-rollout';
 const VERSION = 1;
 const CIPHER = 'aes-256-gcm';
-const MAX_BYTES = 64 * 1024 ** 2;
+const MAX_BYTES = 64 * MIB;
 const CONCURRENCY = 4;
 
 /** A container as it is or should be. The name in `spec` is the final one. */

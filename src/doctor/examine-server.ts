@@ -8,6 +8,7 @@ import { examineActivity } from './examine-activity.js';
 import { examineLog } from './examine-log.js';
 import type { OwnSessions } from './own-sessions.js';
 import { MONITORING_WORDS, type Activity, type Disk, type ServerFacts } from './server-facts.js';
+import { isLoopback } from '../runtime/loopback.js';
 
 export interface Examination extends Pick<InsightOptions, 'askEngine'> {
   readonly connection: Connection;
@@ -132,8 +133,6 @@ function disksIn(inside: ReadonlyMap<string, string>): Disk[] | undefined {
     });
   return disks.length > 0 && disks.every(({ freeBytes }) => freeBytes >= 0) ? disks : undefined;
 }
-
-const isLoopback = (host: string): boolean => /^(127\.|::1$|localhost$)/.test(host);
 
 const innerPortOf = ({ port }: Address, container: ContainerDetails | undefined): number =>
   container?.ports.find(({ hostPort }) => hostPort === port)?.containerPort ?? port;

@@ -1,5 +1,7 @@
-/** How a step appears in a log that shows only a summary of the progress. Both texts start like a step. */
+/** Reports the steps of long operations. */
 import type { Suggestion } from './text/suggestion.js';
+
+/** How a step appears in a log that shows only a summary of the progress. Both texts start like a step. */
 export interface StepSummary {
   /** A shorter form of the step. */
   readonly title?: string;
@@ -19,13 +21,41 @@ export interface StepObserver {
   caution(text: Suggestion): void;
 }
 
+interface StepOptions<T> extends StepSummary {
+  /** Whether a result counts as a success. By default, every result does. */
+  readonly isSuccess?: (result: T) => boolean;
+  /** Returns the note that is shown with a result. */
+  readonly note?: (result: T) => string | undefined;
+  /** Returns the note that is shown with an error. */
+  readonly errorNote?: (error: unknown) => string | undefined;
+}
+
+/** Runs `work` as a step, and reports its start and its outcome. An interrupted step is not reported as failed. */
+export async function step<T>(
+  { observer, signal }: { readonly observer: StepObserver; readonly signal?: AbortSignal | undefined },
+  name: string,
+  work: () => Promise<T>,
+  { isSuccess, note, errorNote, ...summary }: StepOptions<T> = {},
+): Promise<T> {
+  observer.start(name, summary);
+  try {
+    const result = await work();
+    const hasFailed = isSuccess?.(result) === false;
+    observer.end(name, hasFailed ? 'failed' : 'done', note?.(result));
+    return result;
+  } catch (error) {
+    if (!signal?.aborted) observer.end(name, 'failed', errorNote?.(error));
+    throw error;
+  }
+}
+
 /** Returns an observer that drops each warning that it has reported before. */
 export function warnOnce(observer: StepObserver): StepObserver {
   const reported = new Set<string>();
   return {
-    start: (step, summary) => observer.start(step, summary),
-    end: (step, outcome, note) => observer.end(step, outcome, note),
-    update: (step, note) => observer.update(step, note),
+    start: (name, summary) => observer.start(name, summary),
+    end: (name, outcome, note) => observer.end(name, outcome, note),
+    update: (name, note) => observer.update(name, note),
     caution(text) {
       if (!reported.has(String(text))) observer.caution(text);
       reported.add(String(text));

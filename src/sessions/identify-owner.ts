@@ -3,6 +3,7 @@ import { formatDurationMs } from '../runtime/text/quantities.js';
 import type { ClientContainer, Clients } from './clients.js';
 import type { DeclaredOwner, Owner, OwnerContainer } from './owner.js';
 import type { MemberConnection, SessionsView } from './read-sessions.js';
+import { isLoopback } from '../runtime/loopback.js';
 
 /** Both times come from the clock of one machine, but the engine records the start of a container slightly late. */
 const START_TOLERANCE_MS = 1000;
@@ -107,5 +108,4 @@ export function hostOf(address: string): string {
   return host.replace(/^(0:0:0:0:0:ffff:|::ffff:)(?=\d+\.)/i, '');
 }
 
-const isHost = (ip: string, gateways: readonly string[]): boolean =>
-  ip.startsWith('127.') || ip === '::1' || ip === '0:0:0:0:0:0:0:1' || gateways.includes(ip);
+const isHost = (ip: string, gateways: readonly string[]): boolean => isLoopback(ip) || gateways.includes(ip);

@@ -3,6 +3,7 @@ import type { Clients } from './clients.js';
 import { identifyOwner } from './identify-owner.js';
 import type { DeclaredOwner, Owner } from './owner.js';
 import type { SessionsView } from './read-sessions.js';
+import { compare } from '../runtime/compare.js';
 
 export interface SessionEntry {
   readonly id: string;
@@ -70,4 +71,4 @@ function isContainerGone(declared: DeclaredOwner | undefined, clients: Clients |
   );
 }
 
-const byNumber = (one: string, other: string): number => one.length - other.length || (one < other ? -1 : 1);
+const byNumber = (one: string, other: string): number => one.length - other.length || compare(one, other);

@@ -1,6 +1,7 @@
 /** Data that applications have compressed: with gzip, as Curator does, or with zlib, as Solr does. */
 import { deflateSync, gunzipSync, gzipSync, inflateSync } from 'node:zlib';
 import { ZkdError } from '../errors.js';
+import { MIB } from '../runtime/bytes.js';
 
 /** A znode of 1 MB can unpack to a thousand times that. */
 const LARGEST_MB = 32;
@@ -20,7 +21,7 @@ export function contentOf(path: string, stored: Buffer): Content {
   const isGzip = header === 0x1f8b;
   if (!isGzip && (header >> 8 !== 0x78 || header % 31 !== 0)) return plain;
   try {
-    const options = { maxOutputLength: LARGEST_MB * 1024 ** 2, info: true };
+    const options = { maxOutputLength: LARGEST_MB * MIB, info: true };
     const { buffer, engine } = (isGzip ? gunzipSync : inflateSync)(stored, options) as unknown as {
       buffer: Buffer;
       engine: { bytesWritten: number };

@@ -3,6 +3,7 @@ import { messageOf } from '../../errors.js';
 import { gunzip } from '../../runtime/streams/compress.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
 import { PacketCutter } from '../../zookeeper/jute/index.js';
+import { MIB } from '../../runtime/bytes.js';
 
 const SNAPPY_HEADER_BYTES = 16;
 
@@ -41,7 +42,7 @@ async function* snappyBlocks(bytes: Bytes): AsyncGenerator<Uint8Array, void, und
   const cutter = new PacketCutter();
   for await (const chunk of bytes) {
     try {
-      for (const block of cutter.cut(Buffer.from(chunk))) yield snappy.uncompress(block, 16 * 1024 ** 2);
+      for (const block of cutter.cut(Buffer.from(chunk))) yield snappy.uncompress(block, 16 * MIB);
     } catch (error) {
       throw new Damage(messageOf(error));
     }

@@ -4,6 +4,7 @@
  * A snapshot is written while the tree changes, so it is right only together with the transaction logs up to the moment
  * its writing ended. The zxid in a file's name is part of its content: ZooKeeper takes it from there.
  */
+import { compare } from '../../runtime/compare.js';
 
 /** The two folders of a server: `dataDir` has the snapshots, `dataLogDir` the transaction logs. */
 export const FOLDERS = ['data', 'datalog'] as const;
@@ -26,7 +27,7 @@ export const isAnyDataFile = (name: string): boolean => FOLDERS.some((folder) =>
 /** The zxid in a file's name: the tree's at the beginning of a snapshot, the first one in a log. */
 export const zxidIn = (name: string): bigint => BigInt(`0x${(SNAPSHOT.exec(name) ?? LOG.exec(name))?.[1] ?? '0'}`);
 
-const byZxid = (a: string, b: string): number => (zxidIn(a) < zxidIn(b) ? -1 : 1);
+const byZxid = (a: string, b: string): number => compare(zxidIn(a), zxidIn(b));
 
 /** The snapshots, newest first. */
 export const snapshotsIn = (names: readonly string[]): string[] =>

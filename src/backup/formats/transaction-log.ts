@@ -5,6 +5,7 @@
  */
 import { PacketReader, PacketWriter } from '../../zookeeper/jute/index.js';
 import { adler32 } from './adler32.js';
+import { MIB } from '../../runtime/bytes.js';
 
 export interface TransactionHeader {
   readonly session: bigint;
@@ -39,7 +40,7 @@ const HEAD_BYTES = 12;
 export const TRANSACTION_HEADER_BYTES = 32;
 const END_OF_RECORD = 0x42;
 /** Far more than any transaction or znode has. */
-export const LARGEST_BYTES = 256 * 1024 ** 2;
+export const LARGEST_BYTES = 256 * MIB;
 
 const damaged = (why: string): LogEnd => ({ kind: 'damaged', why });
 const WRONG_LENGTH = damaged('a record has a wrong length');

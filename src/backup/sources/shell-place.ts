@@ -4,8 +4,8 @@ import { asShellWord } from '../../runtime/text/encode-text.js';
 import { VERSION_FOLDER } from '../formats/data-files.js';
 import type { ContainerShell } from './container-shell.js';
 import { sourceOf, type DataPlace, type DataSource, type Listing } from './data-source.js';
+import { MIB } from '../../runtime/bytes.js';
 
-const MEBIBYTE = 1024 ** 2;
 /** So much is read for nothing at most if the caller does not need the rest of a file. */
 const MOST_AT_ONCE = 8;
 
@@ -19,11 +19,11 @@ export async function shellPlace(shell: ContainerShell, roots: readonly string[]
   return {
     folders: parseListing(text),
     async *read(path, size) {
-      const blocks = Math.ceil(size / MEBIBYTE);
+      const blocks = Math.ceil(size / MIB);
       for (let first = 0; first < blocks;) {
         // Most logs are short and followed by zeros, so the first request is small.
         const count = Math.min(blocks - first, first === 0 ? 1 : MOST_AT_ONCE);
-        yield* shell.run(`dd if=${asShellWord(path)} bs=${MEBIBYTE} skip=${first} count=${count} 2>/dev/null`);
+        yield* shell.run(`dd if=${asShellWord(path)} bs=${MIB} skip=${first} count=${count} 2>/dev/null`);
         first += count;
       }
     },

@@ -1,6 +1,7 @@
 /** Converts registered instances to servers for HAProxy. Pure. */
 import { isIP } from 'node:net';
 import type { Reachable, Registration } from '../../registry/index.js';
+import { compare } from '../../runtime/compare.js';
 
 export interface Server {
   /** An IP address. */
@@ -62,7 +63,7 @@ export function serversOf(
     if (address === undefined || !Number.isInteger(port) || port < 1 || port > 65_535) leftOut.push(`${named}:${port}`);
     else if (!found.has(keyOf({ address, port }))) found.set(keyOf({ address, port }), { address, port, weight });
   }
-  const servers = [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, server]) => server);
+  const servers = [...found].sort(([a], [b]) => compare(a, b)).map(([, server]) => server);
   return { servers: weighted(servers), leftOut };
 }
 

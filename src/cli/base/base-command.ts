@@ -39,6 +39,7 @@ import type { EmptyList } from '../render/empty-list.js';
 import { asTalk } from '../terminal/style.js';
 import { widthOf } from '../terminal/terminal.js';
 import { OutputCommand } from './output-command.js';
+import type { ActionContext } from '../../action-context.js';
 
 type Values = Record<string, unknown>;
 
@@ -263,6 +264,13 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
       update: (step, note) => progress.update(step, note),
       caution: (text) => this.caution(text),
     };
+  }
+
+  /** Opens the engine and the progress display, and starts to handle signals. */
+  protected async actionContext(flags: EngineFlagValues): Promise<ActionContext> {
+    const signal = this.interruption();
+    const [engine, observer] = await Promise.all([this.engine(flags), this.observer()]);
+    return { engine, ask: this.context.askServer, observer, signal };
   }
 
   override async catch(error: Error): Promise<void> {

@@ -75,10 +75,9 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     };
   }
 
-  /** What the actions on an ensemble work with. */
-  protected async acting(flags: EngineFlagValues): Promise<UpContext> {
-    const signal = this.interruption();
-    const [engine, observer] = await Promise.all([this.engine(flags), this.observer()]);
-    return { engine, ask: this.context.askServer, observer, signal, confirm: this.confirm };
+  /** Returns the context for actions that may have to ask the user for confirmation. */
+  protected async upContext(flags: EngineFlagValues): Promise<UpContext> {
+    const context = await this.actionContext(flags);
+    return { ...context, confirm: this.confirm };
   }
 }

@@ -19,6 +19,9 @@ import type { TableLayout } from '../terminal/table.js';
 import { describeTerminal, widthOf, type Terminal } from '../terminal/terminal.js';
 import { wrapLine, wrapMessage } from '../terminal/wrap.js';
 
+/** The result of a command that has already written its JSON documents, one per line. */
+export type Streamed = Record<string, never>;
+
 /** How long an interrupted command waits for the reader of its last output, which may include an error. */
 const UNREAD_MS = 500;
 

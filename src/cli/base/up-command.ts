@@ -99,7 +99,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   protected async bringUp(parsed: UpInput): Promise<UpResult> {
     const request = await this.request(parsed, DEFAULT_CLUSTER);
     const showPlan = (steps: readonly string[]): void => this.talk(renderPlan(request.name, steps).join('\n'));
-    const result = await bringUp(request, { ...(await this.acting(parsed.flags)), showPlan });
+    const result = await bringUp(request, { ...(await this.upContext(parsed.flags)), showPlan });
     this.show(request, result);
     return result;
   }

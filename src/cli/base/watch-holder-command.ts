@@ -5,9 +5,7 @@ import type { EngineFlagValues } from '../flags/engine.js';
 import type { SessionFlagValues } from '../flags/session.js';
 import { describeContender } from '../render/contender.js';
 import { SessionCommand } from './session-command.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from './output-command.js';
 
 export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
   protected override isStream = true;

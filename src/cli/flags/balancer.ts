@@ -15,6 +15,7 @@ import { ZkdError } from '../../errors.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
+import { durationFlag } from './duration.js';
 
 const read = async (what: string, path: string): Promise<string> =>
   asUtf8(await readFileAtMost(path, { what, kilobytes: 1024 })).toString();
@@ -52,12 +53,11 @@ export const balancerFlags = {
     parse: async (input) => parseCheckStatus(input),
     summary: 'Status codes that the health check accepts. [default when created: 200-399]',
   })(),
-  'request-timeout': custom<number>({
+  'request-timeout': durationFlag({
     env: 'ZKD_REQUEST_TIMEOUT',
-    helpValue: 'DURATION',
-    parse: async (input) => parseDurationMs(input, 'Request timeout'),
+    label: 'Request timeout',
     summary: 'How long a server may take to answer an HTTP request. [default when created: 10m]',
-  })(),
+  }),
   sticky: boolean({
     env: 'ZKD_STICKY',
     allowNo: true,
@@ -87,12 +87,11 @@ export const balancerFlags = {
     parse: async (input) => (input === 'none' ? [] : parseFurtherLines(await read('The HAProxy configuration', input))),
     summary: "File with lines for HAProxy's global, defaults, frontend and backend. [default when created: none]",
   })(),
-  hold: custom<number>({
+  hold: durationFlag({
     env: 'ZKD_HOLD',
-    helpValue: 'DURATION',
-    parse: async (input) => (/^0(ms|s|m|h)?$/.test(input) ? 0 : parseDurationMs(input, 'Hold')),
+    parse: (input) => (/^0(ms|s|m|h)?$/.test(input) ? 0 : parseDurationMs(input, 'Hold')),
     summary: 'How long to keep servers that disappear all at once; 0s: not at all. [default when created: 60s]',
-  })(),
+  }),
   slots: custom<number>({
     env: 'ZKD_SLOTS',
     helpValue: 'N',

@@ -4,26 +4,26 @@ import { custom, option, string } from '@oclif/core/flags';
 import type { ContainerSpec, HealthCheck, PortBinding, VolumeMount } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ContainerSettings } from '../../registry/index.js';
-import { parseBytes, parseDecimal, parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
+import { parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { decodeLines, linesOf } from '../../runtime/text/decode-text.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { repeated } from './repeated.js';
+import { GIB, MIB } from '../../runtime/bytes.js';
+import { durationFlag } from './duration.js';
 
 const GROUP = 'CONTAINER';
 const many = { multiple: true, multipleNonGreedy: true, helpGroup: GROUP } as const;
 /** The least memory that engines accept, and more than any machine has. */
-const LEAST_MEMORY = 6 * 1024 ** 2;
-const MOST_MEMORY = 1024 ** 4;
+const LEAST_MEMORY = 6 * MIB;
+const MOST_MEMORY = 1024 * GIB;
 
 const duration = (name: string, summary: string) =>
-  custom<number>({
+  durationFlag({
     env: `ZKD_${name.toUpperCase().replaceAll('-', '_')}`,
-    helpValue: 'DURATION',
-    parse: async (input) => parseDurationMs(input, 'Duration'),
     dependsOn: ['health-cmd'],
     summary,
     helpGroup: GROUP,
-  })();
+  });
 
 export const containerFlags = {
   env: string({

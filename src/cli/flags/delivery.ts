@@ -12,10 +12,10 @@ import {
   type WantedTargets,
 } from '../../configuration/index.js';
 import { ZkdError } from '../../errors.js';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { parseSignal } from './hold.js';
 import { parseMode } from './out-file.js';
 import { repeated } from './repeated.js';
+import { durationFlag } from './duration.js';
 
 /** Files in containers to deliver to. */
 export const targetFlag = custom<NamedTarget>({
@@ -75,14 +75,12 @@ export const deliveryFlags = {
     parse: async (input) => parseMaxUnavailable(input),
     summary: 'Number or share of containers to update at a time. [default: 1]',
   })(),
-  'health-timeout': custom<number>({
+  'health-timeout': durationFlag({
     env: 'ZKD_HEALTH_TIMEOUT',
-    helpValue: 'DURATION',
-    default: async () => parseDurationMs('60s'),
-    defaultHelp: async () => undefined,
-    parse: async (input) => parseDurationMs(input, 'Health timeout'),
-    summary: 'How long to wait for each container to be healthy again. [default: 60s]',
-  })(),
+    default: '60s',
+    label: 'Health timeout',
+    summary: 'How long to wait for each container to be healthy again.',
+  }),
   mode: custom<number>({
     env: 'ZKD_MODE',
     helpValue: 'MODE',

@@ -6,6 +6,7 @@ import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities
 import type { ContenderKind } from '../../recipes/index.js';
 import { booleanOf } from '../../runtime/text/yes-or-no.js';
 import { sessionTimeoutFlag } from './session.js';
+import { durationFlag } from './duration.js';
 
 /** For other commands, the variable with the same name contains yes or no, so those words are accepted, too. */
 function parseWait(input: string): number {
@@ -43,13 +44,12 @@ export const lockFlags = {
 };
 
 export const graceFlags = {
-  grace: custom<number>({
+  grace: durationFlag({
     env: 'ZKD_GRACE',
-    helpValue: 'DURATION',
-    parse: async (input) => parseDurationMs(input, 'Grace'),
+    label: 'Grace',
     summary:
       'How long before the session can expire the command gets SIGTERM; at most a third of the session timeout. [default: 5s]',
-  })(),
+  }),
   'on-suspend': custom<NodeJS.Signals>({
     env: 'ZKD_ON_SUSPEND',
     helpValue: 'SIGNAL',

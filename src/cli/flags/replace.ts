@@ -1,6 +1,6 @@
 /** Flags for how a rollout replaces each container. */
 import { option } from '@oclif/core/flags';
-import { durationFlag } from './wait.js';
+import { durationFlag } from './duration.js';
 
 export const replaceFlags = {
   order: option({

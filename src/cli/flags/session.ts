@@ -1,26 +1,24 @@
 /** Flags that select the ZooKeeper ensemble, the timeouts and the credentials of a session. */
 import { custom, string } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { rewordSuggestion } from '../../runtime/text/suggestion.js';
 import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js';
 import { repeated } from './repeated.js';
 import { otherSideTlsFlags, tlsFlags, type TlsFlagValues } from './tls.js';
+import { durationFlag } from './duration.js';
 
 const GROUP = 'ZOOKEEPER';
 
 /** A `--session-timeout` in milliseconds; the default differs by command. */
 export function sessionTimeoutFlag(options: { readonly default: string }) {
   return {
-    'session-timeout': custom<number>({
+    'session-timeout': durationFlag({
       env: 'ZKD_SESSION_TIMEOUT',
-      helpValue: 'DURATION',
-      summary: `How long the servers keep the session after they lose contact with zkd. [default: ${options.default}]`,
-      default: async () => parseDurationMs(options.default),
-      defaultHelp: async () => undefined,
-      parse: async (input) => parseDurationMs(input, 'Session timeout'),
+      summary: `How long the servers keep the session after they lose contact with zkd.`,
+      default: options.default,
+      label: 'Session timeout',
       helpGroup: GROUP,
-    })(),
+    }),
   };
 }
 
@@ -38,15 +36,13 @@ export const sessionFlags = {
     summary: 'Name of the ensemble. [default: the only one on this engine]',
     helpGroup: GROUP,
   }),
-  timeout: custom<number>({
+  timeout: durationFlag({
     env: 'ZKD_TIMEOUT',
-    helpValue: 'DURATION',
-    summary: 'Maximum time to wait for the connection, and for each answer. [default: 10s]',
-    default: async () => parseDurationMs('10s'),
-    defaultHelp: async () => undefined,
-    parse: async (input) => parseDurationMs(input, 'Timeout'),
+    summary: 'Maximum time to wait for the connection, and for each answer.',
+    default: '10s',
+    label: 'Timeout',
     helpGroup: GROUP,
-  })(),
+  }),
   ...sessionTimeoutFlag({ default: '10s' }),
   'auth-file': string({
     env: 'ZKD_AUTH_FILE',

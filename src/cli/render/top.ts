@@ -7,6 +7,7 @@ import type { TableLayout } from '../terminal/table.js';
 import { countRows, wrapLine } from '../terminal/wrap.js';
 import { renderTable, type Column } from './list.js';
 import { describeOwner } from './owner.js';
+import { MIB } from '../../runtime/bytes.js';
 
 /** The room that the other required columns leave to a name is the width of the window minus this. */
 const WIDTH_BESIDE_NAME = 32;
@@ -23,7 +24,7 @@ const formatTime = (ms: number | null): string => (ms === null ? '-' : `${format
 
 function formatBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
-  return bytes < 1024 ** 2 ? `${formatNumber(bytes / 1024)} KB` : formatSize(bytes);
+  return bytes < MIB ? `${formatNumber(bytes / 1024)} KB` : formatSize(bytes);
 }
 
 /** Keeps a row on one line, whatever others have named their znodes and containers. */

@@ -6,8 +6,8 @@ import { checkProgress } from '../observe/check-progress.js';
 import { observe } from '../observe/observe.js';
 import { describeUnsaved } from '../observe/progress-problems.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
-import type { ActionContext } from './member-actions.js';
 import { warnOfProblems } from './remember.js';
+import type { ActionContext } from '../../action-context.js';
 
 /** Returns the members whose files are complete, in the same order. Rejects with `refused` if there is none. */
 export async function withCompleteFiles(

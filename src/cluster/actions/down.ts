@@ -25,8 +25,9 @@ import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtim
 import { activeCut } from '../observe/faults.js';
 import { nameCut } from '../model/fault.js';
 import { saveProgress, type ProgressCheck } from '../observe/check-progress.js';
-import type { ActionContext, MemberAction } from './member-actions.js';
+import type { MemberAction } from './member-actions.js';
 import { checkShutdown } from './remember.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface RemovalResult {
   readonly cluster: string;

@@ -6,8 +6,8 @@ import { nameMembers } from '../model/members.js';
 import { activeCut, observeForFault } from '../observe/faults.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
-import type { ActionContext } from './member-actions.js';
 import { awaitStarted, checkStart, startMembers } from './start.js';
+import type { ActionContext } from '../../action-context.js';
 
 interface HealRequest {
   readonly name: string;

@@ -1,18 +1,7 @@
 /** Runs one action on several members in parallel and reports the result of each, for `start` and `stop`. */
-import type { Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import type { ServerProbe } from '../../zookeeper/index.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-
-/** The context of commands that act on members. */
-export interface ActionContext {
-  readonly engine: Engine;
-  readonly ask: ServerProbe;
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
-}
 
 export interface MemberAction {
   readonly id: number;

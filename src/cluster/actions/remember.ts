@@ -10,7 +10,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { describeUnsaved, progressCauses } from '../observe/progress-problems.js';
 import { compareIfMismatched, withComparison } from '../observe/record-comparison.js';
 import { viewMembers, type EnsembleView } from '../observe/view.js';
-import type { ActionContext } from './member-actions.js';
+import type { ActionContext } from '../../action-context.js';
 
 /** A server that hangs must not delay its own stop. */
 const QUICK_PROBE_MS = 500;

@@ -6,7 +6,7 @@ import { isUp } from '../../engine/index.js';
 import { applyPlan } from '../apply/apply.js';
 import { lookWhenQuiet } from './await-quiet.js';
 import { chooseMembers } from '../observe/choose-members.js';
-import type { ActionContext, ActionResult } from './member-actions.js';
+import type { ActionResult } from './member-actions.js';
 import { networkName } from '../model/names.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { refuseDisputedSync } from '../plan/dispute-guard.js';
@@ -26,6 +26,7 @@ import { membersOf, recordInUse, refuseBlind } from '../observe/view.js';
 import { readClusterHealth } from '../plan/cluster-health.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface RestartRequest {
   readonly name: string;

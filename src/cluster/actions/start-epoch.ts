@@ -9,6 +9,7 @@ import type { FilesCommand } from '../placement/placement.js';
 import { placementOf } from '../placement/placement-of.js';
 import READ_SESSIONS from './read-sessions.sh';
 import WRITE_EPOCH from './write-epoch.sh';
+import { MIB } from '../../runtime/bytes.js';
 
 interface MemberState {
   /** The highest one that the member knows. */
@@ -41,7 +42,7 @@ export async function startEpoch(
 
 async function readState(engine: Engine, target: Target): Promise<MemberState> {
   const action = 'read the sessions';
-  const heapMib = Math.floor(target.record.settings.heapBytes / 1024 ** 2);
+  const heapMib = Math.floor(target.record.settings.heapBytes / MIB);
   const limits = [heapMib, Math.ceil(target.timeoutMs / 1000)].map(String);
   const output = await runScript(engine, target, action, [READ_SESSIONS, 'read-sessions', ...limits]);
   const valuesOf = (key: string): bigint[] =>

@@ -1,7 +1,7 @@
 /** `start`: starts existing containers with `applyPlan`, including the checks before every start, and then waits. */
 import { applyPlan, takenAway } from '../apply/apply.js';
 import { awaitReady } from '../observe/await-ready.js';
-import { actOnMembers, type ActionContext, type ActionResult } from './member-actions.js';
+import { actOnMembers, type ActionResult } from './member-actions.js';
 import { recordProgress } from './remember.js';
 import { quorumOf, type WantedMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
@@ -12,6 +12,7 @@ import { refuseEmptied } from '../apply/unfit-data.js';
 import { createStartGate } from '../apply/start-gate.js';
 import { notReady } from '../apply/up-failure.js';
 import { membersOf } from '../observe/view.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface StartRequest {
   readonly name: string;

@@ -7,12 +7,13 @@ import { messageOf } from '../../errors.js';
 import { saveProgress } from '../observe/check-progress.js';
 import { checkShutdown } from './remember.js';
 import { chooseMembers } from '../observe/choose-members.js';
-import { actOnMembers, type ActionContext, type ActionResult } from './member-actions.js';
+import { actOnMembers, type ActionResult } from './member-actions.js';
 import { viewAfterElection } from '../observe/await-election.js';
 import { noSuchEnsemble, observe, type ObservedMember } from '../observe/observe.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import { stopContainer } from '../apply/stop-container.js';
 import { PROBE_TIMEOUT_MS, refuseBlind } from '../observe/view.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface StopRequest {
   readonly name: string;

@@ -9,12 +9,12 @@ import { awaitReady } from '../observe/await-ready.js';
 import { checkServers } from '../observe/foreign-status.js';
 import type { MemberCause } from '../observe/readiness.js';
 import type { StatusResult } from '../observe/status.js';
-import type { ActionContext } from './member-actions.js';
 import { recordProgress } from './remember.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { notReady } from '../apply/up-failure.js';
 import { membersOf } from '../observe/view.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { ActionContext } from '../../action-context.js';
 
 export const WAIT_STATES = ['ready', 'stopped', 'gone'] as const;
 export type WaitState = (typeof WAIT_STATES)[number];

@@ -13,6 +13,7 @@ import type { MemberView } from '../observe/member-view.js';
 import type { Placement } from '../placement/placement.js';
 import type { RollingSteps } from './roll.js';
 import { reconfigure, type Refusal, type ServerChange } from './reconfigure.js';
+import { compare } from '../../runtime/compare.js';
 
 export interface ServerListContext {
   readonly engine: Engine;
@@ -199,7 +200,7 @@ async function changeAll(
 /** The version of the list that the servers use, in hex. */
 function latestVersion(members: readonly MemberView[]): string | null {
   const versions = members.flatMap(({ health }) => health.serversVersion ?? []).map((hex) => BigInt(`0x${hex}`));
-  const [first = null] = versions.sort((a, b) => (a > b ? -1 : 1));
+  const [first = null] = versions.sort((a, b) => compare(b, a));
   return first?.toString(16) ?? null;
 }
 

@@ -1,6 +1,5 @@
 /** Chooses the members that a fault hits. */
 import { ZkdError } from '../../errors.js';
-import type { ActionContext } from '../actions/member-actions.js';
 import type { FaultTarget } from '../model/fault.js';
 import { quorumOf } from '../model/members.js';
 import { viewAfterElection } from '../observe/await-election.js';
@@ -11,6 +10,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, refuseBlind } from '../observe/view.js';
 import { readClients } from './clients.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface FaultContext extends ActionContext {
   /** Sessions of a drill's writers. They are not what is being tested. */

@@ -21,6 +21,7 @@ import { addressOf, membersOf, PROBE_TIMEOUT_MS, reachFrom } from '../observe/vi
 import { parseProperties, CHEAP_WORDS } from '../member/zoo-cfg.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import { rollBack } from '../../runtime/rollback.js';
+import { compare } from '../../runtime/compare.js';
 
 export interface ExportRequest {
   readonly name: string;
@@ -121,7 +122,7 @@ class Exporter {
       ...ids.map((id, index) => this.#member(id, configurations[index], redactor)),
     ]);
     signal.throwIfAborted();
-    this.#missing.sort((one, other) => (one.file < other.file ? -1 : 1));
+    this.#missing.sort((one, other) => compare(one.file, other.file));
     await this.#folder.finish({ cluster: name, exportedAt: new Date().toISOString(), missing: this.#missing });
     return this.#missing;
   }
@@ -234,7 +235,7 @@ function secretsIn(files: ConfigurationFiles | undefined): string[] {
 function parsedFiles(files: ConfigurationFiles): Record<string, Record<string, string>> {
   const wanted = [...files]
     .filter(([path]) => path === ZOO_CFG || DYNAMIC.test(path))
-    .sort(([one], [other]) => (one < other ? -1 : 1));
+    .sort(([one], [other]) => compare(one, other));
   return Object.fromEntries(
     wanted.map(([path, content]) => [path, Object.fromEntries(parseProperties(content.toString('utf8')))]),
   );

@@ -1,5 +1,6 @@
 /** Merges the log lines of several members by time. Pure, except that it reads the given streams. */
 import type { LogLine } from '../../engine/index.js';
+import { compare } from '../../runtime/compare.js';
 
 /** A line of a member's log. */
 export interface MemberLine extends LogLine {
@@ -10,8 +11,7 @@ export interface MemberLine extends LogLine {
  * Compares lines by time, earliest first. The engine's timestamps all have the same format and time zone, so they can
  * be compared as strings.
  */
-export const byTime = (one: LogLine, other: LogLine): number =>
-  one.time < other.time ? -1 : one.time > other.time ? 1 : 0;
+export const byTime = (one: LogLine, other: LogLine): number => compare(one.time, other.time);
 
 /**
  * Merges sources by time, and keeps only one line of each in memory. Lines of one source stay in order even if their

@@ -10,6 +10,7 @@ import { LogFollower } from './follow-logs.js';
 import { inBatches, LogPosition, mergeByTime, type MemberLine } from './log-merge.js';
 import { LogQueue } from './log-queue.js';
 import { observe, type ObservedMember } from '../observe/observe.js';
+import { MIB } from '../../runtime/bytes.js';
 
 export interface LogsRequest {
   readonly name: string;
@@ -35,7 +36,7 @@ export interface LogsContext {
 
 /** Number of characters per batch. */
 const BATCH = 64 * 1024;
-const QUEUE_CAPACITY = 1024 * 1024;
+const QUEUE_CAPACITY = MIB;
 /** Lines that arrive within this time are sorted. */
 export const MERGE_WINDOW_MS = 100;
 

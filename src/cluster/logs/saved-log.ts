@@ -5,6 +5,7 @@ import { unwrapLine } from './line-prefix.js';
 import { isServerLine, parseLogEntry, type LogEntry } from './log-entry.js';
 import { chooseTime, parseLogTime } from './log-time.js';
 import { readTextLines } from './saved-text.js';
+import { MIB } from '../../runtime/bytes.js';
 
 export interface SavedLine {
   /**
@@ -42,8 +43,8 @@ export interface SavedLogOptions {
 
 const MAX_SOURCES = 1000;
 /** Limits for the kept lines, in characters. */
-const MAX_SIZE_OF_SOURCE = 8 * 1024 ** 2;
-const MAX_SIZE_OF_FILE = 32 * 1024 ** 2;
+const MAX_SIZE_OF_SOURCE = 8 * MIB;
+const MAX_SIZE_OF_FILE = 32 * MIB;
 /** What a kept line costs besides its text. */
 const LINE_OVERHEAD = 100;
 /** `tail` and `head` print this before each of several files. */

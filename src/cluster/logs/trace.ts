@@ -1,6 +1,6 @@
 /** `trace`: one timeline of what the members' logs and the engine's events show of elections and Zab. */
 import { outlastUntilAborted } from '../../runtime/async/outlast.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import { engineTime, readEngineLines, type EngineLine } from './engine-lines.js';
 import { parseLogEntry } from './log-entry.js';
 import type { MemberLine } from './log-merge.js';
@@ -53,7 +53,7 @@ export class Timeline {
   }
 
   async show(): Promise<void> {
-    const steps = this.#steps.sort((a, b) => compareText(a.time, b.time));
+    const steps = this.#steps.sort((a, b) => compare(a.time, b.time));
     this.#steps = [];
     const events = steps.map(({ time, ...rest }): TraceEvent => {
       if (rest.kind === 'fault') this.#faultAt = Date.parse(time);

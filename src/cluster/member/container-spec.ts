@@ -7,13 +7,13 @@ import { VOLUME_KINDS, volumeName, volumeTarget } from '../model/names.js';
 import { memberLabels, volumeLabels, type EnsembleRecord } from '../model/record.js';
 import { MEMORY_BESIDE_HEAP, type Settings } from '../model/settings.js';
 import { JAVA_SECURITY, ZOOKEEPER_UID } from './files.js';
+import { MIB } from '../../runtime/bytes.js';
 
-const MEBIBYTE = 1024 ** 2;
 /**
  * Up to this heap size, a simpler garbage collector and compiler form the quorum sooner
  * (docs/adr/0029-servers-are-tuned-to-start.md).
  */
-const SMALL_HEAP = 1024 * MEBIBYTE;
+const SMALL_HEAP = 1024 * MIB;
 /** Initial heap size, large enough that a starting server needs no garbage collection. Unused pages cost nothing. */
 const FIRST_HEAP_MIB = 64;
 
@@ -56,7 +56,7 @@ export function memberContainer(
   network: string,
 ): ContainerSpec {
   const { settings } = record;
-  const heapMib = Math.floor(settings.heapBytes / MEBIBYTE);
+  const heapMib = Math.floor(settings.heapBytes / MIB);
   return {
     name: member.container,
     hostname: member.container,
@@ -92,6 +92,6 @@ export function memberContainer(
     pidsLimit: 1024,
     dropAllCapabilities: true,
     noNewPrivileges: true,
-    logRotation: { maxSizeBytes: 10 * MEBIBYTE, maxFiles: 3 },
+    logRotation: { maxSizeBytes: 10 * MIB, maxFiles: 3 },
   };
 }

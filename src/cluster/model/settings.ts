@@ -19,6 +19,7 @@ import {
   ZOO_SETTINGS,
   type ValueKind,
 } from './setting-values.js';
+import { GIB, MIB } from '../../runtime/bytes.js';
 
 export interface Setting<T> extends ValueKind<T> {
   /** `tick-time` also gives the variable `ZKD_TICK_TIME` and the key `tickTime`. */
@@ -41,10 +42,9 @@ export interface Setting<T> extends ValueKind<T> {
 }
 
 export const DEFAULT_IMAGE = 'zookeeper:3.9';
-const MEBIBYTE = 1024 ** 2;
-const GIBIBYTE = 1024 ** 3;
+const GIBIBYTE = GIB;
 /** Memory the JVM needs in addition to its heap. */
-export const MEMORY_BESIDE_HEAP = 256 * MEBIBYTE;
+export const MEMORY_BESIDE_HEAP = 256 * MIB;
 const POLICIES = ['unless-stopped', 'no'] as const;
 
 const row = <T>(setting: Setting<T>): Setting<T> => setting;
@@ -127,9 +127,9 @@ const ROWS = {
   heapBytes: row({
     flag: 'heap',
     allowed: 'a size from 32m to 64g',
-    parse: (input) => parseBytes(input, 'Heap', 32 * MEBIBYTE, 64 * GIBIBYTE),
+    parse: (input) => parseBytes(input, 'Heap', 32 * MIB, 64 * GIBIBYTE),
     format: formatBytes,
-    default: 256 * MEBIBYTE,
+    default: 256 * MIB,
     help: { value: 'SIZE', summary: 'Java heap size of each member.' },
     onChange: 'replace',
     isRestored: true,
@@ -138,7 +138,7 @@ const ROWS = {
   memoryBytes: row<number | null>({
     flag: 'memory',
     allowed: 'a size from 64m to 256g, or none for heap + 256m',
-    parse: (input) => (input === 'none' ? null : parseBytes(input, 'Memory', 64 * MEBIBYTE, 256 * GIBIBYTE)),
+    parse: (input) => (input === 'none' ? null : parseBytes(input, 'Memory', 64 * MIB, 256 * GIBIBYTE)),
     format: (value) => (value === null ? 'heap + 256m' : formatBytes(value)),
     default: null,
     help: { value: 'SIZE', summary: 'Memory limit of each member.' },
@@ -281,10 +281,10 @@ export function withGiven(base: Settings, given: GivenSettings): Settings {
 
 /** Checks that the settings are consistent with each other. Throws `usage`. */
 export function checkSettings(settings: Settings): void {
-  if (settings.memoryBytes !== null && settings.memoryBytes < settings.heapBytes + 64 * MEBIBYTE) {
+  if (settings.memoryBytes !== null && settings.memoryBytes < settings.heapBytes + 64 * MIB) {
     throw new ZkdError(
       'usage',
-      `Memory ${formatBytes(settings.memoryBytes)} is too small for a heap of ${formatBytes(settings.heapBytes)}: give at least ${formatBytes(settings.heapBytes + 64 * MEBIBYTE)}`,
+      `Memory ${formatBytes(settings.memoryBytes)} is too small for a heap of ${formatBytes(settings.heapBytes)}: give at least ${formatBytes(settings.heapBytes + 64 * MIB)}`,
     );
   }
   if (settings.network !== null && settings.subnet !== null) {

@@ -4,7 +4,7 @@
  */
 import type { ContainerState, ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { hasCode } from '../../errors.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import { describeContainers, externalAddress, type Member } from './describe.js';
 import { memberIds, type Role } from '../model/members.js';
 import { LABEL } from '../model/names.js';
@@ -67,7 +67,7 @@ async function listLabelled(engine: Engine, onUnreadable?: (name: string) => voi
     if (name !== undefined && isEnsemble) labelsByName.set(name, [...(labelsByName.get(name) ?? []), labels]);
   }
   return [...labelsByName]
-    .sort(([a], [b]) => compareText(a, b))
+    .sort(([a], [b]) => compare(a, b))
     .flatMap(([name, labels]) => {
       const [first] = labels;
       const known = labels.filter((some) => some[LABEL.ensemble] === first?.[LABEL.ensemble]);

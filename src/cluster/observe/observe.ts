@@ -9,7 +9,7 @@ import type {
   VolumeSummary,
 } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ignoredByFirstRelease } from '../model/ignored-settings.js';
 import type { Role } from '../model/members.js';
@@ -88,7 +88,7 @@ export interface ObservedRestore extends RestoreMark {
 export const volumeKey = (id: number, kind: VolumeKind): string => `${id}/${kind}`;
 /** Sorts by creation time, then by id, so that all zkd processes get the same order. */
 export const byAge = (a: { createdAt: string; id: string }, b: { createdAt: string; id: string }): number =>
-  compareText(a.createdAt, b.createdAt) || compareText(a.id, b.id);
+  compare(a.createdAt, b.createdAt) || compare(a.id, b.id);
 
 export interface ObserveOptions {
   /** Inspects every container. */
@@ -265,7 +265,7 @@ function recordOf(
   const mayTell = (labels: Labels): boolean => containers.length > 0 || !isEphemeral(labels);
   const kept = volumes
     .filter(({ labels }) => labels[LABEL.cluster] === name && labels[LABEL.volume] !== undefined && mayTell(labels))
-    .sort((a, b) => compareText(a.createdAt, b.createdAt) || compareText(a.name, b.name))
+    .sort((a, b) => compare(a.createdAt, b.createdAt) || compare(a.name, b.name))
     .map(({ labels }) => labels);
   if (containers.length === 0) for (const labels of kept) checkSchema(labels);
   const living = containers.length === 0 ? undefined : recordOfContainers(containers, name);

@@ -4,10 +4,10 @@ import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
 import { nameMembers } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
+import { MIB } from '../../runtime/bytes.js';
 
-const MEBIBYTE = 1024 ** 2;
 /** Earlier releases disabled JMX only up to this heap size. */
-const MAX_HEAP_WITHOUT_JMX = 1024 * MEBIBYTE;
+const MAX_HEAP_WITHOUT_JMX = 1024 * MIB;
 
 interface InspectedMember {
   readonly id: number;
@@ -35,7 +35,7 @@ export function openJmxWarnings(record: EnsembleRecord, members: readonly Inspec
 /** Suggests the smallest change of a setting that replaces all containers. */
 function suggestReplacement({ cluster, settings }: EnsembleRecord): Advice {
   // A larger heap may not fit into the memory limit.
-  const otherHeapMib = Math.floor(settings.heapBytes / MEBIBYTE) - 1;
+  const otherHeapMib = Math.floor(settings.heapBytes / MIB) - 1;
   const flags = ['--heap', `${otherHeapMib}m`];
   if (settings.ephemeral && settings.size === 1) {
     const command = cmd`zkd cluster up ${cluster} ${flags} --accept-data-loss`;

@@ -11,6 +11,7 @@ import { cmd, type Advice } from '../../runtime/text/suggestion.js';
 import { internalPortOf, type MemberSource, type WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
+import { isLoopback } from '../../runtime/loopback.js';
 
 /** Where zkd and the engine run. */
 export interface Vantage {
@@ -40,7 +41,6 @@ export type Reach =
   | { readonly kind: 'none'; readonly host: string; readonly why: string; readonly remedy: Advice | null };
 
 const EVERYWHERE = '0.0.0.0';
-const isLoopback = (address: string): boolean => address.startsWith('127.');
 
 /** Returns the network and address of an ensemble with these settings. */
 export const publishedBy = (

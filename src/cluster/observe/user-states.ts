@@ -1,5 +1,5 @@
 /** Compares the users in the record of a secure ensemble with those that its members let in. Pure. */
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import { newestOf } from '../model/renewal.js';
 import { isExpired, type Security, type User } from '../model/security.js';
 import type { ObservedEnsemble } from './observe.js';
@@ -51,5 +51,5 @@ export function userStates(observed: ObservedEnsemble, security: Security, trust
     const state = pendingMembers.length > 0 ? 'removing' : 'unknown';
     return { name, id, expiresAt, state, pendingMembers, unknownMembers };
   });
-  return [...removed, ...present].sort((a, b) => compareText(a.name ?? '', b.name ?? ''));
+  return [...removed, ...present].sort((a, b) => compare(a.name ?? '', b.name ?? ''));
 }

@@ -2,7 +2,7 @@
 import { isAway, type SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import type { Hosts, MemberHost, Ports } from '../model/members.js';
 
 /** What other members there are: those of this ensemble stay where they are. */
@@ -44,7 +44,7 @@ export function chooseHosts({ name, ids, spread, all, ensembles }: HostRequest):
     const onHost = ({ id }: SwarmHost): number => crowd.filter((other) => other === id).length;
     const [next] = free
       .filter((host) => !chosen.includes(host))
-      .sort((a, b) => inZone(a) - inZone(b) || onHost(a) - onHost(b) || compareText(a.name, b.name));
+      .sort((a, b) => inZone(a) - inZone(b) || onHost(a) - onHost(b) || compare(a.name, b.name));
     if (next) chosen.push(next);
   }
   return Object.fromEntries(chosen.map((host, index) => [ids[index] ?? 0, memberHost(host)]));

@@ -1,6 +1,6 @@
 /** Finds the images that `bin/setup` has built, which can replace a default image that cannot be pulled. */
 import type { Engine } from '../../engine/index.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 
 /** How `bin/setup` marks the images of one program. */
 export interface BuiltImages {
@@ -29,7 +29,7 @@ export async function findBuiltImage(engine: Engine, built: BuiltImages): Promis
     (a, b) =>
       b.version.localeCompare(a.version, 'en', { numeric: true }) ||
       tagOf(a.reference).length - tagOf(b.reference).length ||
-      compareText(b.createdAt, a.createdAt),
+      compare(b.createdAt, a.createdAt),
   );
   return candidates[0];
 }

@@ -14,6 +14,7 @@ import { addressOf, membersOf, PROBE_TIMEOUT_MS, viewMembers, type ViewOptions }
 import { findEngineName } from './engine-name.js';
 import { planUserUpdates, withRemovals, type UserUpdate } from './plan-users.js';
 import type { UpContext, UpRequest } from './up-request.js';
+import { isLoopback } from '../../runtime/loopback.js';
 
 export interface SecurityPlan {
   readonly security: Security;
@@ -155,6 +156,6 @@ export function plainWarnings(
   before: EnsembleRecord | undefined,
   { settings: { bind }, security }: EnsembleRecord,
 ): string[] {
-  if (security || bind.startsWith('127.') || before?.settings.bind === bind) return [];
+  if (security || isLoopback(bind) || before?.settings.bind === bind) return [];
   return [`every machine that reaches the ports on ${bind} can read and write all data: --secure lets only users in`];
 }

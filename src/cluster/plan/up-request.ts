@@ -1,8 +1,5 @@
 /** The request and the context of `up` and `run`. */
-import type { Engine } from '../../engine/index.js';
-import type { ServerProbe } from '../../zookeeper/index.js';
 import type { ChangeOptions } from '../../runtime/change.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ImageChoice } from '../model/record.js';
@@ -10,6 +7,7 @@ import type { UserCertificate } from '../model/security.js';
 import type { PullPolicy } from './image-choice.js';
 import type { RefusedPorts } from '../placement/port-choice.js';
 import type { GivenSettings } from '../model/settings.js';
+import type { ActionContext } from '../../action-context.js';
 
 export interface UpRequest {
   readonly name: string;
@@ -50,11 +48,7 @@ export interface MemberData {
   write(containerIds: readonly string[]): Promise<void>;
 }
 
-export interface UpContext {
-  readonly engine: Engine;
-  readonly ask: ServerProbe;
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
+export interface UpContext extends ActionContext {
   /** Asks the user for confirmation; undefined if that is not possible. */
   readonly confirm?: ((message: string) => Promise<boolean>) | undefined;
   /** Shows the plan before the first question. */

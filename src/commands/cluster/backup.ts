@@ -10,7 +10,6 @@ import {
   findOldest,
   previewManifest,
   writeBackupFile,
-  type BackupContext,
   type BackupManifest,
   type BackupRequest,
   type BackupWriter,
@@ -26,6 +25,7 @@ import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/te
 import { cmd } from '../../runtime/text/suggestion.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
 import { findBackupMembers } from '../../cluster/index.js';
+import type { ActionContext } from '../../action-context.js';
 
 interface BackupResult {
   /** Null if the backup went to stdout. */
@@ -89,7 +89,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     this.#check(args.file, flags);
     const name = await this.clusterName({ args: {}, flags });
     if (dir !== undefined) await checkCreatable(dir).catch((error: unknown) => rejectFolder(dir, error));
-    const context = await this.acting(flags);
+    const context = await this.upContext(flags);
     const file = args.file === '-' ? null : (args.file ?? resolve(dir ?? '.', backupName(name, new Date())));
     const removed =
       file !== null && dir !== undefined && keep !== undefined ? await findOldest(dir, name, keep, basename(file)) : [];
@@ -116,7 +116,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
   async #write(
     file: string | null,
     request: BackupRequest,
-    context: BackupContext,
+    context: ActionContext,
   ): Promise<Pick<BackupResult, 'sizeBytes' | 'backup'>> {
     let sizeBytes = 0;
     const write: BackupWriter = async (bytes) => {

@@ -32,12 +32,10 @@ If other containers use the network, nothing is removed (exit 12); --force disco
   async run(): Promise<RemovalResult> {
     const parsed = await this.parse(ClusterDown);
     const name = await this.clusterName(parsed, { mustBeSaid: true });
-    const signal = this.interruption();
-    const [engine, observer] = await Promise.all([this.engine(parsed.flags), this.observer()]);
+    const context = await this.actionContext(parsed.flags);
     const { volumes, force, 'dry-run': dryRun } = parsed.flags;
     const { show } = this.changeOptions;
-    const ask = this.context.askServer;
-    const result = await takeDown({ name, volumes, force, dryRun }, { engine, ask, observer, signal, show });
+    const result = await takeDown({ name, volumes, force, dryRun }, { ...context, show });
     if (dryRun) {
       this.print(renderRemoval(result));
       return result;
@@ -48,7 +46,7 @@ If other containers use the network, nothing is removed (exit 12); --force disco
         `Nothing to do: ensemble "${name}" ${isKept ? 'is already down, and its data volumes are kept' : 'does not exist'}`,
       );
     else if (isKept) this.next(cmd`zkd cluster up ${name}`);
-    const member = result.changed || isKept ? undefined : await findMemberByContainer(engine, name);
+    const member = result.changed || isKept ? undefined : await findMemberByContainer(context.engine, name);
     if (member) {
       this.talk(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
       this.next(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);

@@ -4,13 +4,14 @@ import { checkReportFile, withReport } from '../../cli/drill-report.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { repeated } from '../../cli/flags/repeated.js';
-import { durationFlag, timeoutFlag } from '../../cli/flags/wait.js';
+import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderDrill } from '../../cli/render/drill.js';
 import { chooseScenarios, planDrill, type DrillProgress, type DrillResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { durationFlag } from '../../cli/flags/duration.js';
 
 export default class ClusterDrill extends ClusterCommand<DrillResult> {
   static override takesChild = true;
@@ -79,7 +80,7 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
     const limits = { holdMs: flags.hold, maxOutageMs: flags['max-outage'], timeoutMs: flags.timeout };
     const { junit } = flags;
     if (junit !== undefined) await checkReportFile(junit);
-    const context = { ...(await this.acting(flags)), openSession: this.context.openSession };
+    const context = { ...(await this.upContext(flags)), openSession: this.context.openSession };
     const plan = await planDrill({ name, scenarios, tested, waitsForReady, ...limits }, context);
     const names = scenarios.map((scenario) => scenario.name);
     const drill = async (onProgress?: DrillProgress): Promise<DrillResult> => {

@@ -2,7 +2,6 @@ import { string as stringArg } from '@oclif/core/args';
 import { string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { idleYesFlag } from '../../cli/flags/confirm.js';
-import { durationFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderFault } from '../../cli/render/drill.js';
 import {
@@ -16,6 +15,7 @@ import {
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { durationFlag } from '../../cli/flags/duration.js';
 
 const FOR_MS = 300_000;
 
@@ -72,7 +72,7 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
       });
     const request = kind && { kind, target: parseTarget(args.target), forMs: forMs ?? FOR_MS };
     const name = this.namedCluster({ args: {}, flags });
-    const context = await this.acting(flags);
+    const context = await this.upContext(flags);
     const result = await (request
       ? hitMembers({ name, ...request }, context)
       : expireSessions({ name, container }, context));

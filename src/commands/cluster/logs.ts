@@ -18,9 +18,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { parseMoment, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'conflict', 'refused'];

@@ -32,7 +32,7 @@ Refused while a quorum can still return (exit 12): then "cluster up" repairs the
     const parsed = await this.parse(ClusterRescue);
     const name = await this.clusterName(parsed, { mustBeSaid: true });
     const { yes, timeout, 'dry-run': dryRun } = parsed.flags;
-    const result = await rescue({ name, timeoutMs: timeout, yes, dryRun }, await this.acting(parsed.flags));
+    const result = await rescue({ name, timeoutMs: timeout, yes, dryRun }, await this.upContext(parsed.flags));
     this.printReport(renderRescue(name, result, this.layout));
     this.next(dryRun ? cmd`zkd cluster rescue ${name}` : cmd`zkd cluster status ${name}`);
     return result;

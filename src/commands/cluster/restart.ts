@@ -34,14 +34,9 @@ If members chosen with --member are needed for a healthy quorum, the command ref
   async run(): Promise<RestartResult> {
     const parsed = await this.parse(ClusterRestart);
     const name = await this.clusterName(parsed, { mustBeSaid: true });
-    const signal = this.interruption();
-    const [engine, observer] = await Promise.all([this.engine(parsed.flags), this.observer()]);
+    const context = await this.actionContext(parsed.flags);
     const { member, force, timeout } = parsed.flags;
-    const ask = this.context.askServer;
-    const result = await restartMembers(
-      { name, members: repeated(member), force, timeoutMs: timeout },
-      { engine, ask, observer, signal },
-    );
+    const result = await restartMembers({ name, members: repeated(member), force, timeoutMs: timeout }, context);
     this.print([renderActions(result, 'restart', this.style.stdout), ...renderOutages(result.outages)]);
     this.next(cmd`zkd cluster status ${name}`);
     return result;

@@ -99,7 +99,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
         timeoutMs: flags.timeout,
         keepOnFailure: flags['keep-on-failure'],
       },
-      await this.acting(flags),
+      await this.upContext(flags),
     );
     const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
     this.nameTarget(`ensemble "${target}"`);

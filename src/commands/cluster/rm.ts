@@ -35,13 +35,11 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
   async run(): Promise<RemovalResult> {
     const parsed = await this.parse(ClusterRm);
     const name = await this.clusterName(parsed, { mustBeSaid: true });
-    const signal = this.interruption();
-    const [engine, observer] = await Promise.all([this.engine(parsed.flags), this.observer()]);
+    const context = await this.actionContext(parsed.flags);
     const { member, force, volumes, 'dry-run': dryRun } = parsed.flags;
-    const ask = this.context.askServer;
     const result = await removeContainers(
       { name, members: repeated(member), force, volumes, dryRun },
-      { engine, ask, observer, signal, show: this.changeOptions.show },
+      { ...context, show: this.changeOptions.show },
     );
     this.print(renderRemoval(result));
     return result;

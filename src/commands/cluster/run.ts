@@ -56,7 +56,7 @@ With --secure, the command also gets the files of a user: the variables of zkd.e
     if (!child) return this.bringUp({ args, flags });
     const cluster = this.isTyped('cluster') ? flags.cluster : undefined;
     const request = await this.request({ args, flags: { ...flags, cluster } }, nameForRun());
-    const result = await withEnsemble({ ...request, logs: flags.logs }, await this.acting(flags), (environment) =>
+    const result = await withEnsemble({ ...request, logs: flags.logs }, await this.upContext(flags), (environment) =>
       this.#runChild({ ...child, env: { ...child.env, ...environment } }),
     );
     if (request.dryRun) this.show(request, result);

@@ -30,14 +30,9 @@ Safe to repeat. For containers that are gone or were never started, use "cluster
   async run(): Promise<ActionResult> {
     const parsed = await this.parse(ClusterStart);
     const name = await this.clusterName(parsed);
-    const signal = this.interruption();
-    const [engine, observer] = await Promise.all([this.engine(parsed.flags), this.observer()]);
+    const context = await this.actionContext(parsed.flags);
     const { member, wait, timeout } = parsed.flags;
-    const ask = this.context.askServer;
-    const result = await startMembers(
-      { name, members: repeated(member), wait, timeoutMs: timeout },
-      { engine, ask, observer, signal },
-    );
+    const result = await startMembers({ name, members: repeated(member), wait, timeoutMs: timeout }, context);
     this.print(renderActions(result, 'start', this.style.stdout));
     this.next(cmd`zkd cluster status ${name}`);
     return result;

@@ -35,11 +35,9 @@ Safe to repeat: if the members are already stopped, the command succeeds.`;
   async run(): Promise<ActionResult> {
     const parsed = await this.parse(ClusterStop);
     const name = await this.clusterName(parsed, { mustBeSaid: true });
-    const signal = this.interruption();
-    const [engine, observer] = await Promise.all([this.engine(parsed.flags), this.observer()]);
+    const context = await this.actionContext(parsed.flags);
     const { member, force } = parsed.flags;
-    const ask = this.context.askServer;
-    const result = await stopMembers({ name, members: repeated(member), force }, { engine, ask, observer, signal });
+    const result = await stopMembers({ name, members: repeated(member), force }, context);
     this.print(renderActions(result, 'stop', this.style.stdout));
     if (result.changed) this.next(cmd`zkd cluster start ${name}`);
     return result;

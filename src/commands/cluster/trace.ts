@@ -7,9 +7,7 @@ import { traceEnsemble, traceFolder, traceSavedLogs, type TraceEvent } from '../
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { parseMoment } from '../../runtime/text/quantities.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class ClusterTrace extends ClusterCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'refused'];

@@ -54,7 +54,10 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
           observer: await this.observer(),
           signal: this.interruption(),
         })
-      : await waitFor({ name: await this.clusterName(parsed), for: state, timeoutMs }, await this.acting(parsed.flags));
+      : await waitFor(
+          { name: await this.clusterName(parsed), for: state, timeoutMs },
+          await this.upContext(parsed.flags),
+        );
     this.print(`${this.style.stdout.strong(result.cluster)}: ${state} after ${formatDurationMs(result.tookMs)}`);
     if (state === 'ready') this.next(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
     return result;

@@ -18,7 +18,7 @@ import { refuseOnWindows } from '../../cli/native-windows.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { describeForeign } from '../../runtime/process/foreign-processes.js';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { durationFlag } from '../../cli/flags/duration.js';
 
 /** The document of `--result`. */
 interface ExecResult extends ChildResult {
@@ -77,14 +77,12 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
       parse: async (input) => (input === 'restart' || input === 'ignore' ? input : parseSignal(input)),
       summary: 'What to do with the command when its variables change.',
     })(),
-    grace: custom<number>({
+    grace: durationFlag({
       env: 'ZKD_GRACE',
-      helpValue: 'DURATION',
-      parse: async (input) => parseDurationMs(input, 'Grace'),
-      summary: 'Time for the command to stop before it is killed, when it is restarted. [default: 10s]',
-      default: async () => parseDurationMs('10s'),
-      defaultHelp: async () => undefined,
-    })(),
+      label: 'Grace',
+      summary: 'Time for the command to stop before it is killed, when it is restarted.',
+      default: '10s',
+    }),
     ...settleFlag,
     ...configurationRootFlag,
   };

@@ -4,9 +4,7 @@ import { renderKeyEvent } from '../../cli/render/configuration.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { watchKeys, type KeyEvent } from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class ConfigWatch extends SessionCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied', 'refused'];

@@ -1,4 +1,4 @@
-import { boolean, custom, option, string } from '@oclif/core/flags';
+import { boolean, option, string } from '@oclif/core/flags';
 import { findFollowers, runAgentWithBalancers } from '../../balancer/index.js';
 import { advertiseFlags, rootFlag } from '../../cli/flags/registry.js';
 import { repeated } from '../../cli/flags/repeated.js';
@@ -17,7 +17,7 @@ import {
   type AgentRules,
   type OnceResult,
 } from '../../registry/index.js';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { durationFlag } from '../../cli/flags/duration.js';
 
 interface PassResult extends OnceResult {
   readonly dryRun: boolean;
@@ -65,14 +65,12 @@ With --json, each line of the log is a document.`;
       helpValue: 'NAME',
       summary: 'Network whose address counts if a container is on several; the label zkd.network wins.',
     }),
-    resync: custom<number>({
+    resync: durationFlag({
       env: 'ZKD_RESYNC',
-      helpValue: 'DURATION',
-      summary: 'How often to check all containers. [default: 60s]',
-      default: async () => parseDurationMs('60s'),
-      defaultHelp: async () => undefined,
-      parse: async (input) => parseDurationMs(input, 'Resync'),
-    })(),
+      summary: 'How often to check all containers.',
+      default: '60s',
+      label: 'Resync',
+    }),
     'on-exit': option({
       options: ['deregister', 'keep'] as const,
       env: 'ZKD_ON_EXIT',

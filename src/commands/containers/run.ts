@@ -30,6 +30,7 @@ import {
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isLoopback } from '../../runtime/loopback.js';
 
 type WantedFlags = AppFlagValues & {
   readonly service: string;
@@ -202,7 +203,7 @@ With --connect, you have to give --network, too.`;
           suggestions: ['--network NAME'],
         });
       }
-      if (/(^|,)(127\.|localhost:|\[::1\])/.test(connect))
+      if (flags.connect?.servers.some(({ host }) => isLoopback(host)))
         this.caution(`inside a container, ${connect} is that container itself`);
       this.nameTarget(connect);
       return { network: given, connect, ensemble: connect, owner: { root: flags.root } };

@@ -4,9 +4,7 @@ import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { renderRegistrationEvent } from '../../cli/render/registration.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { watchRegistrations, type RegistrationEvent } from '../../registry/index.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class ContainersWatch extends RegistryCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = ['zookeeper-unavailable', 'denied'];

@@ -1,4 +1,3 @@
-import { custom } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { booleanOf } from '../../runtime/text/yes-or-no.js';
@@ -10,6 +9,7 @@ import { loadLooking, REVOKED, type Contender } from '../../recipes/index.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { readOwners } from '../../sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { durationFlag } from '../../cli/flags/duration.js';
 
 const DEFAULT_WAIT = '30s';
 
@@ -42,15 +42,13 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
   ];
   static override args = pathArgument;
   static override flags = {
-    wait: custom<number>({
+    wait: durationFlag({
       env: 'ZKD_WAIT',
-      helpValue: 'DURATION',
-      default: async () => parseDurationMs(DEFAULT_WAIT),
-      defaultHelp: async () => undefined,
+      default: DEFAULT_WAIT,
       // For other commands, the variable with the same name contains yes or no. Such a value means the default here.
-      parse: async (input) => parseDurationMs(booleanOf(input) === undefined ? input : DEFAULT_WAIT, 'Time to wait'),
-      summary: 'Longest time to wait for the leader to resign. [default: 30s]',
-    })(),
+      parse: (input) => parseDurationMs(booleanOf(input) === undefined ? input : DEFAULT_WAIT, 'Time to wait'),
+      summary: 'Longest time to wait for the leader to resign.',
+    }),
     ...dryRunFlag,
     ...idleYesFlag,
   };

@@ -8,9 +8,7 @@ import { fencingToken, hold, lostError } from '../../recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { isAlive, processEnds } from '../../runtime/process/process-end.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class LockHold extends HoldCommand<Streamed> {
   static override exits: readonly ExitCodeName[] = [

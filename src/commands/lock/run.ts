@@ -1,4 +1,3 @@
-import { custom } from '@oclif/core/flags';
 import { childFlags } from '../../cli/flags/child.js';
 import { graceFlags, contenderOf, holdFlags, lockFlags } from '../../cli/flags/hold.js';
 import { pathArgument } from '../../cli/flags/znode.js';
@@ -6,7 +5,7 @@ import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { commandWork, runWithLock } from '../../recipes/index.js';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
+import { durationFlag } from '../../cli/flags/duration.js';
 
 export default class LockRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -54,13 +53,12 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
   static override flags = {
     ...holdFlags,
     ...lockFlags,
-    'at-least': custom<number>({
+    'at-least': durationFlag({
       env: 'ZKD_AT_LEAST',
-      helpValue: 'DURATION',
-      parse: async (input) => parseDurationMs(input, 'Time to hold it at least'),
+      label: 'Time to hold it at least',
       summary: 'Keep the lock held this long from the start of the command, even if it ends sooner or this host fails.',
       exclusive: ['mode', 'permits'],
-    })(),
+    }),
     ...graceFlags,
   };
 

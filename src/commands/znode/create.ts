@@ -1,14 +1,14 @@
-import { boolean, custom } from '@oclif/core/flags';
+import { boolean } from '@oclif/core/flags';
 import { aclFlag, aclOf, dataArgument, dataFlag, pathArgument, readData } from '../../cli/flags/znode.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { repeated } from '../../cli/flags/repeated.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { CreateMode } from '../../zookeeper/index.js';
 import { holdNode, makeNode } from '../../znodes/index.js';
+import { durationFlag } from '../../cli/flags/duration.js';
 
 interface CreateResult {
   /** The path of the created node, including the number of a sequential one. */
@@ -82,12 +82,11 @@ The servers remove a node with --ttl when it has had no changes and no children 
       env: 'ZKD_CONTAINER',
       summary: 'Let the servers remove the node after its last child is removed.',
     }),
-    ttl: custom<number>({
+    ttl: durationFlag({
       env: 'ZKD_TTL',
-      helpValue: 'DURATION',
-      parse: async (input) => parseDurationMs(input, 'Time to live'),
+      label: 'Time to live',
       summary: 'Let the servers remove the node after this long without changes and children.',
-    })(),
+    }),
     ...aclFlag,
     ...superUserFlag,
   };

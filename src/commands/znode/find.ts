@@ -9,9 +9,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { parseBytes, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { findNodes, type FoundNode } from '../../znodes/index.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../../cli/base/output-command.js';
 
 const KINDS = ['persistent', 'ephemeral', 'container', 'ttl'] as const;
 

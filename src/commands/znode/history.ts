@@ -18,9 +18,7 @@ import { renderUndo } from '../../cli/render/undo.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { readOwners } from '../../sessions/index.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../../cli/base/output-command.js';
 
 const PROGRESS_MS = 3000;
 

@@ -8,9 +8,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { runChild } from '../../runtime/process/run-child.js';
 import { watchTree, type WatchContext, type ZnodeEvent } from '../../znodes/index.js';
-
-/** The command streams its result, so `run()` returns nothing to print. */
-type Streamed = Record<string, never>;
+import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class ZnodeWatch extends SessionCommand<Streamed> {
   static override takesChild = true;

@@ -5,7 +5,7 @@
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { EngineView } from '../../registry/index.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import type { DeclaredOwner } from '../../sessions/index.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { makeContent, sourcesFor, versionOf } from './delivery-source.js';
@@ -84,7 +84,7 @@ export async function readDeliveryStatus(
   const records = [
     ...stored.filter((record) => !departed.includes(record)),
     ...lacking.filter((record) => !isUnread(record)),
-  ].sort((a, b) => compareText(nameOf(a), nameOf(b)));
+  ].sort((a, b) => compare(nameOf(a), nameOf(b)));
   const wanted = new Map<string, Promise<Wanted>>();
   const targets = records.map(async (record): Promise<TargetStatus> => {
     const { root, registry, source } = record;

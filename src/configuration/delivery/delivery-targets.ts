@@ -4,6 +4,7 @@ import type { ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { EngineView, Registration } from '../../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import { compare } from '../../runtime/compare.js';
 
 export type WantedTargets = { readonly kind: 'named'; readonly targets: readonly NamedTarget[] } | ServiceTargets;
 
@@ -118,7 +119,7 @@ export function findInstances(
       targets.set(found.name, { container: found.name, path, service, isHealthy: isHealthy(found) });
     else missing.push(elsewhere(service, id));
   }
-  return { targets: [...targets.values()].sort((one, other) => (one.container < other.container ? -1 : 1)), missing };
+  return { targets: [...targets.values()].sort((one, other) => compare(one.container, other.container)), missing };
 }
 
 const notRegistered = (service: string): ZkdError =>

@@ -12,7 +12,7 @@ import {
   SERVICE_LABEL,
   type EngineView,
 } from '../../registry/index.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { TargetRecord } from './delivery-records.js';
 
@@ -54,7 +54,7 @@ export async function compareWithLiving(
   view: EngineView | undefined,
 ): Promise<Changed> {
   const keyOf = ({ registry, service, path }: TargetRecord): string => JSON.stringify([registry, service, path]);
-  const byAge = records.toSorted((a, b) => compareText(a.applied?.at ?? '', b.applied?.at ?? ''));
+  const byAge = records.toSorted((a, b) => compare(a.applied?.at ?? '', b.applied?.at ?? ''));
   const latest = new Map(byAge.map((record) => [keyOf(record), record]));
   const found = await Promise.all(
     Array.from(latest, async ([key, model]): Promise<Changed> => {

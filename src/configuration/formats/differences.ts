@@ -8,6 +8,7 @@ import type { Configuration, ConfigurationKey } from '../store/read.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { appOf, type ConfigurationFile, type FileValue } from './configuration-file.js';
 import { mayBeMeant } from './missing-spaces.js';
+import { compare } from '../../runtime/compare.js';
 
 /** `missing`: only the file has the key; `extra`: only ZooKeeper has it; `changed`: the values differ. */
 export interface KeyDifference {
@@ -77,7 +78,7 @@ export function compareWithFile(
     else differences.push({ key, kind: 'extra', before, after: null, isBeyondList: isBeyondList(key) });
   }
   return {
-    differences: differences.sort((one, other) => (one.key < other.key ? -1 : 1)),
+    differences: differences.sort((one, other) => compare(one.key, other.key)),
     same,
     ephemeral,
     unread,

@@ -1,6 +1,7 @@
 /** Expands `$NAME`, `${NAME}` and `${NAME:-DEFAULT}` as docker compose does, but never from the environment. Pure. */
 import { ZkdError } from '../../errors.js';
 import { MOST_MEGABYTES } from './configuration-file.js';
+import { MIB } from '../../runtime/bytes.js';
 
 type Variables = ReadonlyMap<string, string>;
 
@@ -11,7 +12,7 @@ const UNDEFINED = `the value refers to a variable that no earlier line defines: 
 const INVALID = `the value has an invalid reference: write \${NAME} or \${NAME:-DEFAULT}, ${KEEP_DOLLAR}`;
 const REQUIRED = 'the value requires a variable that no earlier line gives a value';
 export const TOO_LARGE = `the values have more than ${MOST_MEGABYTES} MB, with their variables written out`;
-export const MAX_LENGTH = MOST_MEGABYTES * 1024 ** 2;
+export const MAX_LENGTH = MOST_MEGABYTES * MIB;
 
 /** Throws `usage` for an invalid reference, and for one to an unknown variable that has no default. */
 export function expandReferences(text: string, variables: Variables, depth = 0): string {

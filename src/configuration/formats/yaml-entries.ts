@@ -5,6 +5,7 @@ import { wrongFile } from '../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
 import { appOf, entryOf, MOST_KEYS, MOST_MEGABYTES, type FileEntry, type FileValue } from './configuration-file.js';
 import type { FileDocument } from './spring-documents.js';
+import { MIB } from '../../runtime/bytes.js';
 
 /** The value of `!secret`. */
 export const SECRET = Symbol('secret');
@@ -65,7 +66,7 @@ export function flattenDocument(root: Located, context: FlattenContext): FlatDoc
       problems.push(`line ${line}: ${messageOf(error)}`);
     }
   };
-  const isTooMuch = (): boolean => used.count > MOST_KEYS || used.size > MOST_MEGABYTES * 1024 ** 2;
+  const isTooMuch = (): boolean => used.count > MOST_KEYS || used.size > MOST_MEGABYTES * MIB;
   const applications: [string, Located][] = app === undefined ? membersOf(root, context) : [[app, root]];
   for (const [name, application] of applications) {
     recordProblem(application.line, () => {

@@ -1,5 +1,6 @@
 /** Determines the events between two versions of a configuration. Pure. */
 import type { Configuration } from './read.js';
+import { compare } from '../../runtime/compare.js';
 
 export interface KeyEvent {
   readonly type: 'created' | 'changed' | 'deleted';
@@ -23,5 +24,5 @@ export function eventsBetween(before: Configuration, after: Configuration, now: 
     if (!after.keys.has(key))
       events.push({ type: 'deleted', key, time: now.toISOString(), version: null, dataLength: null });
   }
-  return events.sort((one, other) => (one.key < other.key ? -1 : 1));
+  return events.sort((one, other) => compare(one.key, other.key));
 }

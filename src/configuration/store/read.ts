@@ -4,6 +4,7 @@ import { foldersOf, isBelow, isConcerned } from './keys.js';
 import { isWritten, readStaged, type StagedChange } from './staged.js';
 import { keysChangedBetween, readState, type KnownState } from './state.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
+import { compare } from '../../runtime/compare.js';
 
 export interface ConfigurationKey {
   readonly key: string;
@@ -145,7 +146,7 @@ function configurationOf({ state, tree, staged }: Seen, prefix: string | undefin
   return {
     root: tree.root,
     revision: state.revision,
-    keys: new Map(wanted.sort(([one], [other]) => (one < other ? -1 : 1))),
+    keys: new Map(wanted.sort(([one], [other]) => compare(one, other))),
     denied: tree.denied,
   };
 }

@@ -3,6 +3,7 @@ import { hasReason } from '../../errors.js';
 import { joinPath, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { walk } from '../../znodes/index.js';
 import { foldersOf, keyOfPath, partsOf } from './keys.js';
+import { compare } from '../../runtime/compare.js';
 
 export interface TreeNode {
   readonly path: string;
@@ -93,7 +94,7 @@ export class KeyTree {
 
 /** Nodes with a level for each part take precedence over nodes with dots in their names. */
 const byPrecedence = (one: TreeNode, other: TreeNode): number =>
-  other.path.split('/').length - one.path.split('/').length || (one.path < other.path ? -1 : 1);
+  other.path.split('/').length - one.path.split('/').length || compare(one.path, other.path);
 
 /**
  * Whether a node is a key and not only a folder. An empty node without children is a key, unless it is a leftover

@@ -4,6 +4,7 @@
  */
 import { messageOf, ZkdError } from '../../errors.js';
 import { linesOf } from '../../runtime/text/decode-text.js';
+import { MIB } from '../../runtime/bytes.js';
 
 /** The arguments of a helper: positional values and named options. */
 export interface Call {
@@ -53,7 +54,7 @@ export async function loadEngine(): Promise<Engine> {
   return (await import('handlebars')).default.create();
 }
 
-const LONGEST_TEXT = 64 * 1024 ** 2;
+const LONGEST_TEXT = 64 * MIB;
 
 /**
  * Renders a template with these helpers and with `if`, `unless`, `each`, `with` and `lookup`. Throws `usage` for an
@@ -120,8 +121,7 @@ export interface TemplateUse {
 export const usesOf = (engine: Engine, template: string): TemplateUse[] =>
   attempt(() => [...callsIn(engine.parse(template))]);
 
-const tooLong = (): ZkdError =>
-  new ZkdError('usage', `The template makes more than ${LONGEST_TEXT / 1024 ** 2} MB of text`);
+const tooLong = (): ZkdError => new ZkdError('usage', `The template makes more than ${LONGEST_TEXT / MIB} MB of text`);
 
 interface AstCall {
   readonly path: { readonly original?: unknown };

@@ -17,8 +17,7 @@ import {
   warn,
 } from '../finding.js';
 import { reportsFullDisk, reportsFullHeap } from './log.js';
-
-const MB = 1024 ** 2;
+import { MIB } from '../../runtime/bytes.js';
 
 export const disk = eachServer((server) => {
   const room = 'Make room on the disk of the data';
@@ -27,7 +26,7 @@ export const disk = eachServer((server) => {
   const space = server.disks.map(({ folder, usedBytes, freeBytes }) => {
     const percent = Math.round((100 * usedBytes) / (usedBytes + freeBytes));
     const message = `${folder} is ${percent} % full, ${formatSize(freeBytes)} are free`;
-    return freeBytes < 128 * MB ? fail(message, room) : percent > 80 ? warn(message, room) : pass('at most 80 % full');
+    return freeBytes < 128 * MIB ? fail(message, room) : percent > 80 ? warn(message, room) : pass('at most 80 % full');
   });
   const purge = setTo(server, 'autopurge.purgeInterval', 1, 'ZOO_AUTOPURGE_PURGEINTERVAL');
   return together([
@@ -71,8 +70,8 @@ export const memory = eachServer((server) => {
   );
   const heap = given ?? most;
   const limit = container?.memoryBytes ?? 0;
-  const [moreHeap, moreMemory] = [2 * (heap ?? 512 * MB), Math.max(2 * limit, 1.5 * (heap ?? 0))].map((bytes) =>
-    Math.ceil(bytes / MB),
+  const [moreHeap, moreMemory] = [2 * (heap ?? 512 * MIB), Math.max(2 * limit, 1.5 * (heap ?? 0))].map((bytes) =>
+    Math.ceil(bytes / MIB),
   );
   const largerHeap = cure(server, {
     flags: ['--heap', `${moreHeap}m`],

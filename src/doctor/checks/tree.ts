@@ -3,6 +3,7 @@ import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';
 import { cure, fail, figure, needsTree, NO_ANSWER, pass, setting, together, warn, type Check } from '../finding.js';
+import { GIB } from '../../runtime/bytes.js';
 
 /** The lowest jute.maxbuffer, as far as it is known. */
 export const bufferLimit = ({ servers }: Facts): number =>
@@ -28,7 +29,7 @@ export const treeSize: Check = (facts) => {
   if (nodes === undefined) return NO_ANSWER;
   const most = tree ? `, ${tree.largestSubtree.value} of them in ${tree.largestSubtree.path}` : '';
   const message = `${nodes} znodes${bytes === undefined ? '' : ` with ${formatSize(bytes)}`}${most}`;
-  if (nodes >= 1_000_000 || (bytes ?? 0) >= 1024 ** 3) return warn(message, cmd`zkd znode du / --count`);
+  if (nodes >= 1_000_000 || (bytes ?? 0) >= GIB) return warn(message, cmd`zkd znode du / --count`);
   return bytes === undefined ? needsTree(facts, message) : pass(message);
 };
 

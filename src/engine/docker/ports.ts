@@ -2,7 +2,7 @@
  * Converts ports between zkd's types and a Docker engine's JSON. Pure. Only IPv4 addresses are used, because a port
  * published on all addresses is listed for both versions. Formats: Docker Engine API 1.41 (create, list, inspect).
  */
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import type { ExposedPort, PortBinding } from '../engine.js';
 
 type Nullable<T> = T | null | undefined;
@@ -80,7 +80,7 @@ function ipv4Only(bindings: ExposedPort['bindings']): ExposedPort['bindings'] {
 }
 
 function byNumber(exposed: readonly ExposedPort[]): ExposedPort[] {
-  return [...exposed].sort((a, b) => a.port - b.port || compareText(a.protocol, b.protocol));
+  return [...exposed].sort((a, b) => a.port - b.port || compare(a.protocol, b.protocol));
 }
 
 /** A port published on all addresses is listed twice, once as `::`. */

@@ -5,6 +5,7 @@
  */
 import type { LogLine, OutputChunk } from '../engine.js';
 import { EngineRefusal } from './errors.js';
+import { MIB } from '../../runtime/bytes.js';
 
 export type Frame = OutputChunk;
 
@@ -12,7 +13,7 @@ const HEADER = 8;
 const NEWLINE = 0x0a;
 const RETURN = 0x0d;
 /** Longer lines are split, so that a log without line ends does not fill the memory. */
-const LONGEST_LINE = 1024 * 1024;
+const LONGEST_LINE = MIB;
 
 /**
  * Splits a multiplexed stream into frames, regardless of its chunks. Frames of more than `wholeBytes` are yielded in

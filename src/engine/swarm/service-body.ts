@@ -2,6 +2,7 @@
 import { environment } from '../docker/containers.js';
 import type { ContainerSpec } from '../engine.js';
 import type { PlacedFile, SwarmPlace } from './places.js';
+import { MIB } from '../../runtime/bytes.js';
 
 /** Labels that the adapter keeps on a service for itself. */
 export const OWN_LABEL = {
@@ -129,6 +130,6 @@ function tmpfsOptions(words: string): { Mode?: number; SizeBytes?: number } {
   const size = /\bsize=(\d+)m/.exec(words)?.[1];
   return {
     ...(mode === undefined ? {} : { Mode: Number.parseInt(mode, 8) }),
-    ...(size === undefined ? {} : { SizeBytes: Number(size) * 1024 ** 2 }),
+    ...(size === undefined ? {} : { SizeBytes: Number(size) * MIB }),
   };
 }

@@ -1,6 +1,6 @@
 /** Converts services, tasks and hosts of a swarm to the containers of the engine's interface. Pure. */
 import { ZkdError } from '../../errors.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import { utc, variable } from '../docker/containers.js';
 import type { ContainerDetails, ContainerState } from '../engine.js';
 import type { SwarmHost } from './places.js';
@@ -30,7 +30,7 @@ function obstacleOf(state: string, availability: string): string | null {
 }
 
 /** Tasks are never started again: the newest one is the container of now. */
-export const byNewest = (a: SwarmTask, b: SwarmTask): number => compareText(b.CreatedAt, a.CreatedAt);
+export const byNewest = (a: SwarmTask, b: SwarmTask): number => compare(b.CreatedAt, a.CreatedAt);
 
 export const isRunning = ({ Status }: SwarmTask): boolean => Status.State === 'running';
 /** States in which a task has a container that may run, or is going to have one. */

@@ -9,7 +9,7 @@ import type { ContainerSpec } from '../containers.js';
 import type { FindCredentials } from '../docker/images.js';
 import type { BesideOptions, ContainerDetails, ExecResult, LabelFilter, LogLine, LogOptions } from '../engine.js';
 import { Jobs } from './jobs.js';
-import { compareText } from '../../runtime/text/compare-text.js';
+import { compare } from '../../runtime/compare.js';
 import { KeptVolumes } from './kept-volumes.js';
 import { PlacedFiles } from './placed-files.js';
 import { isAway, type SwarmHost } from './places.js';
@@ -70,7 +70,7 @@ export class Services {
         .catch((error: unknown) => this.#nameManagers(error)),
       this.#own.get(() => this.#findOwn()),
     ]);
-    return nodes.map((node) => swarmHost(node, own?.NodeID)).sort((a, b) => compareText(a.name, b.name));
+    return nodes.map((node) => swarmHost(node, own?.NodeID)).sort((a, b) => compare(a.name, b.name));
   }
 
   async #findOwn(): Promise<OwnNode | undefined> {
@@ -81,7 +81,7 @@ export class Services {
   async #nameManagers(error: unknown): Promise<never> {
     if (!(error instanceof ZkdError && hasReason(error, 'no-manager'))) throw error;
     const known = (await this.#own.find())?.RemoteManagers ?? [];
-    const managers = known.map(({ Addr }) => Addr.replace(/:\d+$/, '')).sort(compareText);
+    const managers = known.map(({ Addr }) => Addr.replace(/:\d+$/, '')).sort(compare);
     if (managers.length === 0) throw error;
     throw new ZkdError(error.code, error.message, {
       cause: error.cause,

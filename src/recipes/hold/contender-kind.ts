@@ -7,6 +7,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { SEQUENCE_NUMBER } from '../../zookeeper/index.js';
+import { compare } from '../../runtime/compare.js';
 
 /** The kind of lock or election a contender queues for. */
 export type ContenderKind =
@@ -55,7 +56,7 @@ export function blockersOf(kind: QueueKind, own: string, names: readonly string[
       return other === undefined || other >= number ? [] : [{ name, other }];
     }),
   );
-  return before.sort((a, b) => (a.other < b.other ? -1 : 1)).map(({ name }) => name);
+  return before.sort((a, b) => compare(a.other, b.other)).map(({ name }) => name);
 }
 
 /** The sequence number of a contender of this kind. */
@@ -74,7 +75,7 @@ export function firstOf(kind: QueueKind, names: readonly string[]): string | und
     const number = markers.map((marker) => numberOf(name, marker)).find((one) => one !== undefined);
     return number === undefined ? [] : [{ name, number }];
   });
-  return numbered.sort((a, b) => (a.number < b.number ? -1 : 1))[0]?.name;
+  return numbered.sort((a, b) => compare(a.number, b.number))[0]?.name;
 }
 
 /** The sequence number after the last marker in the name, as text, because Curator sorts it as text. */

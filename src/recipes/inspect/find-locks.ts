@@ -8,6 +8,7 @@ import { declarationOf, inspectElection, inspectLock } from './inspect.js';
 import { looksLikeLeader, queueOf } from './known-systems.js';
 import { readName } from './layouts.js';
 import { MINIMUM_HOLD_NODE } from './minimum-hold-node.js';
+import { compare } from '../../runtime/compare.js';
 
 /** How many locks to read at once. Reading one lock already sends many parallel requests. */
 const AT_ONCE = 4;
@@ -71,7 +72,7 @@ async function findStates<State extends { readonly recipe: string; readonly path
       if (!hasReason(error, 'no-node', 'no-contenders')) throw error;
     }
   });
-  return { states: states.sort((a, b) => (a.path < b.path ? -1 : 1)), denied };
+  return { states: states.sort((a, b) => compare(a.path, b.path)), denied };
 }
 
 /** Finds the paths that have a child with the name of a contender. */

@@ -7,6 +7,7 @@
  */
 import { compareSequence, SEQUENCE_NUMBER } from '../../zookeeper/index.js';
 import type { ContenderMode } from './contender.js';
+import { compare } from '../../runtime/compare.js';
 
 /** Contenders of one family exclude each other. Contenders of different families in one path ignore each other. */
 export type Family =
@@ -100,10 +101,10 @@ export function compareContenders(one: ContenderName, other: ContenderName): num
   const a = one.number ?? '';
   const b = other.number ?? '';
   if (a === b && one.mode !== other.mode) return one.mode === 'read' ? 1 : -1;
-  if (a === b) return one.name < other.name ? -1 : 1;
+  if (a === b) return compare(one.name, other.name);
   const valueOf = VALUES[one.family];
   if (valueOf) return valueOf(a) - valueOf(b);
-  return a < b ? -1 : 1;
+  return compare(a, b);
 }
 
 /** Groups contenders by family, each group sorted, and returns separately the names that are not contenders. */

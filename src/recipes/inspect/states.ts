@@ -7,6 +7,7 @@ import { groupNames, solrCandidate, type ContenderName, type Family } from './la
 import { numberWarnings } from './number-warnings.js';
 import { lineUpAll, lineUpLeases, type QueueEntry } from './queue.js';
 import { textOf, type ReadNode, type Snapshot } from './snapshot.js';
+import { compare } from '../../runtime/compare.js';
 
 export type Topic = 'lock' | 'election';
 
@@ -94,7 +95,7 @@ export function linesOf(
   const parts = semaphore ? ['locks', 'leases'] : [];
   const age = ({ queue }: Line): string => queue.reduce((oldest, { since }) => (since < oldest ? since : oldest), '9');
   return {
-    lines: all.sort((a, b) => (age(a) < age(b) ? -1 : 1)),
+    lines: all.sort((a, b) => compare(age(a), age(b))),
     others: others.filter((name) => !parts.includes(name)),
   };
 }
@@ -184,7 +185,7 @@ function kazooSemaphore(
   const all = new Map([...nodes, ...byName(beside)]);
   const sessionOf = (name: string): string | null => all.get(name)?.stat.ephemeralOwner ?? null;
   const createdAt = ({ name }: ContenderName): bigint => BigInt(nodes.get(name)?.stat.czxid ?? 0);
-  const byAge = [...leases].sort((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
+  const byAge = [...leases].sort((a, b) => compare(createdAt(a), createdAt(b)));
   const queue = lineUpLeases({ leases: byAge, line, capacity, sessionOf }).map((entry) =>
     toQueued(entry, all, { nowMs, mode: 'lease' }),
   );

@@ -5,6 +5,7 @@ import { ContainerObserver } from './container-observer.js';
 import { joinContainers, type Registration } from '../records/join-containers.js';
 import { readRegistry } from '../records/read-registry.js';
 import { wantedRecords, type RegistrationRules, type WantedRecord } from '../records/wanted-records.js';
+import { compare } from '../../runtime/compare.js';
 
 export interface Drift {
   /**
@@ -79,7 +80,7 @@ export function findDrift(registrations: readonly Registration[], wanted: readon
     const { service, id, container } = registration;
     return kind === undefined ? [] : [{ kind, service, id, container: container?.name ?? null }];
   });
-  return [...missing, ...wrong].sort((a, b) => byText(a.service, b.service) || byText(a.id, b.id));
+  return [...missing, ...wrong].sort((a, b) => compare(a.service, b.service) || compare(a.id, b.id));
 }
 
 function kindOf(
@@ -103,5 +104,3 @@ function kindOf(
 const containerKey = (service: string, containerId: string | undefined, port: number | null): string =>
   JSON.stringify([service, containerId, port]);
 const addressKey = ({ service, address, port }: Registration): string => JSON.stringify([service, address, port]);
-
-const byText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

@@ -2,6 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import type { ContainerSummary, ExposedPort } from '../../engine/index.js';
 import { inProject } from './compose.js';
+import { isLoopback } from '../../runtime/loopback.js';
 
 /**
  * `network`: the container's own address on a network; `published`: the address where the engine publishes the port;
@@ -30,7 +31,6 @@ export interface ServiceAddress {
 
 type InProject = Partial<Pick<ContainerSummary, 'labels'>>;
 
-const isLoopback = (address: string): boolean => /^127\.|^::1$/.test(address);
 const isWildcard = (address: string): boolean => ['', '0.0.0.0', '::'].includes(address);
 
 /**

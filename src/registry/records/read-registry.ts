@@ -4,6 +4,7 @@ import { isOneLine } from '../../runtime/text/encode-text.js';
 import { joinPath, type NodeData, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { parseRecord, type ServiceRecord } from './records.js';
 import { decodeName, isServiceNode, servicePath } from './registry-paths.js';
+import { compare } from '../../runtime/compare.js';
 
 export interface Instance {
   readonly service: string;
@@ -76,12 +77,10 @@ export function instanceOf(path: string, { data, stat }: NodeData): Instance {
 
 /** Sorts the instances and adds the warnings. */
 export function viewOf(found: readonly Instance[], denied: readonly string[]): RegistryView {
-  const instances = [...found].sort((a, b) => byText(a.service, b.service) || byText(a.id, b.id));
+  const instances = [...found].sort((a, b) => compare(a.service, b.service) || compare(a.id, b.id));
   const newer = instances.flatMap(({ record }) => record.newer?.message ?? []);
   return { instances, denied: [...denied].sort(), warnings: [...warningsOf(instances), ...newer] };
 }
-
-const byText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /**
  * A Curator client accepts one payload class: a single record with another class makes it fail for the whole service.

@@ -50,6 +50,12 @@ export async function retryUntil<T>(look: () => Promise<T | undefined>, options:
   }
 }
 
+/** Polls until `predicate` returns true, and returns whether it did so within `timeoutMs`. */
+export async function waitUntil(predicate: () => boolean | Promise<boolean>, options: RetryOptions): Promise<boolean> {
+  const isMet = await retryUntil(async () => ((await predicate()) ? true : undefined), options);
+  return isMet ?? false;
+}
+
 /** Repeats work that fails with an error that will pass. After `timeoutMs` it rejects with that error. */
 export async function retryWhile<T>(
   willPass: (error: unknown) => boolean,

@@ -3,10 +3,11 @@ import { pipeline, Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { createGunzip, gzip as compressWhole } from 'node:zlib';
 import { joinChunks, type Bytes } from './tar.js';
+import { MIB } from '../bytes.js';
 
 /** Node has four threads for this. */
 const AT_ONCE = 4;
-const BLOCK_BYTES = 1024 ** 2;
+const BLOCK_BYTES = MIB;
 
 const compress = async (block: Uint8Array): Promise<Uint8Array> =>
   // Higher levels take much longer and save little.
@@ -17,7 +18,7 @@ const compress = async (block: Uint8Array): Promise<Uint8Array> =>
  * programs read them as one.
  */
 export const gzip = (bytes: Bytes): Bytes =>
-  Readable.from(inMembers(bytes), { objectMode: false, highWaterMark: 4 * 1024 ** 2 });
+  Readable.from(inMembers(bytes), { objectMode: false, highWaterMark: 4 * MIB });
 
 async function* inMembers(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   const compressed: Promise<Uint8Array>[] = [];

@@ -1,6 +1,6 @@
 /** "Did you mean": finds the known words most similar to a mistyped one. Pure. */
 import { distance } from 'fastest-levenshtein';
-import { compareText } from './compare-text.js';
+import { compare } from '../compare.js';
 
 /**
  * Returns at most three candidates, the nearest first. They are within an edit distance of a third of the word's
@@ -24,7 +24,7 @@ function ranked(guesses: readonly Guess[]): string[] {
       limit: Math.min(Math.max(2, Math.floor(word.length / 3)), Math.max(word.length, candidate.length) - 1),
     }))
     .filter(({ edits, limit }) => edits <= limit)
-    .sort((a, b) => a.edits - b.edits || compareText(a.candidate, b.candidate))
+    .sort((a, b) => a.edits - b.edits || compare(a.candidate, b.candidate))
     .slice(0, 3)
     .map(({ candidate }) => candidate);
 }

@@ -3,10 +3,11 @@
  * whole numbers. Pure. Every parser throws a ZkdError `usage` that names the accepted range.
  */
 import { ZkdError } from '../../errors.js';
+import { GIB, KIB, MIB } from '../bytes.js';
 
 const DURATION_UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const DURATION = /^(?:\d+(?:\.\d+)?\s*(?:ms|s|m|h|d)\s*)+$/;
-const SIZE_UNITS = { b: 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3 } as const;
+const SIZE_UNITS = { b: 1, k: KIB, m: MIB, g: GIB } as const;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 function wrong(what: string, input: unknown, allowed: string): ZkdError {
@@ -115,7 +116,7 @@ export function formatDurationMs(milliseconds: number): string {
 
 /** A size for people: `64 KB`, `3.2 MB`, `150 MB`. */
 export function formatSize(bytes: number): string {
-  const megabytes = bytes / 1024 ** 2;
-  if (megabytes < 0.1) return `${Math.ceil(bytes / 1024)} KB`;
+  const megabytes = bytes / MIB;
+  if (megabytes < 0.1) return `${Math.ceil(bytes / KIB)} KB`;
   return `${Number(megabytes.toFixed(megabytes < 10 ? 1 : 0))} MB`;
 }

@@ -8,11 +8,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { messageOf, ZkdError } from '../../errors.js';
+import { MIB } from '../../runtime/bytes.js';
 
 /** The bytes themselves, or their location in the file. */
 export type Block = Buffer | { readonly position: number; readonly length: number };
 
-const MEMORY_BYTES = 16 * 1024 ** 2;
+const MEMORY_BYTES = 16 * MIB;
 
 export class Scratch {
   #heldBytes = 0;

@@ -15,6 +15,7 @@ import {
 import { AT_ONCE, BYTES_AT_ONCE } from '../tree/batch-limits.js';
 import { concernsNodeOnly } from '../tree/failures.js';
 import { readStat } from '../tree/removal-guard.js';
+import { compare } from '../../runtime/compare.js';
 
 /** By how much the counter of one parent is raised at most, by default. */
 export const COUNTER_LIMIT = 100_000;
@@ -94,7 +95,7 @@ export class Counters {
   }
 
   get report(): CounterReport {
-    return { ...this.#counts, parents: this.#listed.toSorted((one, other) => (one.path < other.path ? -1 : 1)) };
+    return { ...this.#counts, parents: this.#listed.toSorted((one, other) => compare(one.path, other.path)) };
   }
 
   /** Raises the parent's counter if it is too low and the options allow that, and adds the outcome to the report. */

@@ -7,6 +7,7 @@ import { isWithin } from '../tree/tree-path.js';
 import { numberAfter } from './counters.js';
 import { allowsEverybody, type ParentWork } from './temporary-acl.js';
 import type { PlannedRecord } from './write-tree-options.js';
+import { MIB } from '../../runtime/bytes.js';
 
 export interface AnnotatedRecord extends PlannedRecord {
   /** Absent for a leaf, and for an ordinary parent below which everybody may create children. */
@@ -28,7 +29,7 @@ interface Entry {
 }
 
 const MAX_RECORDS = 2000;
-const MAX_BYTES = 4 * 1024 * 1024;
+const MAX_BYTES = 4 * MIB;
 
 /** Yields the records in their order. If one cannot be read, those before it are still yielded. */
 export async function* lookAhead(

@@ -3,6 +3,7 @@ import { utf16Of } from '../../runtime/text/decode-text.js';
 import { parentPath } from '../../zookeeper/index.js';
 import { formatError, parseLine, type TreeHeader, type TreeRecord } from './record-format.js';
 import { comparePaths, isWithin } from '../tree/tree-path.js';
+import { MIB } from '../../runtime/bytes.js';
 
 export interface TreeExport {
   readonly header: TreeHeader;
@@ -14,7 +15,7 @@ export interface TreeExport {
 }
 
 /** Several times the length of the largest possible node with every byte escaped. */
-const LONGEST_LINE = 32 * 1024 * 1024;
+const LONGEST_LINE = 32 * MIB;
 
 /** Reads the header. Rejects with `usage` if the input is not an export, or has a version that this zkd cannot read. */
 export async function readExport(chunks: AsyncIterable<Uint8Array | string>): Promise<TreeExport> {

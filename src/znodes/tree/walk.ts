@@ -6,6 +6,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { joinPath, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { Notifier } from '../../runtime/async/notifier.js';
 import { limitHeapGrowth } from '../../runtime/process/heap-growth.js';
+import { MIB } from '../../runtime/bytes.js';
 
 export interface WalkOptions {
   /** Maximum number of levels below the root; unlimited by default. */
@@ -38,7 +39,7 @@ export interface WalkedNode {
 /** Number of concurrent requests for bulk work. More gain nothing, as measured with 3.8 and 3.9. */
 export const CONCURRENCY = 64;
 const NODES_AHEAD = 512;
-const BYTES_AHEAD = 32 * 1024 * 1024;
+const BYTES_AHEAD = 32 * MIB;
 const SMALL_BYTES = 4096;
 const NAMES_AHEAD = 65_536;
 
@@ -108,7 +109,7 @@ class ReadAhead {
   #bytesAhead = 0;
   #namesAhead = 0;
   /** A moving average of the nodes' sizes. It begins high, so that a few hundred nodes decide. */
-  #usualBytes = 1024 ** 2;
+  #usualBytes = MIB;
   #failure: { readonly error: unknown } | undefined;
   #isOver = false;
   readonly #notifier = new Notifier();

@@ -3,6 +3,7 @@ import type { RawAclEntry, RawNode } from '../client.js';
 import { copyData, NULL_DATA } from '../null-data.js';
 import { OP } from './operations.js';
 import type { RawStat } from '../stat.js';
+import { MIB } from '../../runtime/bytes.js';
 
 /** Reads one packet sequentially. Throws a RangeError if it is too short. */
 export class PacketReader {
@@ -152,7 +153,7 @@ export class PacketReader {
  * Longer than any answer: even the names of a million children need only a quarter of it. So a server that announces
  * more does not speak the protocol.
  */
-const LONGEST_PACKET = 256 * 1024 ** 2;
+const LONGEST_PACKET = 256 * MIB;
 
 /** Splits a stream of bytes into packets. Throws a RangeError for an impossible length. */
 export class PacketCutter {

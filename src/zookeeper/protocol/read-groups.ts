@@ -4,12 +4,13 @@
  * those to groups: reading large znodes one by one would double the heap that they take.
  */
 import type { Knows } from '../server-release.js';
+import { MIB } from '../../runtime/bytes.js';
 
 /** The server needs about three times the size of an answer while it builds it. */
 export const GROUP_SIZE = 8;
 /** Groups are not worth another connection, to ask for the release, before so many reads or bytes. */
 const MANY_READS = 256;
-const MANY_BYTES = 2 * 1024 ** 2;
+const MANY_BYTES = 2 * MIB;
 
 export class ReadGroups {
   readonly #knows: Knows;

@@ -3,12 +3,13 @@
  * an answer is not known beforehand. So the window begins small, grows while answers are small, and shrinks at the
  * first large one. Reads wait in their order; other requests do not wait.
  */
+import { MIB } from '../../runtime/bytes.js';
 
-const BYTES_UNDER_WAY = 4 * 1024 ** 2;
+const BYTES_UNDER_WAY = 4 * MIB;
 /** The bound in the worst case: large znodes that follow a long row of small ones. */
 const MOST_READS = 32;
 /** The largest znode with the servers' default settings. */
-const FIRST_ESTIMATE = 1024 ** 2;
+const FIRST_ESTIMATE = MIB;
 /** How much of the estimate remains after a smaller answer. */
 const DECAY = 0.9;
 

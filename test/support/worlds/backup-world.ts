@@ -8,7 +8,6 @@ import {
   backUp,
   restore,
   writeBackupFile,
-  type BackupContext,
   type BackupManifest,
   type RestoreResult,
 } from '../../../src/backup/index.js';
@@ -18,6 +17,7 @@ import type { FakeContainer } from '../../fakes/fake-engine.js';
 import type { FakeProgram } from '../../fakes/fake-exec.js';
 import { logOf, snapshotOf } from '../data-files.js';
 import { createWorld, type World } from './ensemble-world.js';
+import type { ActionContext } from '../../../src/action-context.js';
 
 /** What the first version of `cluster backup` has made. */
 export const SAMPLE_BACKUP = fileURLToPath(new URL('../../released/backup-1.tar.gz', import.meta.url));
@@ -28,7 +28,7 @@ export const ZXID = 0x1_0000_0007n;
 export const MEMBER_LOG = logOf(0x1_0000_0001n, 7);
 
 export interface BackupWorld extends World {
-  readonly context: BackupContext;
+  readonly context: ActionContext;
   /** What the temporary server answers to `srvr`. */
   answer: string;
   backUp(file: string, options?: { readonly verify?: boolean; readonly name?: string }): Promise<BackupManifest>;

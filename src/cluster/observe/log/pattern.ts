@@ -1,5 +1,6 @@
 /** The form of a row in the table of log patterns. */
 import type { Cure } from '../cure.js';
+import { MIB } from '../../../runtime/bytes.js';
 
 export type LogKind =
   | 'id-not-listed'
@@ -101,7 +102,7 @@ export const CLIENT = String.raw`[^\s/]*/(?<client>\S+?):\d+(?![\w:.\]])`;
 export const plainAddress = (address = ''): string => address.replace(/^\/|\/<unresolved>/, '');
 
 /** Beyond this, a length is no real request or transaction, but damage or another protocol. */
-const MAX_LENGTH = 256 * 1024 ** 2;
+const MAX_LENGTH = 256 * MIB;
 export const isRealLength = ({ bytes }: Captures): boolean => Number(bytes) <= MAX_LENGTH;
 
 /** Returns a value of jute.maxbuffer that admits so many bytes. */

@@ -54,7 +54,10 @@ On one engine, ZooKeeper 3.8.5 or later needs no restart. Otherwise the members 
     const names = args.name.map(parseUserName);
     const validMs = parseLifetimeMs(flags.valid, 'Validity');
     const cluster = await this.clusterName({ args: {}, flags });
-    const result = await addUsers({ cluster, names, out, validMs, renew, timeoutMs, dryRun }, await this.acting(flags));
+    const result = await addUsers(
+      { cluster, names, out, validMs, renew, timeoutMs, dryRun },
+      await this.upContext(flags),
+    );
     if (dryRun) {
       this.print(result.plan);
       this.summarize(`${names.join(', ')}: would be ${renew ? 'renewed' : 'added'}`);

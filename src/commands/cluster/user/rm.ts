@@ -40,7 +40,7 @@ If a member cannot start, or its host is lost, the others restart without it. Th
     const cluster = await this.clusterName({ args: {}, flags });
     const result = await removeUser(
       { cluster, name, onlyOld: flags.old, timeoutMs: flags.timeout, dryRun: flags['dry-run'], yes: flags.yes },
-      await this.acting(flags),
+      await this.upContext(flags),
     );
     if (result.dryRun) this.print(result.plan);
     this.summarize(`${name}: ${describeOutcome(result, flags.old)}`);
