@@ -5,7 +5,7 @@ import type { ServerProbe } from './zookeeper/index.js';
 /** What a module needs to act on containers and servers. The base command builds it, and modules pick from it. */
 export interface ActionContext {
   readonly engine: Engine;
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly observer: StepObserver;
   readonly signal: AbortSignal;
 }

@@ -61,7 +61,7 @@ export async function backUpMember(
     } catch (error) {
       const next = others.shift();
       if (!next || !request.isRepeatable || context.signal.aborted || !isFaultOfMember(error)) throw error;
-      context.observer.caution(`member ${member.id} is unfit, trying member ${next.id}: ${messageOf(error)}`);
+      context.observer.warn(`member ${member.id} is unfit, trying member ${next.id}: ${messageOf(error)}`);
       member = next;
     }
   }
@@ -114,7 +114,7 @@ async function copyMember(
     observer.end(copying, 'done');
     for (const { key, value, why } of missingSettings(copy, settings)) {
       const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
-      observer.caution(advice`the logs have ${why}, with which a member may not start again: ${fix}`);
+      observer.warn(advice`the logs have ${why}, with which a member may not start again: ${fix}`);
     }
     const loaded = await checkServer?.load(
       { zxid: copy.zxid, hasDisputedDigests: member.hasDisputedDigests },

@@ -126,7 +126,7 @@ export class CheckServer {
     if (reached < zxid) throw unloadable(`it stops at ${formatHex(reached)} of ${formatHex(zxid)}`);
     const hasMismatch = Number(mismatches) > 0;
     if (hasMismatch && hasDisputedDigests)
-      observer.caution('the digests in the logs cannot verify the tree, because a leader with other data wrote them');
+      observer.warn('the digests in the logs cannot verify the tree, because a leader with other data wrote them');
     const doubt = log.some((line) => line.includes('is not covering the snapshot digest'))
       ? 'transactions are missing at its end'
       : hasMismatch && !hasDisputedDigests

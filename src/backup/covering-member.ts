@@ -23,7 +23,7 @@ export async function findCoveringMember(
       const wholeUntil = { zxid: member.zxid, timeMs: Date.now() };
       if (await hasAllSince({ ...source, wholeUntil }, since)) return member;
     }
-    observer.caution(
+    observer.warn(
       'no single member has all changes since the restored state, so the backup of the present data is complete, ' +
         'but does not cover every point in between',
     );

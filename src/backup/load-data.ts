@@ -70,8 +70,8 @@ export async function loadData<Visitor extends DataVisitor>(
     throw incompleteData([loss, ...damaged].join('\n'), { wholeUntil: formatHex(best.zxid) });
   const torn = best.faults.filter(({ kind }) => kind === 'torn').map(({ message }) => message);
   for (const text of [...damaged.map((one) => `${one}; taking an older snapshot`), ...torn, ...(loss ? [loss] : [])])
-    observer.caution(text);
-  if (source.warning !== undefined) observer.caution(source.warning);
+    observer.warn(text);
+  if (source.warning !== undefined) observer.warn(source.warning);
   observer.end(step, 'done', `up to ${formatStamp(best)}`);
   return best;
 }

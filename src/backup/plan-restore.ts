@@ -79,7 +79,7 @@ export async function planRestore(
     const { files } = opened.source;
     const [newest, ...older] = snapshotsIn([...files.data.keys()]);
     if (!hasReason(error, 'unloadable') || older.length === 0) throw error;
-    context.observer.caution(`${messageOf(error)}; trying without ${newest}`);
+    context.observer.warn(`${messageOf(error)}; trying without ${newest}`);
     const data = new Map([...files.data].filter(([name]) => name !== newest));
     const source = { ...opened.source, files: { ...files, data } };
     return planRestore(request, { ...opened, source }, target, context);
@@ -98,7 +98,7 @@ async function planWithNewest(
   await refuseOlder(context.engine, image, ensemble);
   const state = await loadData(source, request, () => new DataNeeds(), context);
   if (!source.wholeUntil && source.files.datalog.size === 0)
-    context.observer.caution('without logs, changes since the snapshot was begun are missing, or only partly there');
+    context.observer.warn('without logs, changes since the snapshot was begun are missing, or only partly there');
   const settings = withGiven(target.settings ?? DEFAULT_SETTINGS, chosen);
   const given = withNeeded(chosen, state, { settings, typed: request.settings({}) }, context.observer);
   const up = upRequest(request, { backup: ensemble, given });
@@ -137,7 +137,7 @@ function withNeeded(
       throw new ZkdError('refused', `The data has ${why}, and needs another value of ${key}`, {
         suggestions: [`--set ${key}=${value}`],
       });
-    observer.caution(`the data has ${why}, so the ensemble gets the setting ${key}=${value}`);
+    observer.warn(`the data has ${why}, so the ensemble gets the setting ${key}=${value}`);
     return [key, value] as const;
   });
   return needed.length === 0 ? given : { ...given, set: { ...given.set, ...Object.fromEntries(needed) } };
@@ -188,7 +188,7 @@ async function tryInServer(
     if (!isPullSkipped(error, trial)) throw error;
   });
   if (image === undefined) {
-    observer.caution('the data is not loaded in a temporary server, because a dry run does not pull the image');
+    observer.warn('the data is not loaded in a temporary server, because a dry run does not pull the image');
     return {};
   }
   const server = await CheckServer.create(engine, { cluster: trial.name, image, settings: trial.settings, signal });
@@ -197,7 +197,7 @@ async function tryInServer(
     for await (const bytes of copy.parts()) await server.write(bytes);
     const { znodes, digest, doubt } = await server.load({ zxid: copy.zxid, hasDisputedDigests }, observer);
     if (doubt && !trial.acceptDataLoss) throw incompleteData(doubt);
-    if (doubt) observer.caution(`the data is incomplete: ${doubt}`);
+    if (doubt) observer.warn(`the data is incomplete: ${doubt}`);
     return { znodes, digest };
   } finally {
     await server.remove();

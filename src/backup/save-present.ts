@@ -54,7 +54,7 @@ export async function savePresent(
       },
       onFailure(error) {
         refuseUnlessAccepted(error, { ...options, isUnfinished: false, name, file }, context);
-        context.observer.caution(`${file} may lack the writes after ${manifest.zxid}`);
+        context.observer.warn(`${file} may lack the writes after ${manifest.zxid}`);
       },
     };
     return { file, zxid: manifest.zxid, finalCopy };
@@ -121,7 +121,7 @@ function refuseUnlessAccepted(
   if (isUnfinished && hasNoQuorum) return;
   const message = `The present data of ensemble "${name}" cannot be backed up before it is replaced: ${messageOf(error)}`;
   if (acceptDataLoss) {
-    context.observer.caution(message);
+    context.observer.warn(message);
     return;
   }
   const isUnwritable = error instanceof ZkdError && error.details['file'] === file;

@@ -23,7 +23,7 @@ export interface CommandContext {
   readonly stdout: Output;
   readonly stderr: Output;
   openEngine(options: EndpointOptions): Promise<Engine>;
-  readonly askServer: ServerProbe;
+  readonly queryServer: ServerProbe;
   readonly openSession: OpenSession;
   startWatchdog(): Promise<Watchdog>;
   /** Call this only if the terminal is interactive. */
@@ -49,9 +49,9 @@ export function contextOf(config: object): CommandContext {
     stdout: process.stdout,
     stderr: process.stderr,
     openEngine: async (options) => (await import('../engine/index.js')).openEngine(options),
-    askServer: Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
-      async (...question) => (await import('../zookeeper/index.js')).askServer(...question),
-      { roundTrip: async (...question) => (await import('../zookeeper/index.js')).askServer.roundTrip(...question) },
+    queryServer: Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
+      async (...question) => (await import('../zookeeper/index.js')).queryServer(...question),
+      { roundTrip: async (...question) => (await import('../zookeeper/index.js')).queryServer.roundTrip(...question) },
     ),
     openSession: async (options) => (await import('../zookeeper/index.js')).openSession(options),
     startWatchdog: async () => (await import('../runtime/watchdog/watchdog-client.js')).startWatchdog(process.env),

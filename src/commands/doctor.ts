@@ -74,7 +74,7 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
     const { flags } = await this.parse(Doctor);
     const savedLogs = await examineSavedLogs(flags.log ?? [], this.context.stdin);
     // A variable usually selects a local ensemble, which has nothing to do with a log from elsewhere.
-    const queriesServers = savedLogs.length === 0 || this.isTyped('connect') || this.isTyped('cluster');
+    const queriesServers = savedLogs.length === 0 || this.isExplicit('connect') || this.isExplicit('cluster');
     if (!queriesServers) this.#rejectServerFlags();
     const diagnosis = queriesServers ? await this.#examineServers(flags) : { checks: [], servers: [], ensemble: '' };
     const checks = withSavedLogs(diagnosis.checks, savedLogs).map((check) => ({
@@ -90,14 +90,14 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
   }
 
   #rejectServerFlags(): void {
-    const name = ['deep', 'admin-url'].find((flag) => this.isTyped(flag));
+    const name = ['deep', 'admin-url'].find((flag) => this.isExplicit(flag));
     if (name) throw new ZkdError('usage', `With --log, --${name} requires --connect or --cluster`);
   }
 
   async #examineServers(flags: DoctorFlags): Promise<Diagnosis> {
     const signal = this.interruption();
     const insight = this.insight(flags, 'no container is looked at');
-    const name = this.isTyped('connect') ? undefined : await this.ownCluster(flags);
+    const name = this.isExplicit('connect') ? undefined : await this.ownCluster(flags);
     const connection = await this.connection(flags);
     const own = name === undefined ? undefined : { name, engine: await this.engine(flags) };
     const progress = flags.deep ? trackNodes(await this.progress(), 'Read the tree') : undefined;
@@ -106,7 +106,7 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
       connection,
       own,
       signal,
-      ask: this.context.askServer,
+      probe: this.context.queryServer,
       onTreeProgress: progress?.onProgress,
     };
     const facts = await unlessAborted(examine(request), signal);

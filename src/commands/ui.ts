@@ -39,7 +39,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
 
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(Ui);
-    const name = this.isTyped('connect') ? undefined : await this.ownCluster(flags);
+    const name = this.isExplicit('connect') ? undefined : await this.ownCluster(flags);
     // A wrong name or file fails here. Servers that are away do not: the page shows that.
     await this.connection(flags);
     const ground = {
@@ -48,7 +48,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
       mayWrite: flags.write && !this.isDryRun,
       showsSecrets: flags['show-secrets'],
       registry: flags.registry,
-      ask: this.context.askServer,
+      probe: this.context.queryServer,
       insight: this.insight(flags, 'containers are unknown'),
       engine: () => this.engine(flags),
       connection: () => this.connection(flags),
@@ -58,8 +58,8 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
     await withCleanUp(async (later) => {
       const onListen = async (url: string): Promise<void> => {
         await this.writePart({ url }, () => url);
-        this.talk(`Serving ${ground.name}${ground.mayWrite ? '' : ' read-only'} until Ctrl-C`);
-        if (this.isDryRun) this.caution('--write has no effect in a dry run (--dry-run or ZKD_DRY_RUN)');
+        this.printInfo(`Serving ${ground.name}${ground.mayWrite ? '' : ' read-only'} until Ctrl-C`);
+        if (this.isDryRun) this.printWarning('--write has no effect in a dry run (--dry-run or ZKD_DRY_RUN)');
         if (this.terminal.interactive && !flags['no-open']) await openBrowser(url, this.context.env, later);
       };
       await this.stream((signal) =>

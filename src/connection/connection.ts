@@ -26,7 +26,7 @@ export type Access = Omit<SessionOptions, 'signal' | 'onOutage'>;
 
 interface Network {
   readonly openSession: OpenSession;
-  readonly askServer: FourLetterProbe;
+  readonly queryServer: FourLetterProbe;
   /** Default: the resolver of the system. */
   readonly resolveHost?: typeof resolveHost;
 }
@@ -47,7 +47,7 @@ export class Connection {
     const { refresh } = access;
     this.#access = { ...access, ...(refresh && { refresh: async () => this.#adoptKeys(await refresh()) }) };
     this.#network = network;
-    this.#ask = withTlsDiagnosis((...question) => network.askServer(...question));
+    this.#ask = withTlsDiagnosis((...question) => network.queryServer(...question));
   }
 
   /** Keys that a session has got also serve four-letter words and later sessions. */
@@ -86,7 +86,7 @@ export class Connection {
   async findServers(signal?: AbortSignal): Promise<DistinctServer[]> {
     const { findServers } = await import('./find-servers.js');
     return findServers(this.addresses, {
-      ask: this.ask,
+      probe: this.probe,
       resolveHost: this.#resolveHost,
       signal,
     });
@@ -134,7 +134,7 @@ export class Connection {
     return this.#network.openSession({ ...this.#access, ...options });
   }
 
-  readonly ask: FourLetterProbe = (address, word, options) =>
+  readonly probe: FourLetterProbe = (address, word, options) =>
     this.#ask({ ...address, tls: this.#access.tls }, word, options);
 
   /** The newest transaction id that any server reports within a second; null if none does. */
@@ -170,6 +170,6 @@ export class Connection {
   }
 
   #askAll(word: string, signal: AbortSignal): Promise<string>[] {
-    return this.servers.map((address) => this.ask(address, word, { timeoutMs: PATIENCE_MS, signal }));
+    return this.servers.map((address) => this.probe(address, word, { timeoutMs: PATIENCE_MS, signal }));
   }
 }

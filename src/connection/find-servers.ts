@@ -19,7 +19,7 @@ export interface DistinctServer {
 }
 
 export interface ServerSearch {
-  readonly ask: FourLetterProbe;
+  readonly probe: FourLetterProbe;
   readonly resolveHost: (host: string) => Promise<string[]>;
   readonly signal?: AbortSignal | undefined;
 }
@@ -138,10 +138,10 @@ function hasWaitedEnough(samples: readonly StatusSample[]): boolean {
   return samples.slice(-SILENT_IN_A_ROW).filter(isSilent).length === SILENT_IN_A_ROW;
 }
 
-async function takeSample(address: Address, timeoutMs: number, { ask, signal }: ServerSearch): Promise<StatusSample> {
+async function takeSample(address: Address, timeoutMs: number, { probe, signal }: ServerSearch): Promise<StatusSample> {
   const startedAt = performance.now();
   try {
-    const status = parseServerStatus(await ask(address, 'srvr', { timeoutMs, ...(signal && { signal }) }));
+    const status = parseServerStatus(await probe(address, 'srvr', { timeoutMs, ...(signal && { signal }) }));
     return { status, failure: null, startedAt, endedAt: performance.now() };
   } catch (error) {
     signal?.throwIfAborted();

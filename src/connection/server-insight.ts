@@ -22,7 +22,7 @@ export interface InsightOptions {
   readonly adminUrls: readonly URL[];
   /** Undefined if no engine answers. */
   readonly askEngine: <T>(ask: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
-  readonly caution: (text: string) => void;
+  readonly warn: (text: string) => void;
 }
 
 const INSIDE_MS = 5000;
@@ -44,7 +44,7 @@ export class ServerInsight {
   }
 
   /** Queries the AdminServer for a word that is not allowed, and if the client port takes no further connection. */
-  readonly ask: FourLetterProbe = (server, word, how) => this.#ask(server, word, how, false);
+  readonly probe: FourLetterProbe = (server, word, how) => this.#ask(server, word, how, false);
 
   /** The same for a balancer: the answer may come from any of its servers. */
   readonly askAnyServer: FourLetterProbe = (server, word, how) => this.#ask(server, word, how, true);
@@ -56,7 +56,7 @@ export class ServerInsight {
     isAnyServer: boolean,
   ): Promise<string> {
     try {
-      return await this.connection.ask(server, word, how);
+      return await this.connection.probe(server, word, how);
     } catch (error) {
       if (!hasReason(error, 'not-whitelisted', 'closed') || !hasAdminCommand(word)) throw error;
       // A client port that takes no connection cannot be compared with the AdminServer.
@@ -102,7 +102,7 @@ export class ServerInsight {
 
   #adminAt(url: URL, server: Address): AdminServer {
     const readStatus = async (timeoutMs: number) =>
-      parseServerStatus(await this.connection.ask(server, 'srvr', { timeoutMs }));
+      parseServerStatus(await this.connection.probe(server, 'srvr', { timeoutMs }));
     return once(
       this.#admins,
       server,
@@ -120,7 +120,7 @@ export class ServerInsight {
       } catch (error) {
         const why = messageOf((error as Error).cause ?? error);
         const warning = `the AdminServer at ${url.origin} cannot be used for ${formatServer(server)}: ${why}`;
-        if (!this.#warnings.has(warning)) this.options.caution(warning);
+        if (!this.#warnings.has(warning)) this.options.warn(warning);
         this.#warnings.add(warning);
         return undefined;
       }

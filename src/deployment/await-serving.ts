@@ -38,7 +38,7 @@ export async function awaitServing(
     mustAccept !== undefined && instance.container.health === null && (await askBalancers()).length === 0;
   const needsPort = isUnchecked && (await mustAccept());
   if (isUnchecked && !needsPort)
-    observer.caution(`${name} has no health check and no balancer here: zkd only sees that it runs`);
+    observer.warn(`${name} has no health check and no balancer here: zkd only sees that it runs`);
   const steadyAt = performance.now() + (isUnchecked ? Math.min(STEADY_MS, timeoutMs) : 0);
   let cause = '';
   const look = async (): Promise<boolean | undefined> => {

@@ -63,7 +63,7 @@ export async function waitUntilIdle(instance: Instance, context: DeploymentConte
     const behind = states.find(({ state }) => state !== 'absent');
     const inside = behind ? [] : await readConnections(engine, container.id);
     if (!inside && states.length === 0)
-      observer.caution(`the connections of ${container.name} cannot be counted: it has no "cat", and no balancer here`);
+      observer.warn(`the connections of ${container.name} cannot be counted: it has no "cat", and no balancer here`);
     if (!behind) checkIdentified(instance, states);
     const open = Math.max(
       inside?.filter(({ localPort }) => ports.includes(localPort)).length ?? 0,

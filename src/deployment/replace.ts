@@ -115,7 +115,7 @@ async function recover(
     if (order === 'start-first') return;
     const next = await engine.findContainer(id);
     if (next?.state === 'running')
-      observer.caution(`${old.name} is stopped, and ${name} runs unchecked: run the command again to finish`);
+      observer.warn(`${old.name} is stopped, and ${name} runs unchecked: run the command again to finish`);
     else await swapBack(replacement, id, { ...context, signal: new AbortController().signal });
   };
   const description = order === 'stop-first' ? `put ${old.name} back into service` : `remove container ${name}`;

@@ -47,13 +47,13 @@ export class Replacements {
     const exclusive = (await findExclusiveSources(engine, old, spec)).join(' and ');
     const order = this.#options.order ?? (exclusive === '' ? 'start-first' : 'stop-first');
     if (started === undefined) await checkOrder(engine, old, spec, order);
-    for (const loss of describeLosses(old, spec)) observer.caution(loss);
+    for (const loss of describeLosses(old, spec)) observer.warn(loss);
     const reason = exclusive === '' ? '' : `, because it is the only replica that writes to ${exclusive}`;
     return {
       text: order === 'stop-first' ? `replace ${old.name} (stop it first${reason})` : `replace ${old.name}`,
       run: async () => {
         if (order === 'stop-first' && isUp(old))
-          observer.caution(`${old.name} is unavailable until its replacement is ready: it stops first${reason}`);
+          observer.warn(`${old.name} is unavailable until its replacement is ready: it stops first${reason}`);
         const verify = (next: ContainerDetails | undefined): Promise<void> => this.verify(next);
         const { id, restarts } = await replace({ old, spec, started, order, stopTimeoutMs, verify }, this.#context);
         this.#accepted.set(id, { name: old.name, restarts });
@@ -87,7 +87,7 @@ export class Replacements {
     const marks = await readMarks(session, (await engine.identify()).id);
     if (!now || marks.has(`drained-${now.id}`) || marks.has(`replaced-${now.id}`)) return;
     const mayBeStopped = now.state === 'exited' && STOP_CODES.includes(now.exitCode) && !now.outOfMemory;
-    if (mayBeStopped || now.state === 'paused') observer.caution(`${container.name} is up to date, but not running`);
+    if (mayBeStopped || now.state === 'paused') observer.warn(`${container.name} is up to date, but not running`);
     else this.#accepted.set(now.id, { name: container.name, restarts: now.restarts });
   }
 

@@ -21,7 +21,7 @@ export class InstanceRestartDrain implements RestartDrain {
       start: () => undefined,
       end: () => undefined,
       update: () => undefined,
-      caution: (text) => this.warnings.add(String(text)),
+      warn: (text) => this.warnings.add(String(text)),
     };
     this.#engineId = engineId;
     this.#containerId = containerId;

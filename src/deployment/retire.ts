@@ -22,7 +22,7 @@ export async function retire(id: string, stopTimeoutMs: number | undefined, cont
   const drain = await planDrain(id, context, 'replaced');
   await executeChange(drain, WITHIN_ROLLOUT).catch((error: unknown) => {
     if (!hasCode(error, 'timeout')) throw error;
-    observer.caution(`${messageOf(error)}; it is stopped now`);
+    observer.warn(`${messageOf(error)}; it is stopped now`);
   });
   await stopWithin(id, stopTimeoutMs, engine);
   for (const { path } of fixedRecords) await awaitRemoval(path, context);

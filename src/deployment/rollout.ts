@@ -32,12 +32,12 @@ export async function planRollout(
   const { engine, session, observer, signal } = context;
   const { id: engineId } = await engine.identify();
   const { skipped } = await findServiceContainers(service, context);
-  for (const reason of skipped) observer.caution(`${reason}, so it is not changed`);
+  for (const reason of skipped) observer.warn(`${reason}, so it is not changed`);
   const imageRequest: ImageRequest = { given: image, pull, signal, observer, suggestions: [cmd`docker image ls`] };
   const local = image === undefined ? undefined : await previewImage(engine, image, imageRequest);
   const planned = await scheduleWithoutLease(request, local?.id, context);
   const report = ({ steps, warnings, image: used }: Schedule): RolloutResult => {
-    for (const warning of warnings) observer.caution(warning);
+    for (const warning of warnings) observer.warn(warning);
     return { service, image: used, changed: steps.length > 0, plan: steps.map(({ text }) => text) };
   };
   return {
@@ -45,7 +45,7 @@ export async function planRollout(
     preview: () => report(planned),
     async apply() {
       await acquireLease(session, `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`, signal, (other) =>
-        observer.caution(`waiting for another rollout: ${other}`),
+        observer.warn(`waiting for another rollout: ${other}`),
       );
       const chosen = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // The pull, or the rollout that had the lease, may have changed which containers are up to date.

@@ -14,7 +14,7 @@ export interface Examination extends Pick<InsightOptions, 'askEngine'> {
   readonly connection: Connection;
   readonly insight: ServerInsight;
   readonly ownSessions: OwnSessions;
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly signal: AbortSignal;
 }
 
@@ -24,7 +24,8 @@ export const askWord = (
   address: Address,
   word: string,
   { insight, signal }: Examination,
-): Promise<string | undefined> => insight.ask(address, word, { timeoutMs: PATIENCE_MS, signal }).catch(() => undefined);
+): Promise<string | undefined> =>
+  insight.probe(address, word, { timeoutMs: PATIENCE_MS, signal }).catch(() => undefined);
 
 export async function examineServer(
   address: Address,
@@ -100,7 +101,7 @@ async function findRejectedWords(address: Address, { connection, signal }: Exami
   const rejected: string[] = [];
   for (const word of MONITORING_WORDS) {
     try {
-      await connection.ask(address, word, { timeoutMs: PATIENCE_MS, signal });
+      await connection.probe(address, word, { timeoutMs: PATIENCE_MS, signal });
     } catch (error) {
       if (hasReason(error, 'not-whitelisted')) rejected.push(word);
     }
@@ -144,12 +145,15 @@ function exposureOf(address: Address, container: ContainerDetails | undefined): 
 }
 
 /** Reads the root's ACL instead of writing. */
-async function tryAsStranger(address: Address, { connection, ask, signal }: Examination): Promise<boolean | undefined> {
+async function tryAsStranger(
+  address: Address,
+  { connection, probe, signal }: Examination,
+): Promise<boolean | undefined> {
   const how = { timeoutMs: PATIENCE_MS, signal };
   if (address.tls?.cert) {
     const { ca, serverName } = address.tls;
-    const withoutTls = await ask.roundTrip({ ...address, tls: undefined }, how);
-    const withoutCertificate = await ask.roundTrip({ ...address, tls: { ca, serverName } }, how);
+    const withoutTls = await probe.roundTrip({ ...address, tls: undefined }, how);
+    const withoutCertificate = await probe.roundTrip({ ...address, tls: { ca, serverName } }, how);
     const tries = [withoutTls, withoutCertificate];
     if (tries.every(({ outcome }) => outcome === 'closed')) return false;
     if (tries.every(({ outcome }) => outcome !== 'done')) return undefined;

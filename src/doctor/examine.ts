@@ -20,18 +20,20 @@ export interface DoctorRequest extends InsightOptions {
   readonly own: { readonly name: string; readonly engine: Engine } | undefined;
   /** If set, the whole tree is read. */
   readonly onTreeProgress: ((nodes: number) => void) | undefined;
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly signal: AbortSignal;
 }
 
 type Check = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typeof checkServers>>['view']> };
 
 export async function examine(request: DoctorRequest): Promise<Facts> {
-  const { connection, own, ask, signal, onTreeProgress } = request;
+  const { connection, own, probe, signal, onTreeProgress } = request;
   const { ServerInsight } = await loadServerInsight();
   const insight = new ServerInsight(connection, request);
   const how = { ...request, insight, ownSessions: new OwnSessions(connection, signal) };
-  const check: Check = await (own ? checkStatus(own.engine, own.name, ask) : checkServers(connection, { ask, signal }));
+  const check: Check = await (own
+    ? checkStatus(own.engine, own.name, probe)
+    : checkServers(connection, { probe, signal }));
   const { cluster, suggestions } = check.status;
   const found = check.view.survey?.servers ?? [];
   const addressOf = (name: string): Address =>
@@ -61,7 +63,7 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
     fit[0] &&
     onTreeProgress &&
     (await connection.visit(fit[0], { signal }, (session) => surveyTree(session, signal, onTreeProgress)));
-  if (onTreeProgress && !tree) request.caution('the tree cannot be read: "zkd znode du /" says why');
+  if (onTreeProgress && !tree) request.warn('the tree cannot be read: "zkd znode du /" says why');
   const sessions = await readEphemerals(
     members.some(isBalanced) ? undefined : fit.at(-1),
     servers.some((one) => one.hasCommitted && leads(one)),

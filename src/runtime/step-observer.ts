@@ -18,7 +18,7 @@ export interface StepObserver {
   /** Reports what a running step is waiting for. */
   update(step: string, note: string): void;
   /** Reports a warning. */
-  caution(text: Suggestion): void;
+  warn(text: Suggestion): void;
 }
 
 interface StepOptions<T> extends StepSummary {
@@ -56,8 +56,8 @@ export function warnOnce(observer: StepObserver): StepObserver {
     start: (name, summary) => observer.start(name, summary),
     end: (name, outcome, note) => observer.end(name, outcome, note),
     update: (name, note) => observer.update(name, note),
-    caution(text) {
-      if (!reported.has(String(text))) observer.caution(text);
+    warn(text) {
+      if (!reported.has(String(text))) observer.warn(text);
       reported.add(String(text));
     },
   };

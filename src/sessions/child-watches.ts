@@ -38,9 +38,9 @@ export interface SessionWords {
 export async function readSessionWords(inquiry: WordInquiry, withWatches: boolean): Promise<SessionWords> {
   if (!withWatches) return { owners: await readOwners(inquiry, []), servers: undefined };
   const { connection, signal } = inquiry;
-  const { ask } = new (await loadServerInsight()).ServerInsight(connection, inquiry);
+  const { probe } = new (await loadServerInsight()).ServerInsight(connection, inquiry);
   const send: SendWord = async ({ address, isBalanced }, word) =>
-    isBalanced ? '' : ask(address, word, { timeoutMs: TIMEOUT_MS, signal }).catch(() => '');
+    isBalanced ? '' : probe(address, word, { timeoutMs: TIMEOUT_MS, signal }).catch(() => '');
   const servers = await connection.findServers(signal);
   const totalsBefore = await Promise.all(servers.map((server) => readTotal(server, send)));
   const owners = await readOwners(inquiry, [], true);
@@ -63,14 +63,14 @@ export async function readSessionWords(inquiry: WordInquiry, withWatches: boolea
 
 /** Lists the sessions, with their watches if these were read. Warns of child watches whose session is unknown. */
 export async function reportSessionWords(inquiry: Inquiry, { owners, servers }: SessionWords): Promise<SessionReport> {
-  const { session, caution } = inquiry;
+  const { session, warn } = inquiry;
   const report = await completeReport(inquiry, owners, servers !== undefined);
   if (!servers || report.view.watches === null) return report;
   const counts = servers.map((server) => ({ ...server, sessions: server.sessions.filter((id) => id !== session.id) }));
   const bySession = new Map<string, number>([[session.id, 0]]);
   for (const server of counts) {
     const share = shareOf(server);
-    if (share === undefined) caution(explainUnknown(server));
+    if (share === undefined) warn(explainUnknown(server));
     else for (const id of server.sessions) bySession.set(id, share);
   }
   const sessions = report.sessions.map((entry) => ({

@@ -15,7 +15,7 @@ const NEEDED_CONNECTIONS = 2;
  */
 export async function mayLackRoom(inquiry: WordInquiry): Promise<boolean> {
   const { connection, signal } = inquiry;
-  const insight = new (await loadServerInsight()).ServerInsight(connection, { ...inquiry, caution: () => undefined });
+  const insight = new (await loadServerInsight()).ServerInsight(connection, { ...inquiry, warn: () => undefined });
   const isCrowded = async (address: Address): Promise<boolean> => {
     const query = (word: string): Promise<string> =>
       insight.askAnyServer(address, word, { timeoutMs: TIMEOUT_MS, signal });

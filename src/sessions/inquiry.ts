@@ -40,7 +40,7 @@ export async function readOwners(
   declared: readonly (DeclaredOwner | null)[],
   withWatches = false,
 ): Promise<Owners> {
-  const { connection, signal, askEngine, caution } = inquiry;
+  const { connection, signal, askEngine, warn } = inquiry;
   const insight = new (await loadServerInsight()).ServerInsight(connection, inquiry);
   const servers = await connection.findServers(signal);
   const view = await readSessions(servers, insight, {
@@ -49,12 +49,11 @@ export async function readOwners(
     withWatches,
     now: () => Date.now(),
   });
-  for (const name of view.balancers ?? []) caution(describeBalancer(name, 'all connections, or their members'));
-  if (areSeveralEnsembles(servers))
-    caution('the servers are not one ensemble: "zkd doctor" shows which belong together');
+  for (const name of view.balancers ?? []) warn(describeBalancer(name, 'all connections, or their members'));
+  if (areSeveralEnsembles(servers)) warn('the servers are not one ensemble: "zkd doctor" shows which belong together');
   const refusing = view.silent.filter(({ isRefusal }) => isRefusal).map(({ server }) => server);
   if (refusing.length > 0)
-    caution(
+    warn(
       `the addresses of clients are unknown, because "cons" is not allowed on ${refusing.join(', ')}: add conf, cons and dump to 4lw.commands.whitelist, or give --admin-url`,
     );
   const addresses = new Set(Array.from(view.connections.values(), ({ address }) => hostOf(address)));
@@ -83,14 +82,14 @@ export async function reportSessions(inquiry: Inquiry, withWatches: boolean): Pr
 
 /** Adds what only a session can read to the answers of the servers. */
 export async function completeReport(inquiry: Inquiry, owners: Owners, withWatches: boolean): Promise<SessionReport> {
-  const { session, caution, onPartial } = inquiry;
+  const { session, warn, onPartial } = inquiry;
   const { view: asked, clients } = owners;
   const view = asked.ephemerals ? asked : await withOwnersOfEphemerals(asked, inquiry);
   for (const { server, cause, isRefusal } of view.silent)
-    if (!isRefusal) caution(`${server} did not list its connections: ${cause}`);
+    if (!isRefusal) warn(`${server} did not list its connections: ${cause}`);
   if (!view.isComplete && view.silent.length === 0 && !view.balancers)
-    caution('not all members are named: the connections of the others are unknown');
-  if (withWatches && view.watches === null) caution(`watches are unknown: ${explainUnknownWatches(view)}`);
+    warn('not all members are named: the connections of the others are unknown');
+  if (withWatches && view.watches === null) warn(`watches are unknown: ${explainUnknownWatches(view)}`);
   if (!view.isComplete) onPartial();
   const declared = session.chroot === null ? await readDeclarations(session, view.ephemerals ?? new Map()) : new Map();
   return { sessions: listSessions(view, clients, declared), view };

@@ -41,7 +41,7 @@ export interface ReadSessionsOptions {
   readonly now: () => number;
 }
 
-type Probes = Pick<ServerInsight, 'ask' | 'askAnyServer'>;
+type Probes = Pick<ServerInsight, 'probe' | 'askAnyServer'>;
 type Answer = string | Error;
 
 interface Answers extends Readonly<Record<'cons' | 'dump' | 'conf' | 'wchc', Answer>> {
@@ -54,7 +54,7 @@ const BALANCER_QUERIES = 7;
 /** Sends one word at a time, because each connection counts against `maxClientCnxns`. */
 async function queryServer(server: DistinctServer, probes: Probes, options: ReadSessionsOptions): Promise<Answers> {
   const { timeoutMs, signal, withWatches } = options;
-  const ask = server.isBalanced ? probes.askAnyServer : probes.ask;
+  const ask = server.isBalanced ? probes.askAnyServer : probes.probe;
   const query = (word: string): Promise<Answer> =>
     ask(server.address, word, { timeoutMs, signal }).catch((error: unknown) =>
       error instanceof Error ? error : new Error(messageOf(error)),

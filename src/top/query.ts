@@ -49,7 +49,7 @@ export interface MemberAnswer {
 export interface Query {
   readonly word: string;
   readonly targets: readonly Target[];
-  readonly ask: FourLetterProbe;
+  readonly probe: FourLetterProbe;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -77,11 +77,11 @@ async function queryAll(query: Query): Promise<MemberAnswer[]> {
   return answers;
 }
 
-async function queryOne(target: Target, { word, ask, timeoutMs, signal }: Query): Promise<MemberAnswer> {
+async function queryOne(target: Target, { word, probe, timeoutMs, signal }: Query): Promise<MemberAnswer> {
   const { id, address, server, obstacle } = target;
   if (obstacle !== null) return { id, address, status: 'unavailable', answer: null, error: obstacle };
   try {
-    const answer = await ask(server, word, { timeoutMs, signal });
+    const answer = await probe(server, word, { timeoutMs, signal });
     return { id, address, status: 'answered', answer, error: null };
   } catch (error) {
     signal.throwIfAborted();

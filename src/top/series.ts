@@ -29,10 +29,10 @@ export class Series {
   static async start(ensemble: Ensemble, options: SeriesOptions, previous: Series | undefined): Promise<Series> {
     const { timeoutMs, signal } = options;
     const { ServerInsight } = await loadServerInsight();
-    const { ask } = new ServerInsight(ensemble.connection, options);
+    const { probe } = new ServerInsight(ensemble.connection, options);
     const watch = (target: Target): WatchedServer =>
-      new WatchedServer(target, new Sampler((word) => ask(target.server, word, { timeoutMs, signal })));
-    const found = await findTargets(ensemble, ask, signal);
+      new WatchedServer(target, new Sampler((word) => probe(target.server, word, { timeoutMs, signal })));
+    const found = await findTargets(ensemble, probe, signal);
     const servers = found.map((target) => (previous ? previous.#follow(target, watch) : watch(target)));
     const series = new Series(ensemble, servers);
     await series.#sample(servers.filter((server) => !previous?.servers.includes(server)));

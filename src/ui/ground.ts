@@ -13,7 +13,7 @@ export interface Ground {
   readonly showsSecrets: boolean;
   /** The parent znode of the services. */
   readonly registry: string;
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly insight: InsightOptions;
   readonly engine: () => Promise<Engine>;
   readonly connection: () => Promise<Connection>;

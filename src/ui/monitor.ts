@@ -24,12 +24,12 @@ export class Monitor {
   #received = new Map<number, number | undefined>();
   #epoch: number | null = null;
 
-  async run({ own, ask, connection }: Ground, signal: AbortSignal): Promise<void> {
+  async run({ own, probe, connection }: Ground, signal: AbortSignal): Promise<void> {
     let view: StatusCheck['view'] = { members: [] };
     const check = async (after?: StatusCheck['view']): Promise<StatusCheck> => {
       const checked = await (own
-        ? checkStatus(own.engine, own.name, ask, after)
-        : checkServers(await connection(), { ask, after, signal }));
+        ? checkStatus(own.engine, own.name, probe, after)
+        : checkServers(await connection(), { probe, after, signal }));
       ({ view } = checked);
       return checked;
     };

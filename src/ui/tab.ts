@@ -51,7 +51,7 @@ export class Tab {
   async #run(key: string, feed: Feed<unknown>, about: string, signal: AbortSignal): Promise<void> {
     const shared = this.#shared;
     const warnings = new Set<string>();
-    const insight = { ...shared.insight, caution: (text: string) => void warnings.add(text) };
+    const insight = { ...shared.insight, warn: (text: string) => void warnings.add(text) };
     const inquire = async () => ({ ...(await this.#connect(signal)), ...insight, signal, onPartial() {} });
     const [command = ''] = shared.onTarget([feed.command(about, shared)]);
     let last = '';

@@ -68,7 +68,7 @@ export interface ServerProbe extends FourLetterProbe {
   readonly roundTrip: (address: Address, options: RoundTripOptions) => Promise<RoundTrip>;
 }
 
-export const askServer: ServerProbe = Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
+export const queryServer: ServerProbe = Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
   (address, word, options) =>
     logged('zookeeper', `${word} ${formatServer(address)}`, askFourLetterWord(address, word, options)),
   {

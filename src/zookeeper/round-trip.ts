@@ -6,7 +6,7 @@
  * one, and on a slow disk the leader drops its followers for that delay (`syncLimit`).
  */
 import { addAbortSignal } from 'node:stream';
-import { whenPatienceEnds } from '../runtime/async/patience.js';
+import { setLoopAwareTimeout } from '../runtime/async/loop-aware-timeout.js';
 import type { Address } from './four-letter-words.js';
 import { closePacket, connectPacket, readGrant, transactionPacket, type SessionKey } from './protocol/jute.js';
 import { PacketCutter } from './protocol/packet-reader.js';
@@ -74,7 +74,7 @@ export function roundTrip(address: Address, options: RoundTripOptions): Promise<
     };
     const wait = (ms: number): void => {
       stop();
-      stop = whenPatienceEnds(ms, () => end({ outcome: 'silent' }));
+      stop = setLoopAwareTimeout(ms, () => end({ outcome: 'silent' }));
     };
     const succeed = (result: RoundTrip): void => {
       success = result;

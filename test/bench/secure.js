@@ -7,7 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { against, compareSeveral, median } from './measure.js';
 
-const { askServer, openSession, parseConnectString } = createRequire(import.meta.url)('../../dist/zookeeper/index.js');
+const { queryServer, openSession, parseConnectString } = createRequire(import.meta.url)(
+  '../../dist/zookeeper/index.js',
+);
 const { servers } = parseConnectString('127.0.0.1:24181,127.0.0.1:24182,127.0.0.1:24183');
 
 /** The longest time between two acknowledged writes while the work runs. */
@@ -39,7 +41,7 @@ export function secureBenches({ ensemble: { up, remove, name }, zkd, rounds }) {
   const memberTls = () => ({ ca: read('ca.pem'), cert: read('member.pem'), key: read('member.pem') });
   /** Each election raises the epoch, which is the upper half of the zxid. */
   const readEpoch = async () => {
-    const status = await askServer({ ...servers[0], tls: memberTls() }, 'srvr', { timeoutMs: 30_000 });
+    const status = await queryServer({ ...servers[0], tls: memberTls() }, 'srvr', { timeoutMs: 30_000 });
     return BigInt(/^Zxid: (\w+)$/m.exec(status)[1]) >> 32n;
   };
   return {

@@ -34,10 +34,10 @@ it('keeps what is said in the middle of the work, and shows what did not end as 
       await this.parse(Talking);
       const progress = await this.progress();
       progress.start('pull');
-      this.caution('the first');
+      this.printWarning('the first');
       progress.end('pull', 'done');
       progress.start('wait');
-      this.talk('the second');
+      this.printInfo('the second');
       this.print('result');
       this.next('zkd x');
       return {};

@@ -9,7 +9,7 @@ import { chromium, type Browser, type Page, type Request } from 'playwright-core
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { makeNode } from '../../src/znodes/index.js';
 import {
-  askServer,
+  queryServer,
   openSession,
   parseAcl,
   parseConnectString,
@@ -148,7 +148,7 @@ it('shows markup as text, hides secrets, follows changes, and leaves no watch', 
   await put('/secret/open-by-mistake', 'alert-password');
   const watches = async () => {
     const answers = await Promise.all(
-      parseConnectString(cluster.connect).servers.map((server) => askServer(server, 'mntr', { timeoutMs: 10_000 })),
+      parseConnectString(cluster.connect).servers.map((server) => queryServer(server, 'mntr', { timeoutMs: 10_000 })),
     );
     return answers.reduce((sum, text) => sum + Number(/zk_watch_count\t(\d+)/.exec(text)?.[1]), 0);
   };

@@ -160,7 +160,7 @@ export class FakeMembers {
   /** A probe whose four-letter words a test answers or watches. */
   readonly askWith = (answer: FourLetterProbe): ServerProbe => Object.assign(answer, { roundTrip: this.#roundTrip });
 
-  readonly ask = this.askWith(this.#answer);
+  readonly probe = this.askWith(this.#answer);
 
   /** Lets a quorum log a write, which creates a znode if one is named. Returns whether it was acknowledged. */
   write(cluster: string, znode?: string): boolean {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { askServer, parseConnectString, parseMonitor } from '../../src/zookeeper/index.js';
+import { queryServer, parseConnectString, parseMonitor } from '../../src/zookeeper/index.js';
 import { findings, matching, runPlainServers, type PlainServers } from '../support/stories/plain-servers.js';
 import { docker, IMAGE, useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
@@ -31,7 +31,7 @@ async function makeFolder(): Promise<string> {
 const addressOf = (server: PlainServers) => parseConnectString(server.connect).servers[0] ?? { host: '', port: 0 };
 
 async function readMetric(server: PlainServers, name: string): Promise<number> {
-  const answer = await askServer(addressOf(server), 'mntr', { timeoutMs: 10_000 });
+  const answer = await queryServer(addressOf(server), 'mntr', { timeoutMs: 10_000 });
   return Number(parseMonitor(answer).get(`zk_${name}`));
 }
 

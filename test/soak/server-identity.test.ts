@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { checkServers } from '../../src/cluster/index.js';
 import { Connection } from '../../src/connection/index.js';
-import { askServer, openSession } from '../../src/zookeeper/index.js';
+import { queryServer, openSession } from '../../src/zookeeper/index.js';
 import { findings, matching, runPlainServers, type PlainServers } from '../support/stories/plain-servers.js';
 import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
@@ -105,11 +105,11 @@ it('checks each server of a name, and verifies that name with TLS', async () => 
   // No certificate contains these addresses.
   const port = Number((await balance([cluster.connect], '127.0.0.2')).split(':')[1]);
   await balance([cluster.connect], '127.0.0.3', port);
-  const network = { askServer, openSession, resolveHost: async () => ['127.0.0.2', '127.0.0.3'] };
+  const network = { queryServer, openSession, resolveHost: async () => ['127.0.0.2', '127.0.0.3'] };
   const connectTo = (host: string) =>
     new Connection({ servers: [{ host, port }], tls: { ca, cert, key: cert } }, network);
   const connection = connectTo('localhost');
-  const { status } = await checkServers(connection, { ask: askServer });
+  const { status } = await checkServers(connection, { probe: queryServer });
   expect(status).toMatchObject({
     healthy: true,
     cluster: { members: [{ address: `localhost:${port}` }] },
@@ -117,7 +117,7 @@ it('checks each server of a name, and verifies that name with TLS', async () => 
   });
   const address = { host: '127.0.0.2', port, name: 'localhost' };
   expect(await connection.visit(address, {}, async ({ state }) => state)).toBe('connected');
-  expect((await checkServers(connectTo('other'), { ask: askServer })).status.healthy).toBe(false);
+  expect((await checkServers(connectTo('other'), { probe: queryServer })).status.healthy).toBe(false);
 });
 
 it('reports a server that has lost its quorum as read-only', async () => {

@@ -47,7 +47,7 @@ export interface RunOptions {
   /** Called before each piece of stdout is taken; false refuses it, as a pipe does that nobody reads any more. */
   readonly onWrite?: () => Promise<boolean> | boolean;
   /** What servers answer to four-letter words, in place of those of the world. */
-  readonly askServer?: CommandContext['askServer'];
+  readonly queryServer?: CommandContext['queryServer'];
   /** Answers the questions of a command on a terminal. */
   readonly answer?: (question: string) => boolean | Promise<boolean>;
   /** Makes each opening of a session fail with this error. */
@@ -171,11 +171,11 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
       if (world instanceof Error) throw world;
       return world.engine;
     },
-    askServer:
-      options.askServer ??
+    queryServer:
+      options.queryServer ??
       (world instanceof Error
         ? Object.assign(() => Promise.reject(world), { roundTrip: () => Promise.reject(world) })
-        : world.zooKeeper.ask),
+        : world.zooKeeper.probe),
     async openSession(asked) {
       sessions.push(asked);
       if (options.openError) throw options.openError;

@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 import { readStatus, withRenderedSuggestions } from '../../src/cluster/index.js';
 import { openEngine, type Engine } from '../../src/engine/index.js';
-import { askServer } from '../../src/zookeeper/index.js';
+import { queryServer } from '../../src/zookeeper/index.js';
 import { clearTree } from './clear-tree.js';
 import { removeTestEnsemble, sharedEnsembleName, testEnsembleName } from './ensembles.js';
 import { IMAGE } from './images.js';
@@ -196,7 +196,7 @@ export async function look(name: string): Promise<StatusDocument> {
   if (isZkdElsewhere()) return status(name);
   const engine = await openEngine();
   try {
-    return withRenderedSuggestions(await readStatus(engine, name, askServer), (all) => all.map(String));
+    return withRenderedSuggestions(await readStatus(engine, name, queryServer), (all) => all.map(String));
   } finally {
     await engine.close();
   }

@@ -17,7 +17,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 export interface SourceContext extends ReadContext {
   /** Not called for files of this machine. */
   readonly openEngine: () => Promise<Engine>;
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly later: Later;
   /** For the container that reads a volume. `name` is that of the ensemble that is restored. */
   readonly reader?: { readonly name: string; readonly image: string | undefined; readonly pull: PullPolicy };

@@ -38,7 +38,7 @@ export async function temporaryImage(
     given,
     pull: pull === 'never' ? pull : 'missing',
     signal,
-    observer: { ...observer, caution: () => undefined },
+    observer: { ...observer, warn: () => undefined },
   });
   return id;
 }

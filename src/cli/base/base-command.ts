@@ -116,8 +116,8 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
     if (this.isChanging) await this.#checkVariables();
     for (const { text, isWarning } of explainFlags({ ...own }, parsed.flags)) {
-      if (isWarning) this.caution(text);
-      else this.talk(text);
+      if (isWarning) this.printWarning(text);
+      else this.printInfo(text);
     }
     return parsed;
   }
@@ -126,17 +126,17 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   #raiseProbeLimit(isDefault: boolean): void {
     const { timeout } = this.#input;
     if (isDefault || typeof timeout !== 'number') return;
-    this.context = { ...this.context, askServer: withRaisedLimit(this.context.askServer, timeout) };
+    this.context = { ...this.context, queryServer: withRaisedLimit(this.context.queryServer, timeout) };
   }
 
   /** Rejects or reports the variables that may have been set for another command. */
   async #checkVariables(): Promise<void> {
     const file = this.#sharedVariables.find(({ name }) => name === 'ZKD_FILE');
     if (file && this.#topic !== 'cluster') await rejectSettingsFile(file.value, this.#topic);
-    for (const variable of this.#sharedVariables) this.talk(describeSharedVariable(variable, this.#topic));
+    for (const variable of this.#sharedVariables) this.printInfo(describeSharedVariable(variable, this.#topic));
     const isRehearsal = booleanOf(this.context.env['ZKD_DRY_RUN'] ?? '') === true;
     if (isRehearsal && !('dry-run' in this.#input))
-      this.caution(`ZKD_DRY_RUN has no effect on "zkd ${this.words}": this is not a dry run`);
+      this.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.words}": this is not a dry run`);
   }
 
   /** Whether a variable that several topics read has set this flag. */
@@ -209,24 +209,24 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
 
   #reportDryRun(): void {
     const target = this.#targetName === undefined ? '' : ` on ${this.#targetName}`;
-    const cause = this.isTyped('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
-    this.talk(`Dry run${target}: nothing was changed${cause}.`);
+    const cause = this.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
+    this.printInfo(`Dry run${target}: nothing was changed${cause}.`);
   }
 
-  protected caution(warning: Suggestion): void {
-    for (const text of this.onTarget([warning])) this.talk(`${this.style.stderr.warning('Warning:')} ${text}`);
+  protected printWarning(warning: Suggestion): void {
+    for (const text of this.onTarget([warning])) this.printInfo(`${this.style.stderr.warning('Warning:')} ${text}`);
   }
 
   /** Suggests the next useful command as the last line of a success, ready for a shell. */
   protected next(suggestion: Suggestion): void {
     if (this.jsonEnabled()) return;
-    for (const text of this.onTarget([suggestion])) this.talk(this.style.stderr.faint(`next: ${text}`));
+    for (const text of this.onTarget([suggestion])) this.printInfo(this.style.stderr.faint(`next: ${text}`));
   }
 
   /** Says why a list may be empty, and what comes next. */
   protected ifEmpty(list: readonly unknown[], { why, next }: EmptyList): void {
     if (list.length > 0 || this.jsonEnabled()) return;
-    this.talk(why);
+    this.printInfo(why);
     this.next(next);
   }
 
@@ -262,7 +262,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
       start: (step, summary) => progress.start(step, summary),
       end: (step, outcome, note) => progress.end(step, outcome, note),
       update: (step, note) => progress.update(step, note),
-      caution: (text) => this.caution(text),
+      warn: (text) => this.printWarning(text),
     };
   }
 
@@ -270,7 +270,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   protected async actionContext(flags: EngineFlagValues): Promise<ActionContext> {
     const signal = this.interruption();
     const [engine, observer] = await Promise.all([this.engine(flags), this.observer()]);
-    return { engine, ask: this.context.askServer, observer, signal };
+    return { engine, probe: this.context.queryServer, observer, signal };
   }
 
   override async catch(error: Error): Promise<void> {

@@ -30,8 +30,8 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     const name = await selectCluster(() => this.engine(flags), {
       argument: args.name,
       flag: flags.cluster,
-      isFlagTyped: this.isTyped('cluster'),
-      ask: this.terminal.interactive ? (names) => askChoice('Which ensemble?', names) : undefined,
+      isFlagTyped: this.isExplicit('cluster'),
+      prompt: this.terminal.interactive ? (names) => askChoice('Which ensemble?', names) : undefined,
       mustBeSaid: options.mustBeSaid ?? false,
     });
     this.nameTarget(`ensemble "${name}"`);
@@ -40,7 +40,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
 
   /** For commands that do harm: the ensemble is never guessed. */
   protected namedCluster({ args, flags }: Named): string {
-    const name = saidName({ argument: args.name, flag: flags.cluster, isFlagTyped: this.isTyped('cluster') });
+    const name = saidName({ argument: args.name, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
     if (name === undefined) {
       throw new ZkdError('usage', 'No ensemble is named: give --cluster or ZKD_CLUSTER', {
         suggestions: ['--cluster NAME'],
@@ -57,7 +57,9 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     if (!member) return;
     const fact = `"${name}" is the container of member ${member.id} of ensemble "${member.cluster}"`;
     const command = cmd`zkd cluster up ${member.cluster}`;
-    this.caution(advice`${fact}, but here it names a separate ensemble. For the member's ensemble, run: ${command}`);
+    this.printWarning(
+      advice`${fact}, but here it names a separate ensemble. For the member's ensemble, run: ${command}`,
+    );
   }
 
   /** The command after `--`. A zkd that it runs uses the same engine as this one. */

@@ -64,7 +64,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   }
 
   protected tellDenied(denied: readonly string[]): void {
-    for (const path of denied) this.caution(`"${path}" cannot be read and is left out`);
+    for (const path of denied) this.printWarning(`"${path}" cannot be read and is left out`);
     if (denied.length > 0) this.endWith('partial');
   }
 
@@ -107,16 +107,16 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   }
 
   private warnAboutFile({ apps, values, doubts, warnings }: ConfigurationFile, app: string | undefined): void {
-    for (const warning of warnings.slice(0, MAX_WARNINGS)) this.caution(warning);
-    if (warnings.length > MAX_WARNINGS) this.caution(`and ${warnings.length - MAX_WARNINGS} more about this file`);
+    for (const warning of warnings.slice(0, MAX_WARNINGS)) this.printWarning(warning);
+    if (warnings.length > MAX_WARNINGS) this.printWarning(`and ${warnings.length - MAX_WARNINGS} more about this file`);
     if (app === undefined && apps.has('spring')) {
       const name = values.get('spring/application.name')?.toString() ?? 'NAME';
-      this.caution(
+      this.printWarning(
         `the file looks like Spring's application.yml, whose top level names no applications: use --app ${asShellWord(name)}`,
       );
     }
     for (const line of new Set(doubts.map((doubt) => doubt.line)))
-      this.caution(`line ${line} is read as text: if it is a key, put a space after its colon`);
+      this.printWarning(`line ${line} is read as text: if it is a key, put a space after its colon`);
   }
 
   /**

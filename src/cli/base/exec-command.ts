@@ -49,7 +49,7 @@ export abstract class ExecCommand extends ClusterCommand<ExecResult> {
     };
     const { exitCode, startError } = await runAttached(start, this.context, how);
     if (startError !== null) {
-      this.complain(`Cannot run ${JSON.stringify(command[0])} in member ${target.member}: ${startError}`);
+      this.printError(`Cannot run ${JSON.stringify(command[0])} in member ${target.member}: ${startError}`);
     }
     return this.report.endAsChild({
       source: 'child',

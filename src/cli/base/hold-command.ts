@@ -53,14 +53,14 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
       },
       closeWatchdogs: () => this.#closeWatchdogs(),
       talk: (text) => this.#reportProgress(text),
-      caution: (text) => this.caution(text),
-      complain: (text) => this.complain(text),
+      warn: (text) => this.printWarning(text),
+      complain: (text) => this.printError(text),
     };
   }
 
   /** Names the target in the first message. It gets no message of its own, because cron mails any output. */
   #reportProgress(text: string): void {
-    this.talk(this.#hasNamedTarget ? text : this.withTarget(text));
+    this.printInfo(this.#hasNamedTarget ? text : this.withTarget(text));
     this.#hasNamedTarget = true;
   }
 
@@ -77,7 +77,7 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
         details: { override: null },
       });
     }
-    this.caution(`${cause}, so it can stop only the command's process group`);
+    this.printWarning(`${cause}, so it can stop only the command's process group`);
   }
 
   protected acquireLock(flags: Flags, path: string, contender: ContenderKind): Promise<LockGrant> {

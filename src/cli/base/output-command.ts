@@ -8,7 +8,7 @@ import { formatJson } from '../../runtime/text/encode-text.js';
 import { listenForInterruption, unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
 import { booleanOf } from '../../runtime/text/yes-or-no.js';
 import type { OutputFormat } from '../flags/output.js';
-import { isTyped } from '../flags/typed.js';
+import { isExplicit } from '../flags/explicit.js';
 import { written } from '../terminal/flow.js';
 import type { CommandContext } from '../command-context.js';
 import { createLineProgress, createLiveProgress, SILENT_PROGRESS, type Progress } from '../terminal/progress.js';
@@ -63,8 +63,8 @@ export abstract class OutputCommand extends Command {
     this.style = { stdout: stdoutStyle, stderr: stderrStyle };
   }
 
-  protected isTyped(name: string, letter?: string): boolean {
-    return isTyped(this.argv, name, letter);
+  protected isExplicit(name: string, letter?: string): boolean {
+    return isExplicit(this.argv, name, letter);
   }
 
   /** Runs work until the reader of stdout has gone, or until a signal, which rejects with its reason. */
@@ -149,7 +149,7 @@ export abstract class OutputCommand extends Command {
       signal?.throwIfAborted();
       if (!(await this.writeLines(...lines))) return;
     }
-    if (dropped.length > 0) this.talk(this.style.stderr.faint(`Use -o wide to also see ${dropped.join(', ')}.`));
+    if (dropped.length > 0) this.printInfo(this.style.stderr.faint(`Use -o wide to also see ${dropped.join(', ')}.`));
   }
 
   /**
@@ -194,7 +194,7 @@ export abstract class OutputCommand extends Command {
   }
 
   /** Writes a message on stderr, unless `--quiet` is given. */
-  protected talk(text: string): void {
+  protected printInfo(text: string): void {
     if (this.#quiet) return;
     const message = wrapMessage(text, widthOf(this.context.stderr));
     if (this.#progress) this.#progress.say(message);
@@ -202,7 +202,7 @@ export abstract class OutputCommand extends Command {
   }
 
   /** Writes an error message on stderr, even with `--quiet`. */
-  protected complain(text: string): void {
+  protected printError(text: string): void {
     const message = wrapMessage(`Error: ${text}`, widthOf(this.context.stderr));
     this.context.stderr.write(`${asTalk(message)}\n`);
   }
@@ -228,7 +228,7 @@ export abstract class OutputCommand extends Command {
 
   protected async progress(): Promise<Progress> {
     if (this.#quiet) return SILENT_PROGRESS;
-    const isSummary = 'verbose' in { ...this.ctor.flags } && !this.isTyped('verbose');
+    const isSummary = 'verbose' in { ...this.ctor.flags } && !this.isExplicit('verbose');
     const lines = isSummary ? summaryLines() : VERBOSE_LINES;
     this.#progress ??= this.terminal.animated
       ? await createLiveProgress(this.context.stderr, this.style.stderr)

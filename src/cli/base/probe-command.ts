@@ -8,16 +8,16 @@ export abstract class ProbeCommand<Result extends object> extends SessionCommand
   /** Returns the flags with the NAME argument in the place of `--cluster`. Like that flag, it overrides variables. */
   protected async withName<Values extends Flags>(flags: Values, argument: string | undefined): Promise<Values> {
     if (argument === undefined) return flags;
-    if (this.isTyped('connect'))
+    if (this.isExplicit('connect'))
       throw new ZkdError('usage', 'Two ensembles are named: use --connect or a name, not both');
     const { saidName } = await import('../../cluster/index.js');
-    const cluster = saidName({ argument, flag: flags.cluster, isFlagTyped: this.isTyped('cluster') });
+    const cluster = saidName({ argument, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
     return { ...flags, cluster, connect: undefined };
   }
 
   /** Finds the servers that the flags select. Each call finds them again. */
   protected async ensemble(flags: Flags): Promise<Ensemble> {
-    const name = this.isTyped('connect') ? undefined : await this.ownCluster(flags);
+    const name = this.isExplicit('connect') ? undefined : await this.ownCluster(flags);
     if (name === undefined) return { connection: await this.connection(flags), own: undefined };
     const connection = await this.connection({ ...flags, cluster: name, connect: undefined });
     return { connection, own: { name, engine: await this.engine(flags) } };

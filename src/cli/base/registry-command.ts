@@ -20,8 +20,8 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
   ): Promise<Registrations> {
     const view = this.engineView(flags);
     const found = await listRegistrations(session, query, view);
-    for (const warning of found.warnings) this.caution(warning);
-    for (const path of found.denied) this.caution(`"${path}" is not shown: access control denies it`);
+    for (const warning of found.warnings) this.printWarning(warning);
+    for (const path of found.denied) this.printWarning(`"${path}" is not shown: access control denies it`);
     if (found.denied.length > 0) this.endWith('partial');
     return found;
   }

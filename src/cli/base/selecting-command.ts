@@ -68,7 +68,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     if (!other) return owners.length > 0;
     const conflict = variableConflict({ owner: other.name, cluster, chroot, flags: names });
     if (this.isChanging) throw conflict;
-    this.caution(`${conflict.message}. This command reads "${other.name}"`);
+    this.printWarning(`${conflict.message}. This command reads "${other.name}"`);
     return false;
   }
 
@@ -84,11 +84,11 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     flags: Values,
   ): Promise<Values> {
     const { cluster, connect, network } = flags;
-    if (cluster === undefined || network !== undefined || this.isTyped('connect')) return flags;
-    const owners = connect && !this.isTyped('cluster') ? await this.ownersOf(flags, connect.servers) : [];
+    if (cluster === undefined || network !== undefined || this.isExplicit('connect')) return flags;
+    const owners = connect && !this.isExplicit('cluster') ? await this.ownersOf(flags, connect.servers) : [];
     const other = owners.find(({ name }) => name !== cluster);
     if (other)
-      this.caution(
+      this.printWarning(
         `this command uses ZKD_CLUSTER, which names "${cluster}", but most others use ZKD_CONNECT, which leads to "${other.name}"`,
       );
     return { ...flags, connect: undefined };
@@ -126,8 +126,8 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
    */
   async #clusterOf(flags: Flags, named: Named): Promise<string | undefined> {
     const { connect, cluster, names } = named;
-    const isConnectTyped = this.isTyped(names[0]);
-    const isClusterTyped = this.isTyped(names[1]);
+    const isConnectTyped = this.isExplicit(names[0]);
+    const isClusterTyped = this.isExplicit(names[1]);
     if (isConnectTyped && isClusterTyped) {
       throw new ZkdError('usage', `Two ensembles are named: give --${names[0]} or --${names[1]}, not both`);
     }
@@ -145,7 +145,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
         argument: undefined,
         flag: cluster,
         isFlagTyped: isClusterTyped,
-        ask: this.terminal.interactive ? (all) => askChoice('Which ensemble?', all) : undefined,
+        prompt: this.terminal.interactive ? (all) => askChoice('Which ensemble?', all) : undefined,
         mustBeSaid: false,
       }).catch((error: unknown) => {
         if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;

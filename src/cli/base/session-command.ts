@@ -68,8 +68,8 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     const said = new Set<string>();
     return {
       adminUrls: adminUrlsOf(flags),
-      caution: (text) => {
-        if (!said.has(text)) this.caution(text);
+      warn: (text) => {
+        if (!said.has(text)) this.printWarning(text);
         said.add(text);
       },
       askEngine: (ask) => this.askEngine(flags, missing, ask),
@@ -88,7 +88,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
       return answer;
     } catch (error) {
       if (!hasCode(error, 'engine-unavailable')) throw error;
-      if (!this.#isEngineAway) this.caution(`${missing}: ${messageOf(error)}`);
+      if (!this.#isEngineAway) this.printWarning(`${missing}: ${messageOf(error)}`);
       this.#isEngineAway = true;
       return undefined;
     }
@@ -136,14 +136,14 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   #tellOutage(cause: string): void {
-    this.caution(`${cause}; trying again`);
+    this.printWarning(`${cause}; trying again`);
   }
 
   /** Opens a session with the ensemble of the second path; undefined if both paths are in the same ensemble. */
   protected async connectOtherSide(flags: Flags & OtherSideFlagValues): Promise<Connected | undefined> {
     const { 'to-connect': connect, 'to-cluster': cluster, 'to-auth-file': authFile } = flags;
     if (connect === undefined && cluster === undefined) {
-      const loose = authFile === undefined ? OTHER_SIDE_FLAGS.find((name) => this.isTyped(name)) : 'to-auth-file';
+      const loose = authFile === undefined ? OTHER_SIDE_FLAGS.find((name) => this.isExplicit(name)) : 'to-auth-file';
       if (loose === undefined) return undefined;
       throw new ZkdError('usage', `--${loose} is for another ZooKeeper: name it with --to-connect or --to-cluster`);
     }
@@ -182,7 +182,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
         signal: this.interruption(),
         onOutage: (cause) => this.#tellOutage(cause),
       });
-      if (connected.session.isReadOnly) this.caution('no server has a quorum: the data may be old');
+      if (connected.session.isReadOnly) this.printWarning('no server has a quorum: the data may be old');
       return connected;
     } catch (error) {
       // The ensemble may have been converted since the variables were set.

@@ -98,7 +98,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
 
   protected async bringUp(parsed: UpInput): Promise<UpResult> {
     const request = await this.request(parsed, DEFAULT_CLUSTER);
-    const showPlan = (steps: readonly string[]): void => this.talk(renderPlan(request.name, steps).join('\n'));
+    const showPlan = (steps: readonly string[]): void => this.printInfo(renderPlan(request.name, steps).join('\n'));
     const result = await bringUp(request, { ...(await this.upContext(parsed.flags)), showPlan });
     this.show(request, result);
     return result;
@@ -109,14 +109,16 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       if (this.mode === 'run' && flags[flag])
         throw new ZkdError('usage', `--${flag} is for an ensemble that exists: give it to cluster up`);
     const file = flags.file === undefined ? { given: {} } : await readSpecFile(flags.file);
-    const said = saidName({ argument: args.name, flag: flags.cluster, isFlagTyped: this.isTyped('cluster') });
-    const typed = args.name ?? (this.isTyped('cluster') ? flags.cluster : undefined);
+    const said = saidName({ argument: args.name, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
+    const typed = args.name ?? (this.isExplicit('cluster') ? flags.cluster : undefined);
     if (typed !== undefined && file.name !== undefined && typed !== file.name) {
       throw new ZkdError('usage', `Two ensembles are named: "${typed}" and "${file.name}" in ${flags.file}`);
     }
     const name = said ?? file.name ?? usualName;
     if (file.name !== undefined && file.name !== name)
-      this.caution(`ZKD_CLUSTER selects ensemble "${name}", so the name "${file.name}" in ${flags.file} is ignored`);
+      this.printWarning(
+        `ZKD_CLUSTER selects ensemble "${name}", so the name "${file.name}" in ${flags.file} is ignored`,
+      );
     this.implyTarget('cluster', name);
     this.nameTarget(`ensemble "${name}"`);
     const given = givenSettings(flags, file.given);

@@ -25,11 +25,11 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
       const isFirst = !this.sessions.hasConnected;
       const connected = await this.connect(flags);
       if (isFirst && (await connected.session.exists(path)) === null)
-        this.talk(`Watching "${path}", which does not exist yet`);
+        this.printInfo(`Watching "${path}", which does not exist yet`);
       return this.inquiry(flags, connected);
     };
     const onConnection = (isThere: boolean): void =>
-      this.talk(isThere ? 'Connected again' : 'The session has ended; opening a new one');
+      this.printInfo(isThere ? 'Connected again' : 'The session has ended; opening a new one');
     await this.stream(async (signal) => {
       for await (const { type, time, holder } of (await loadLooking()).reportHolders(path, topic, {
         inquire,

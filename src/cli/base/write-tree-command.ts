@@ -32,7 +32,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
   /** Writes the tree with a progress display, and reports the outcome. */
   protected async applyWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {
     const result = await this.#track(step, write);
-    for (const parent of result.parents) this.talk(`Created ${describeParent(parent)}`);
+    for (const parent of result.parents) this.printInfo(`Created ${describeParent(parent)}`);
     this.#summarize(result);
     return { ...result, dryRun: false };
   }
@@ -40,7 +40,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
   /** Names the extra znodes that are not removed. */
   protected reportKept({ keptEphemerals, keptParents }: WriteTreeResult): void {
     const report = (what: string, paths: readonly string[]): void => {
-      if (paths.length > 0) this.talk(`${what}: ${listPaths(paths)}`);
+      if (paths.length > 0) this.printInfo(`${what}: ${listPaths(paths)}`);
     };
     report('Ephemeral or unreadable znodes are kept', keptEphemerals);
     report('Their parents are kept', keptParents);
@@ -48,8 +48,8 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
 
   /** Names the sequence counters that were raised, and warns of those that stay too low. */
   protected reportCounters(counters: CounterReport): void {
-    for (const line of describeRaisedCounters(counters, this.isDryRun)) this.talk(line);
-    for (const warning of counterWarnings(counters)) this.caution(warning);
+    for (const line of describeRaisedCounters(counters, this.isDryRun)) this.printInfo(line);
+    for (const warning of counterWarnings(counters)) this.printWarning(warning);
   }
 
   async #previewWrite(step: string, write: Write): Promise<WriteTreeCommandResult> {
@@ -77,7 +77,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
       },
       onCounter: (path, current, expected) => onProgress(nodes, `counter of ${path} at ${current} of ${expected}`),
       onUnfinished: (paths) =>
-        this.caution(
+        this.printWarning(
           `these unfinished znodes may still have temporary ACL entries: ${listPaths(paths)}. ` +
             'The same command removes them when it has written everything below',
         ),
@@ -106,6 +106,6 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     const outcome = words.length > 0 ? words.join(', ') : 'nothing to do';
     this.summarize(`${target}: ${this.isDryRun ? 'dry run, ' : ''}${outcome}`);
     this.reportKept(result);
-    if (kept > 0) this.talk('Existing nodes that differ were not changed; --mode overwrite writes them, too');
+    if (kept > 0) this.printInfo('Existing nodes that differ were not changed; --mode overwrite writes them, too');
   }
 }

@@ -5,7 +5,7 @@
 import { string } from '@oclif/core/flags';
 import type { EndpointOptions } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { isTyped } from './typed.js';
+import { isExplicit } from './explicit.js';
 
 export const engineFlags = {
   'docker-host': string({
@@ -37,8 +37,8 @@ export interface EngineFlagValues {
  * typed.
  */
 export function engineChoice(flags: EngineFlagValues, argv: readonly string[]): EndpointOptions {
-  const isHostTyped = isTyped(argv, 'docker-host', 'H');
-  const isContextTyped = isTyped(argv, 'context');
+  const isHostTyped = isExplicit(argv, 'docker-host', 'H');
+  const isContextTyped = isExplicit(argv, 'context');
   if (isHostTyped && isContextTyped)
     throw new ZkdError('usage', 'Two engines are named: give --docker-host or --context, not both');
   const dockerHost = isContextTyped ? undefined : flags['docker-host'];

@@ -1,5 +1,5 @@
 /** Lets a typed flag override the environment variables of flags that it excludes. */
-import { isTyped } from './typed.js';
+import { isExplicit } from './explicit.js';
 
 /** The part of a flag's definition used here. */
 interface Flag {
@@ -16,7 +16,7 @@ export function yieldVariables<Flags extends Readonly<Record<string, Flag>>>(
   flags: Flags,
   argv: readonly string[],
 ): Flags {
-  const typed = Object.keys(flags).filter((name) => isTyped(argv, name, flags[name]?.char));
+  const typed = Object.keys(flags).filter((name) => isExplicit(argv, name, flags[name]?.char));
   const isExcluded = (name: string): boolean =>
     !typed.includes(name) &&
     typed.some((other) => flags[name]?.exclusive?.includes(other) || flags[other]?.exclusive?.includes(name));

@@ -9,7 +9,7 @@ import type { LoggedStep, ProgressLines } from './progress-lines.js';
 import { createRedraw } from './redraw.js';
 import { asTalk, type Style } from './style.js';
 
-export interface Progress extends Omit<StepObserver, 'caution'> {
+export interface Progress extends Omit<StepObserver, 'warn'> {
   /** Prints a permanent line. A live list is redrawn below it. */
   say(line: string): void;
   /** Stops drawing and leaves the steps on the screen; unfinished ones are shown as stopped. Safe to repeat. */

@@ -143,7 +143,7 @@ async function writeFiles(additions: readonly Addition[], ensemble: Ensemble, { 
   const { cluster, authority, connect } = ensemble;
   for (const { folder, identity, isStaged, isReused } of additions) {
     const saved = isReused && (await folder.saveKeys());
-    if (saved) observer.caution(`${folder.path} had the key for another ensemble "${cluster}"; it is now in ${saved}`);
+    if (saved) observer.warn(`${folder.path} had the key for another ensemble "${cluster}"; it is now in ${saved}`);
     await folder.writeSettings(authority, connect);
     if (identity) await folder.writeKey(identity, isStaged ? 'next' : 'own');
   }
@@ -158,14 +158,14 @@ async function warnOfRecorded(
   for (const { user, folder } of additions) {
     const { own, next } = await folder.find([user]);
     if (user.pendingIn !== undefined && (own ?? next))
-      observer.caution(describeUnfinishedRenewal(cluster, user.name, dirname(folder.path)));
+      observer.warn(describeUnfinishedRenewal(cluster, user.name, dirname(folder.path)));
   }
   const { security } = await observeSecure(engine, cluster);
   const isRecorded = ({ user }: Addition): boolean => security.users.some(({ id }) => id === user.id);
   const list = cmd`zkd cluster user ls --cluster ${cluster}`;
   for (const { user } of additions.filter(isRecorded))
     if (user.pendingIn === undefined)
-      observer.caution(advice`user ${user.name} is added, and may get in already: ${list}`);
+      observer.warn(advice`user ${user.name} is added, and may get in already: ${list}`);
 }
 
 /** Moves renewed keys into `user.pem`, and then records that. Returns whether there was anything to do. */

@@ -12,10 +12,10 @@ import type { ActionContext } from '../../action-context.js';
 /** Returns the members whose files are complete, in the same order. Rejects with `refused` if there is none. */
 export async function withCompleteFiles(
   members: readonly [BackupMember, ...BackupMember[]],
-  { engine, ask, observer, signal }: ActionContext,
+  { engine, probe, observer, signal }: ActionContext,
 ): Promise<[BackupMember, ...BackupMember[]]> {
   const name = members[0].record.cluster;
-  const view = await viewMembers(engine, await observe(engine, name), { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  const view = await viewMembers(engine, await observe(engine, name), { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   const check = await checkProgress(engine, view);
   const { unsaved } = check;
   const causes = unsaved.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);

@@ -193,11 +193,11 @@ async function whyNot(
   { name, members: ids, volumes }: RemoveRequest,
   running: readonly ObservedMember[],
   observed: ObservedEnsemble,
-  { engine, ask, observer, signal }: RemovalContext,
+  { engine, probe, observer, signal }: RemovalContext,
 ): Promise<ZkdError> {
   if (ids.length > 0) {
     const { members } = await viewAfterElection(engine, observed, {
-      ask,
+      probe,
       timeoutMs: PROBE_TIMEOUT_MS,
       signal,
       observer,

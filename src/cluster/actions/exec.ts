@@ -47,10 +47,10 @@ function onlyMember(observed: ObservedEnsemble): number {
  * Finds the first member that serves clients. Rejects with `not-found` if the ensemble does not exist, and with
  * `zookeeper-unavailable` if no member serves clients.
  */
-export async function servingTarget(engine: Engine, name: string, ask: ServerProbe): Promise<ExecTarget> {
+export async function servingTarget(engine: Engine, name: string, probe: ServerProbe): Promise<ExecTarget> {
   const observed = await observe(engine, name);
   checkMembers(observed, []);
-  const { members } = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS });
+  const { members } = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS });
   const serving = members.find(({ health }) => health.status?.mode);
   if (serving?.observed) return target(engine, observed, serving.observed);
   throw new ZkdError('zookeeper-unavailable', `No member of ensemble "${name}" serves clients`, {

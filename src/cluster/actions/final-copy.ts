@@ -95,7 +95,7 @@ export async function takeFinalCopy(
 
 /** Starts the members that a killed restore has stopped before their final copy was complete. */
 export async function restartAfterKill({ name, timeoutMs }: Target, context: UpContext): Promise<void> {
-  const { engine, ask, signal } = context;
+  const { engine, probe, signal } = context;
   const stopped = (await observe(engine, name)).restore?.stopped;
   if (!stopped) return;
   // If they do not start, the user needs `up`, which the mark would refuse.
@@ -105,16 +105,21 @@ export async function restartAfterKill({ name, timeoutMs }: Target, context: UpC
     await removeMark(engine, name);
   }
   const observed = await observe(engine, name, { details: true });
-  await awaitReady(engine, observed, { timeoutMs, signal, ask, only: stopped.quorum, level: 'in-sync' });
+  await awaitReady(engine, observed, { timeoutMs, signal, probe, only: stopped.quorum, level: 'in-sync' });
 }
 
 /** Returns a bare quorum with the source. The leader is in it if possible, so that no election is needed. */
 async function chooseQuorum(
   observed: ObservedEnsemble,
   source: number,
-  { engine, ask, observer, signal }: UpContext,
+  { engine, probe, observer, signal }: UpContext,
 ): Promise<number[]> {
-  const { members } = await viewAfterElection(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
+  const { members } = await viewAfterElection(engine, observed, {
+    probe,
+    timeoutMs: PROBE_TIMEOUT_MS,
+    signal,
+    observer,
+  });
   const { leader, verdicts } = judge(members);
   // During a change of size, the leader's list differs from the record.
   const listed = members.find(({ id }) => id === leader)?.health.servers;
@@ -137,7 +142,7 @@ async function stopAndCopy(
   { source, copy }: FinalCopy,
   context: UpContext,
 ): Promise<void> {
-  const { engine, ask, signal } = context;
+  const { engine, probe, signal } = context;
   const { id, record } = source;
   const surplus = members.filter((member) => !quorum.includes(member));
   await stopMembers(name, surplus, context);
@@ -145,7 +150,7 @@ async function stopAndCopy(
   const { ensemble, ended } = await awaitReady(engine, observed, {
     timeoutMs,
     signal,
-    ask,
+    probe,
     only: [id],
     level: 'in-sync',
   });

@@ -17,7 +17,7 @@ export interface FolderTarget {
   readonly otherUsers: readonly UserCertificate[];
 }
 
-type Probing = Pick<UpContext, 'ask' | 'signal'>;
+type Probing = Pick<UpContext, 'probe' | 'signal'>;
 
 /**
  * Returns `earlier` for the files of an ensemble with the same name that seems to be removed: it was on the same host,
@@ -56,7 +56,7 @@ export async function checkFolderOwner(
 async function answersUser(
   folder: UserFolder,
   servers: readonly ServerAddress[],
-  { ask, signal }: Probing,
+  { probe: ask, signal }: Probing,
 ): Promise<boolean> {
   const probe = async (server: ServerAddress): Promise<string> => {
     const tls = { ...(await folder.readTls()), serverName: 'localhost' };

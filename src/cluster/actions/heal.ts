@@ -55,14 +55,14 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
 export async function endNetworkFault(observed: ObservedEnsemble, context: ActionContext): Promise<void> {
   await endCuts(context.engine, observed.cuts);
   if (!activeCut(observed)) return;
-  for (const step of await restartLooking(observed, context)) context.observer.caution(step);
+  for (const step of await restartLooking(observed, context)) context.observer.warn(step);
 }
 
 /** Restarts members that have run all the time, and do not find their leader soon. Says what it has done. */
-async function restartLooking(before: ObservedEnsemble, { engine, ask, signal }: ActionContext): Promise<string[]> {
+async function restartLooking(before: ObservedEnsemble, { engine, probe, signal }: ActionContext): Promise<string[]> {
   const observed = await observe(engine, before.name);
   const findLooking = async () => {
-    const { members } = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+    const { members } = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
     const looking = members.filter(({ health }) => health.silence === 'not-serving');
     return looking.flatMap(({ id }) => before.members.get(id) ?? []).filter((one) => one.container.state === 'running');
   };

@@ -47,13 +47,13 @@ export async function prepareLockOut(
   present: EnsembleRecord,
   security: Security,
   { timeoutMs }: LockOutRequest,
-  { engine, ask, observer, signal }: UpContext,
+  { engine, probe, observer, signal }: UpContext,
 ): Promise<PreparedLockOut> {
   refuseUnfinishedRestore(observed);
   refuseBlind(engine, observed);
   const [behind, { health, view }] = await Promise.all([
     findOtherUsers(engine, observed, security),
-    readClusterHealth(engine, observed, { timeoutMs, signal, ask, observer }),
+    readClusterHealth(engine, observed, { timeoutMs, signal, probe, observer }),
   ]);
   const record = changedRecord(present, [], {
     ...present,
@@ -82,8 +82,7 @@ export async function lockOut(
   const steps = formatPlan(plan);
   const questions = membersQuestions(name, plan.questions, context.confirmed);
   const outcome = (outages: readonly Outage[]): Outcome => ({ changed: steps.length > 0, plan: steps, outages });
-  const warn = (consequence: string): void =>
-    observer.caution(`this change of ensemble "${name}" means ${consequence}`);
+  const warn = (consequence: string): void => observer.warn(`this change of ensemble "${name}" means ${consequence}`);
   const preview = (): Outcome => {
     plan.implied.forEach(warn);
     for (const consequence of plan.questions) warn(yes ? consequence : `${consequence}. It needs --yes`);
@@ -142,7 +141,7 @@ async function startStopped({ observed, plan }: PreparedLockOut, timeoutMs: numb
     await startMembers({ name: observed.name, members, wait: false, timeoutMs }, context);
   } catch (error) {
     if (context.signal.aborted) throw error;
-    context.observer.caution(messageOf(error));
+    context.observer.warn(messageOf(error));
   }
 }
 

@@ -41,7 +41,7 @@ export async function makeWhole(
       observer,
       signal,
       made,
-      ask: context.ask,
+      probe: context.probe,
       waits: {
         awaitAnswer: (members) => awaitAnswer(members, { ...observed, record: plan.record }, timeoutMs, context),
         async awaitQuorum(ids) {
@@ -69,7 +69,7 @@ export async function makeWhole(
     // Without a change there is nothing to tell, and the engine's answer is still good.
     const result =
       plan.operations.length === 0
-        ? await awaitReady(engine, observed, { timeoutMs, signal, ask: context.ask, only })
+        ? await awaitReady(engine, observed, { timeoutMs, signal, probe: context.probe, only })
         : await awaitMembers(request, context, { only, step: 'wait until the ensemble is ready' });
     keepForCure(result);
     return { cluster: await readyCluster(request, result, engine), outages };

@@ -34,7 +34,7 @@ export interface RescuePlan {
 /** Rejects with `refused` while a quorum can still return, and if no data is left. */
 export async function planRescue(
   { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
-  { engine, ask, observer, signal }: UpContext,
+  { engine, probe, observer, signal }: UpContext,
 ): Promise<RescuePlan> {
   const look = (): Promise<ObservedEnsemble> => observe(engine, name, { details: true, readsVolumes: true });
   const observed = keepSecure(await lookWhenQuiet(look, { name, timeoutMs, observer, signal }));
@@ -43,7 +43,7 @@ export async function planRescue(
   if (!record) throw noSuchEnsemble(name);
   refuseUnfinishedRestore(observed);
   const voters = wantedMembers(record).filter(({ role }) => role === 'participant');
-  const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   const explained = await explainTrouble(engine, view, true);
   const lost = lostVoters(explained);
   const withoutData = lostMembers(explained);

@@ -18,9 +18,9 @@ const QUICK_PROBE_MS = 500;
 /** Has no members if they cannot be queried, because that must not fail the command. */
 export const viewQuickly = (
   observed: ObservedEnsemble,
-  { engine, ask, signal }: ActionContext,
+  { engine, probe, signal }: ActionContext,
 ): Promise<EnsembleView> =>
-  viewMembers(engine, observed, { ask, timeoutMs: QUICK_PROBE_MS, signal }).catch(() => ({ observed, members: [] }));
+  viewMembers(engine, observed, { probe, timeoutMs: QUICK_PROBE_MS, signal }).catch(() => ({ observed, members: [] }));
 
 export interface Shutdown {
   /** The members whose servers are ended. */
@@ -39,8 +39,8 @@ export async function checkShutdown(
 ): Promise<ProgressCheck> {
   const { name } = observed;
   const view = await viewQuickly(observed, context);
-  const { engine, ask, signal } = context;
-  const compared = compareIfMismatched(engine, view, { ask, timeoutMs: QUICK_PROBE_MS, signal }).catch(() => []);
+  const { engine, probe, signal } = context;
+  const compared = compareIfMismatched(engine, view, { probe, timeoutMs: QUICK_PROBE_MS, signal }).catch(() => []);
   const check = withComparison(await unlessAborted(checkProgress(engine, view), signal), await compared);
   const ended = check.unsaved.filter(({ id }) => ids.includes(id));
   if (ended.length === 0) return check;
@@ -48,8 +48,7 @@ export async function checkShutdown(
   const intact = voters.filter(({ id, health }) => health.status?.mode && check.unsaved.every((one) => one.id !== id));
   const causes = ended.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
   if (force || intact.length >= quorumOf(voters.length)) {
-    for (const cause of causes)
-      context.observer.caution(advice`${cause}; continue with ${cmd`zkd cluster up ${name}`}`);
+    for (const cause of causes) context.observer.warn(advice`${cause}; continue with ${cmd`zkd cluster up ${name}`}`);
     return check;
   }
   const unsaved = ended.map(({ id }) => id);
@@ -80,5 +79,5 @@ export function warnOfProblems(
   { observer }: Pick<ActionContext, 'observer'>,
 ): void {
   for (const { member, cause } of progressCauses(check))
-    observer.caution(advice`member ${member}: ${cause}; see ${cmd`zkd cluster status ${name}`}`);
+    observer.warn(advice`member ${member}: ${cause}; see ${cmd`zkd cluster status ${name}`}`);
 }

@@ -46,7 +46,7 @@ export async function removeUser(request: RemoveRequest, context: UpContext): Pr
   if (unknownMembers.length > 0) warnOfLostHosts(unknownMembers, request, context);
   warnOfOldKeys(observed, name, context);
   if (security.goal !== 'only')
-    context.observer.caution(`ensemble "${cluster}" is not secure yet: plain clients still get in`);
+    context.observer.warn(`ensemble "${cluster}" is not secure yet: plain clients still get in`);
   const tookMs = Math.round(performance.now() - startedAt);
   return { cluster, changed, plan, outages, dryRun, tookMs, users: removed.map(shown), unknownMembers };
 }
@@ -96,7 +96,7 @@ async function removeFromMembers(
     if (context.signal.aborted || !mayBeOfMember(error)) throw error;
     const prepared = await prepare();
     if (!isLockOutNeeded(prepared, observed)) throw error;
-    context.observer.caution(`the rolling restart is not possible: ${messageOf(error)}`);
+    context.observer.warn(`the rolling restart is not possible: ${messageOf(error)}`);
     return finish(prepared, prepared.observed.record?.revision !== observed.record?.revision);
   }
 }
@@ -145,11 +145,11 @@ function warnOfUnavailable({ record, members, unavailable }: LockOutPlan, { obse
   const hasQuorum = voters.filter(({ id }) => !unavailable.includes(id)).length >= quorumOf(voters.length);
   const state = hasQuorum ? `has to do without ${nameMembers(unavailable)}` : 'had no quorum before the removal';
   const status = cmd`zkd cluster status ${record.cluster}`;
-  observer.caution(advice`ensemble "${record.cluster}" ${state}, and this command does not repair that: ${status}`);
+  observer.warn(advice`ensemble "${record.cluster}" ${state}, and this command does not repair that: ${status}`);
 }
 
 function warnOfLostHosts(ids: readonly number[], { name }: RemoveRequest, { observer }: UpContext): void {
-  observer.caution(
+  observer.warn(
     `${nameMembers(ids)} may still let ${name} in: a server on a lost host keeps its users until the swarm reaches that host again and restarts it`,
   );
 }
@@ -158,7 +158,7 @@ function warnOfLostHosts(ids: readonly number[], { name }: RemoveRequest, { obse
 function warnOfOldKeys(observed: ObservedEnsemble, user: string, { observer }: UpContext): void {
   if (!isRotationDue(observed.record?.security)) return;
   const finish = cmd`zkd cluster up ${observed.name} --rotate-keys`;
-  observer.caution(advice`a former member may still let ${user} in, until the keys are rotated: ${finish}`);
+  observer.warn(advice`a former member may still let ${user} in, until the keys are rotated: ${finish}`);
 }
 
 function suggestRemoval({ cluster, name, onlyOld }: RemoveRequest): Suggestion {

@@ -97,7 +97,7 @@ async function keepOneMember(
   const chosen = alive.find(({ id }) => id === best?.member);
   if (!best || !chosen) throw noneStarts(name, alive);
   if (!yes && confirmed.best && confirmed.best.member !== best.member) throw otherMember(name, confirmed.best, best);
-  if (best.damaged) context.observer.caution(`the tree of member ${best.member} does not match its digests`);
+  if (best.damaged) context.observer.warn(`the tree of member ${best.member} does not match its digests`);
   const choice = { ...plan, chosen, lastChangeAt: best.lastChangeAt, timeoutMs: request.timeoutMs };
   await continueWith(choice, context).catch((error: unknown) => Promise.reject(notFinished(error, name)));
   return { survivors, from: best.member };
@@ -149,7 +149,7 @@ async function continueWith(
   const own = members.get(chosen.id);
   if (!own) throw noSuchEnsemble(record.cluster);
   const next = aroundOne(record, chosen.id, { hosts, renumber: true });
-  for (const warning of shrinkWarnings(record, next)) observer.caution(warning);
+  for (const warning of shrinkWarnings(record, next)) observer.warn(warning);
   const placement = placementOf(engine, record.settings);
   const containerId = own.container.id;
   const secrets = placement.secrets(record, () => [containerId]);

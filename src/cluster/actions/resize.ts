@@ -51,8 +51,8 @@ export async function resizeAsAgreed(
   request: UpRequest,
   context: UpContext,
 ): Promise<readonly Outage[]> {
-  const { engine, ask, signal } = context;
-  const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const { engine, probe: ask, signal } = context;
+  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const observed = await correctMembers(engine, await observe(engine, request.name, { details: true }), probe);
   const { record } = observed;
   if (!record) throw takenAway(request.name);
@@ -174,12 +174,12 @@ const isUnderWay = (record: EnsembleRecord): boolean => {
 function waitsFor(
   plan: ResizePlan,
   { name, timeoutMs, observed }: ResizeRequest,
-  { engine, ask, signal }: UpContext,
+  { engine, probe: ask, signal }: UpContext,
 ): JoinWaits & ServerListWaits {
   const view = async (further: readonly WantedMember[]): Promise<EnsembleView> => {
     const now = await observe(engine, name, { details: true });
     const record = withAll(plan.record, [...plan.members, ...further]);
-    return viewMembers(engine, { ...now, record }, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+    return viewMembers(engine, { ...now, record }, { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
   };
   return {
     timeoutMs,
@@ -193,7 +193,7 @@ function waitsFor(
         members: new Map([...observed.members].filter(([id]) => id !== member.id)),
         record: plan.record,
       };
-      return isServing(await addressOf(engine, planned, member), { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+      return isServing(await addressOf(engine, planned, member), { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
     },
     async notJoined(member) {
       const ensemble = await gatherEvidence(engine, await view([member]));

@@ -50,7 +50,7 @@ export interface RestartResult extends ActionResult {
  */
 export async function restartMembers(request: RestartRequest, context: ActionContext): Promise<RestartResult> {
   const startedAt = performance.now();
-  const { engine, ask, observer, signal } = context;
+  const { engine, probe, observer, signal } = context;
   const { name, members, force, timeoutMs } = request;
   const observed = await lookWhenQuiet(() => observe(engine, name, { details: true, readsVolumes: true }), {
     name,
@@ -68,7 +68,7 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
   const chosen = there.map(({ id }) => id);
   if (!force && there.some(({ container }) => isUp(container))) refuseBlind(engine, observed);
   await refuseEmptied(observed, context);
-  const { health: seen, view } = await readClusterHealth(engine, observed, { timeoutMs, signal, ask, observer });
+  const { health: seen, view } = await readClusterHealth(engine, observed, { timeoutMs, signal, probe, observer });
   // Members are restarted one at a time, so each is checked separately.
   const risked = members.length > 0 && !force ? chosen : [];
   for (const id of risked) {

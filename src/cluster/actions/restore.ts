@@ -110,7 +110,7 @@ export async function planRestoredMembers(request: RestoreUpRequest, context: Up
     volumes: new Map([...observed.volumes].filter(([key]) => isKeptVolume(key, seed !== undefined))),
   };
   const { lines, warnings } = await planUp(up, emptied, context);
-  for (const warning of warnings) context.observer.caution(warning);
+  for (const warning of warnings) context.observer.warn(warning);
   if (observed.record && request.wait) refuseBlind(context.engine, observed);
   return { lines, questions: membersQuestions(name, seed?.questions ?? []) };
 }
@@ -209,7 +209,7 @@ async function planSeed(
     ? { record: observed.record }
     : await makePlan(request, observed, context);
   const seeded = await seed(record, !observed.record);
-  for (const warning of [...warnings, ...shrinkWarnings(record, seeded)]) context.observer.caution(warning);
+  for (const warning of [...warnings, ...shrinkWarnings(record, seeded)]) context.observer.warn(warning);
   return { record: seeded, questions };
 }
 

@@ -66,7 +66,7 @@ export async function awaitStarted(
   before: ObservedEnsemble,
   context: ActionContext,
 ): Promise<void> {
-  const { engine, ask, observer, signal } = context;
+  const { engine, probe, observer, signal } = context;
   const { name, timeoutMs } = request;
   const only = [...new Set(request.members)];
   const voters = membersOf(before).filter(({ role }) => role === 'participant');
@@ -76,7 +76,7 @@ export async function awaitStarted(
   };
   const running = voters.filter(runs).length;
   if (running < quorumOf(voters.length)) {
-    observer.caution(
+    observer.warn(
       `${running} of ${voters.length} voting members run, ${quorumOf(voters.length)} are needed: not waiting for a quorum`,
     );
     return;
@@ -86,7 +86,7 @@ export async function awaitStarted(
   const result = await awaitReady(engine, await observe(engine, name, { details: true }), {
     timeoutMs,
     signal,
-    ask,
+    probe,
     ...(only.length > 0 ? { only } : {}),
     onWait: ({ causes }) =>
       observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),

@@ -30,7 +30,7 @@ export interface StopRequest {
  */
 export async function stopMembers(request: StopRequest, context: ActionContext): Promise<ActionResult> {
   const startedAt = performance.now();
-  const { engine, ask, observer, signal } = context;
+  const { engine, probe, observer, signal } = context;
   const { name, force } = request;
   const observed = await observe(engine, name);
   if (!observed.record) throw noSuchEnsemble(name);
@@ -38,7 +38,7 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
   if (request.members.length > 0 && !force && chosen.some(({ container }) => isUp(container))) {
     refuseBlind(engine, observed);
     const { members } = await viewAfterElection(engine, observed, {
-      ask,
+      probe,
       timeoutMs: PROBE_TIMEOUT_MS,
       signal,
       observer,

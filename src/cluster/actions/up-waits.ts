@@ -14,14 +14,14 @@ import type { UpContext, UpRequest } from '../plan/up-request.js';
 /** Waits until the ensemble, or only these members, are in sync, and shows the reasons for waiting. */
 export async function awaitMembers(
   { name, timeoutMs }: UpRequest,
-  { engine, ask, observer, signal }: UpContext,
+  { engine, probe, observer, signal }: UpContext,
   { only, step }: { readonly only: readonly number[]; readonly step: string },
 ): Promise<AwaitResult> {
   observer.start(step);
   const result = await awaitReady(engine, await observe(engine, name, { details: true }), {
     timeoutMs,
     signal,
-    ask,
+    probe,
     only,
     onWait: ({ causes }) =>
       observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
@@ -37,18 +37,18 @@ export async function awaitAnswer(
   members: readonly WantedMember[],
   observed: ObservedEnsemble,
   timeoutMs: number,
-  { engine, ask, signal }: UpContext,
+  { engine, probe, signal }: UpContext,
 ): Promise<void> {
   const isUp = async (member: WantedMember): Promise<boolean> =>
-    isAnswering(await addressOf(engine, observed, member), { ask, timeoutMs: 1000, signal });
+    isAnswering(await addressOf(engine, observed, member), { probe, timeoutMs: 1000, signal });
   const look = async (): Promise<true | undefined> =>
     (await Promise.all(members.map(isUp))).every(Boolean) ? true : undefined;
   await retryUntil(look, { timeoutMs, intervalMs: ANSWER_EVERY_MS, signal });
 }
 
-export async function currentCluster(name: string, { engine, ask, signal }: UpContext): Promise<Cluster> {
+export async function currentCluster(name: string, { engine, probe, signal }: UpContext): Promise<Cluster> {
   const view = await viewMembers(engine, await observe(engine, name, { details: true }), {
-    ask,
+    probe,
     timeoutMs: 500,
     signal,
   });

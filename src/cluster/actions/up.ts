@@ -87,7 +87,7 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
   const preview = (): Outcome => {
     const hint = request.yes ? '' : '. It needs --yes';
     for (const consequence of consequencesOf(plan))
-      context.observer.caution(`this change of ensemble "${request.name}" means ${consequence}${hint}`);
+      context.observer.warn(`this change of ensemble "${request.name}" means ${consequence}${hint}`);
     return { cluster: null, changed: steps.length > 0, plan: steps, outages: [] };
   };
   const apply = async (): Promise<Outcome> => {
@@ -119,19 +119,19 @@ async function observeEnsemble(
   { waitsUntilIdle = false } = {},
 ): Promise<ObservedEnsemble> {
   const { name, timeoutMs, given, mode } = request;
-  const { engine, observer, signal, ask, data } = context;
+  const { engine, observer, signal, probe, data } = context;
   const options = { networkName: given.network ?? undefined, readsVolumes: mode === 'up' };
   const look = (): Promise<ObservedEnsemble> => observe(engine, name, options);
   const found = await (waitsUntilIdle ? lookWhenQuiet(look, { name, timeoutMs, observer, signal }) : look());
   if (!data) refuseUnfinishedRestore(found);
   const recovered = await recoverRecord(found, request, context, look);
-  return correctMembers(engine, recovered, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  return correctMembers(engine, recovered, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
 }
 
 /** Plans the stages after the preparation, prints the warnings, and rejects a plan that zkd could not verify. */
 async function planStages(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
   const plan = await planUp(request, observed, context);
-  for (const warning of plan.warnings) context.observer.caution(warning);
+  for (const warning of plan.warnings) context.observer.warn(warning);
   const [first] = plan.stages;
   const vantage = { endpoint: context.engine.endpoint, ownContainer: observed.ownContainer };
   if (observed.record)

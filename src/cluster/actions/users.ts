@@ -51,7 +51,7 @@ export async function changeUsers(
 ) {
   // The command itself is the consent, for example to the restart of the only voter.
   const confirm = async (question: string): Promise<boolean> => {
-    context.observer.caution(question.replace(/^This/, 'this').replace(/\. Continue\?$/, ''));
+    context.observer.warn(question.replace(/^This/, 'this').replace(/\. Continue\?$/, ''));
     return true;
   };
   const { changed, plan, outages, tookMs } = await bringUp(

@@ -63,11 +63,11 @@ async function awaitReadiness(
   step: string,
   context: ActionContext,
 ): Promise<void> {
-  const { engine, ask, observer, signal } = context;
+  const { engine, probe, observer, signal } = context;
   const result = await awaitReady(engine, first, {
     timeoutMs,
     signal,
-    ask,
+    probe,
     untilStarted: true,
     level: 'stable',
     onWait: ({ causes }) =>
@@ -133,7 +133,7 @@ const stillThere = ({ members, orphans, networks, volumes }: ObservedEnsemble): 
 export async function waitForServers(
   connection: Connection,
   timeoutMs: number,
-  { ask, observer, signal }: Omit<ActionContext, 'engine'>,
+  { probe, observer, signal }: Omit<ActionContext, 'engine'>,
 ): Promise<WaitResult> {
   const startedAt = performance.now();
   const cluster = connection.servers.map(formatServer).join();
@@ -141,7 +141,7 @@ export async function waitForServers(
   let causes: readonly MemberCause[] = [];
   const lines = (): string[] => causes.map(({ member, cause }) => `member ${member}: ${cause}`);
   const look = async (): Promise<StatusResult | undefined> => {
-    const { status } = await checkServers(connection, { ask, signal });
+    const { status } = await checkServers(connection, { probe, signal });
     ({ causes } = status);
     observer.update(step, lines().join('; '));
     return status.healthy ? status : undefined;
@@ -158,6 +158,6 @@ export async function waitForServers(
         details: { cluster, causes },
       },
     );
-  for (const warning of ready.warnings ?? []) observer.caution(warning);
+  for (const warning of ready.warnings ?? []) observer.warn(warning);
   return { cluster, for: 'ready', tookMs: Math.round(performance.now() - startedAt) };
 }

@@ -36,7 +36,7 @@ export interface ApplyRequest {
   readonly waits?: DataWaits;
   readonly startGate?: StartGate;
   /** Required only for plans that add users to running members. */
-  readonly ask?: ServerProbe;
+  readonly probe?: ServerProbe;
   /** Data for the members of a new ensemble, from a backup. */
   readonly data?: MemberData;
   /** How to wait for members that are restarted or replaced; required only for such plans. Adds to `outages`. */

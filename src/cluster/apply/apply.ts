@@ -91,7 +91,7 @@ function warnOfLostKeys({ observed, observer }: ApplyContext): void {
   const users = [...new Set(record?.security?.users.map((user) => user.name))];
   if (users.length === 0) return;
   const update = cmd`zkd cluster user add ${users} --out DIR --cluster ${name}`;
-  observer.caution(
+  observer.warn(
     advice`no member of ensemble "${name}" had its keys, so it has a new CA. Its users cannot connect until they get new files: ${update}`,
   );
 }

@@ -10,8 +10,8 @@ export async function checkImageConf({ engine, plan, observed, observer, placeme
   const [files, image] = await Promise.all([readImageConf(engine, record), engine.findImage(record.image.id)]);
   if (!files || !image) return;
   const warnings = [...imageConfWarnings(files, record), ...variableWarnings(record.image.used, image)];
-  for (const warning of warnings) observer.caution(warning);
+  for (const warning of warnings) observer.warn(warning);
   const isOtherImage = observed.record !== undefined && observed.record.image.id !== record.image.id;
   if (isOtherImage && !placement.updatesImageConf && files.size > 0)
-    observer.caution(`members on a swarm keep the files in /conf of their first image, not of ${record.image.used}`);
+    observer.warn(`members on a swarm keep the files in /conf of their first image, not of ${record.image.used}`);
 }

@@ -24,7 +24,7 @@ export async function forceSnapshots(
   { name, timeoutMs }: Pick<UpRequest, 'name' | 'timeoutMs'>,
   context: UpContext,
 ): Promise<void> {
-  const { engine, ask, observer, signal } = context;
+  const { engine, probe, observer, signal } = context;
   const step = formatSaving(unsaved);
   observer.start(step);
   const observed = await observe(engine, name);
@@ -36,7 +36,7 @@ export async function forceSnapshots(
   await runInside('mkdir', '-p', SNAPSHOT_FOLDER, LOG_FOLDER);
   let left = unsaved;
   const attempt = async (): Promise<ProgressCheck | undefined> => {
-    const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+    const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
     const check = await checkProgress(engine, view);
     const isListed = ({ id }: Unsaved): boolean =>
       check.containers.includes(observed.members.get(id)?.container.id ?? '');
@@ -54,12 +54,15 @@ export async function forceSnapshots(
   await saveProgress(engine, check);
 }
 
-async function sendEmptyWrites({ observed, members }: EnsembleView, { engine, ask, signal }: UpContext): Promise<void> {
+async function sendEmptyWrites(
+  { observed, members }: EnsembleView,
+  { engine, probe, signal }: UpContext,
+): Promise<void> {
   const leader = members.find(({ health }) => ['leader', 'standalone'].includes(health.status?.mode ?? ''));
   const member = membersOf(observed).find(({ id }) => id === leader?.id);
   const address = member && (await addressOf(engine, observed, member));
   const options = { writes: WRITES_AT_ONCE, isPipelined: true, timeoutMs: WRITES_TIMEOUT_MS, signal };
-  if (address) await ask.roundTrip(address, options);
+  if (address) await probe.roundTrip(address, options);
 }
 
 function notSaved(name: string, left: readonly Unsaved[], timeoutMs: number): ZkdError {

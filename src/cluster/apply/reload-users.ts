@@ -42,7 +42,7 @@ export async function reloadUsers(
   }
   if (!(await replace(unverified, ignored))) throw anotherIsChanging(cluster);
   const message = `member ${member.id} has not reloaded its trust store`;
-  observer.caution(`${message}, so it has to restart`);
+  observer.warn(`${message}, so it has to restart`);
   throw new ZkdError('timeout', `In ensemble "${cluster}", ${message}`, {
     details: { reason: 'not-reloaded', cluster, member: member.id },
   });
@@ -53,14 +53,14 @@ async function awaitAdmission(
   member: WantedMember,
   { key, certificate }: Identity,
   written: string,
-  { engine, observed, ask, signal }: ApplyContext,
+  { engine, observed, probe, signal }: ApplyContext,
 ): Promise<boolean> {
-  if (!ask) throw new Error('A plan that reloads users needs to know how to query the members');
+  if (!probe) throw new Error('A plan that reloads users needs to know how to query the members');
   const own = await addressOf(engine, observed, member);
   const address = own && { ...own, tls: { ...own.tls, key: Buffer.from(key), cert: Buffer.from(certificate) } };
   const check = async (): Promise<boolean | undefined> => {
     // A handshake proves nothing: the server checks the certificate again afterwards, against what it has loaded.
-    if (await isServing(address, { ask, timeoutMs: RELOAD_TIMEOUT_MS, signal })) return true;
+    if (await isServing(address, { probe, timeoutMs: RELOAD_TIMEOUT_MS, signal })) return true;
     const present = await engine.readFile(member.container, TLS_FILE.users);
     return present?.toString() === written ? undefined : false;
   };

@@ -33,17 +33,17 @@ export interface RollingStepsRequest {
 
 export interface RollingStepsContext {
   readonly engine: Engine;
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly signal: AbortSignal;
 }
 
 export function rollingStepsOf(
   request: RollingStepsRequest,
-  { engine, ask, signal }: RollingStepsContext,
+  { engine, probe: ask, signal }: RollingStepsContext,
 ): RollingSteps {
   const { name, timeoutMs, isForced, skipped = [] } = request;
   const look = () => observe(engine, name, { details: true });
-  const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const examine = async (): Promise<EnsembleView> =>
     proveMembers(engine, await viewMembers(engine, await look(), probe), probe);
   return {
@@ -52,7 +52,7 @@ export function rollingStepsOf(
       const observed = await look();
       const ids = membersOf(observed).map(({ id }) => id);
       const only = ids.filter((id) => !skipped.includes(id));
-      return awaitReady(engine, observed, { timeoutMs, signal, ask, only, level: 'in-sync' });
+      return awaitReady(engine, observed, { timeoutMs, signal, probe: ask, only, level: 'in-sync' });
     },
     async refuseDispute(id, seen) {
       if (isForced) return;

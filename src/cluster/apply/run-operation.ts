@@ -243,7 +243,7 @@ async function configure(
   const internalPort = own ? internalPortOf(own, member.id) : member.internalPort;
   const record = { ...plan.record, image: own?.image ?? plan.record.image };
   const request = { containerId, member: { ...member, internalPort }, members, record, secrets, isNew };
-  const edited = await placement.configure({ ...request, warn: (text) => observer.caution(text) });
+  const edited = await placement.configure({ ...request, warn: (text) => observer.warn(text) });
   if (edited.length > 0)
-    observer.caution(`the configuration of member ${member.id} was edited (${edited.join(', ')}); it is left as it is`);
+    observer.warn(`the configuration of member ${member.id} was edited (${edited.join(', ')}); it is left as it is`);
 }

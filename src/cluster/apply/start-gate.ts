@@ -16,7 +16,7 @@ export function createStartGate(
   observed: ObservedEnsemble,
   { operations }: OperationPlan,
   timeoutMs: number,
-  { engine, ask, observer, signal }: Pick<UpContext, 'engine' | 'ask' | 'observer' | 'signal'>,
+  { engine, probe, observer, signal }: Pick<UpContext, 'engine' | 'probe' | 'observer' | 'signal'>,
 ): StartGate {
   const { name } = observed;
   const starting = syncingMembers(operations);
@@ -31,7 +31,7 @@ export function createStartGate(
     const step = `compare ${nameMembers(only)}, before the start of ${nameMembers(late)}`;
     observer.start(step);
     const current = await observe(engine, name, { details: true });
-    const options = { timeoutMs: timeoutMs / 2, signal, ask, only, untilStarted: true };
+    const options = { timeoutMs: timeoutMs / 2, signal, probe, only, untilStarted: true };
     const result = await awaitReady(engine, current, { ...options, level: 'in-sync' });
     observer.end(step, 'done');
     return result;

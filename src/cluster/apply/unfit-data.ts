@@ -20,7 +20,7 @@ export async function setAsideUnfit(
   observed: ObservedEnsemble,
   context: UpContext,
 ): Promise<void> {
-  const { engine, ask, signal } = context;
+  const { engine, probe, signal } = context;
   const rebuilt = (rebuild?.ids ?? []).flatMap((id) => observed.members.get(id) ?? []);
   const running = rebuilt.filter(({ container }) => isUp(container));
   const rollbacks = running.map(({ id, container }): Rollback => ({
@@ -34,7 +34,7 @@ export async function setAsideUnfit(
     if (rebuild?.sources) {
       // If one of them led, this is the first time that the others compare their digests with each other.
       const stopped = await observe(engine, name, { details: true });
-      const { ensemble } = await awaitReady(engine, stopped, { timeoutMs, signal, ask, only: rebuild.sources });
+      const { ensemble } = await awaitReady(engine, stopped, { timeoutMs, signal, probe, only: rebuild.sources });
       await requireSources(engine, ensemble, rebuild.ids);
     }
     for (const removal of removals) await setAside(removal, await observe(engine, name), context);
@@ -45,7 +45,7 @@ export async function setAsideUnfit(
 /** For commands that only start containers. Only `up` keeps a member without data out of the election. */
 export async function refuseEmptied(
   observed: ObservedEnsemble,
-  context: Pick<UpContext, 'engine' | 'ask' | 'signal'>,
+  context: Pick<UpContext, 'engine' | 'probe' | 'signal'>,
 ): Promise<void> {
   const { name } = observed;
   const { emptied: ids } = await checkEmptied(observed, context);

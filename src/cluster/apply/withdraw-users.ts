@@ -29,7 +29,7 @@ export async function withdrawUsers(old: ObservedMember, spec: ContainerSpec, co
     // This fails if the new container does not start. The caller checks afterwards which users the service has.
     return placement.changeInPlace(id, spec, signal).catch((error: unknown) => {
       if (signal.aborted) throw error;
-      observer.caution(`member ${old.id}: ${messageOf(error)}`);
+      observer.warn(`member ${old.id}: ${messageOf(error)}`);
     });
   }
   const wasUp = isUp(old.container);

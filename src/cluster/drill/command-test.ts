@@ -161,6 +161,6 @@ export class CommandTest {
   }
 
   #warn(text: string): void {
-    this.#context.observer.caution(text);
+    this.#context.observer.warn(text);
   }
 }

@@ -85,7 +85,7 @@ async function drill(request: DrillRequest, context: DrillContext): Promise<Dril
 
 async function runAll(request: DrillRequest, context: DrillContext, later: Later): Promise<ScenarioResult[]> {
   const { engine, observer } = context;
-  const warn = (error: unknown): void => observer.caution(messageOf(error));
+  const warn = (error: unknown): void => observer.warn(messageOf(error));
   await claim(engine, request.name);
   later(() => engine.removeVolume(drillName(request.name)).catch(warn));
   await heal(request, context);
@@ -145,12 +145,12 @@ async function addressesOf(engine: Engine, observed: LocalEnsemble): Promise<Map
 /** Hides the steps of the scenario, and keeps its warnings for the result. */
 async function runWithWarnings(scenario: Scenario, ground: Ground, context: FaultContext): Promise<ScenarioResult> {
   const warnings: string[] = [];
-  const caution = (text: Suggestion): void => {
+  const warn = (text: Suggestion): void => {
     warnings.push(String(text));
-    context.observer.caution(advice`${scenario.name}: ${text}`);
+    context.observer.warn(advice`${scenario.name}: ${text}`);
   };
   const ignore = (): void => undefined;
-  const observer = { start: ignore, end: ignore, update: ignore, caution };
+  const observer = { start: ignore, end: ignore, update: ignore, warn };
   const result = await tryScenario(scenario, ground, { ...context, observer });
   return { ...result, warnings };
 }

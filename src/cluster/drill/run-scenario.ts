@@ -40,7 +40,7 @@ export const runScenario = (
   withCleanUp(async (later) => {
     const startedAt = performance.now();
     const { observed, writers, tested } = ground;
-    const readLeader = async () => (await readStatus(context.engine, observed.name, context.ask)).cluster.leader;
+    const readLeader = async () => (await readStatus(context.engine, observed.name, context.probe)).cluster.leader;
     const leaderBefore = await readLeader();
     const test = tested && (await startTest(tested, scenario, ground, context, later));
     const failure = await test?.waitForStart();

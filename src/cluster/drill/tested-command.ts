@@ -52,7 +52,7 @@ export async function startTested(
     await within(GRACE_MS, end);
     tree.kill();
     if (tree.uncertainty !== null)
-      observer.caution(`${scenario}: processes that the command has started may still be running: ${tree.uncertainty}`);
+      observer.warn(`${scenario}: processes that the command has started may still be running: ${tree.uncertainty}`);
   });
   return {
     getEnd: () => state.end,

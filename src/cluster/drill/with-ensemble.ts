@@ -41,10 +41,10 @@ export async function withEnsemble(
     if (!isMade && (await ownerOf(name, context)) !== owner) return;
     if (!isGood && logs !== undefined)
       await exportEnsemble({ name, directory: logs, members: [] }, afterwards).then(
-        ({ dir }) => observer.caution(`the run has failed; the logs are in ${dir}`),
-        (error: unknown) => observer.caution(`the logs were not exported: ${messageOf(error)}`),
+        ({ dir }) => observer.warn(`the run has failed; the logs are in ${dir}`),
+        (error: unknown) => observer.warn(`the logs were not exported: ${messageOf(error)}`),
       );
-    if (!isGood && request.keepOnFailure) observer.caution(`ensemble "${name}" is kept until the next such run`);
+    if (!isGood && request.keepOnFailure) observer.warn(`ensemble "${name}" is kept until the next such run`);
     else await remove(name, afterwards);
   };
   let result: UpResult | undefined;
@@ -70,7 +70,7 @@ export async function withEnsemble(
 async function remove(name: string, context: UpContext): Promise<void> {
   await takeDown({ name, volumes: true, force: true }, context).catch((error: unknown) => {
     context.signal.throwIfAborted();
-    context.observer.caution(`ensemble "${name}" was not removed: ${messageOf(error)}`);
+    context.observer.warn(`ensemble "${name}" was not removed: ${messageOf(error)}`);
   });
 }
 
@@ -99,7 +99,7 @@ async function findAbandoned(self: ProcessOwner, context: UpContext): Promise<st
 }
 
 async function removeAbandoned(names: readonly string[], context: UpContext): Promise<void> {
-  for (const name of names) context.observer.caution(`removing ensemble "${name}", which an earlier run has left`);
+  for (const name of names) context.observer.warn(`removing ensemble "${name}", which an earlier run has left`);
   await Promise.all(
     names.map(async (name) => {
       const { record } = await observe(context.engine, name);
@@ -113,7 +113,7 @@ async function removeAbandoned(names: readonly string[], context: UpContext): Pr
 /** Rejects an invalid request before abandoned ensembles are removed. Returns the image, which it pulls if needed. */
 async function validate(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<ImageChoice> {
   // The real run prints the warnings of the plan.
-  const observer = { ...context.observer, caution: (): void => undefined };
+  const observer = { ...context.observer, warn: (): void => undefined };
   await preview({ ...request, dryRun: true }, abandoned, { ...context, observer });
   return findImage(request, context);
 }

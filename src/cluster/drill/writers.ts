@@ -19,7 +19,7 @@ const ANSWER_MS = 2000;
 const NO_DATA = Buffer.alloc(0);
 
 interface Network {
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly openSession: OpenSession;
 }
 
@@ -136,7 +136,7 @@ export class Writers {
 
   /** A session would try again with growing pauses, so the member is asked first. */
   async #connect(address: Address, signal: AbortSignal): Promise<ZooKeeperSession | undefined> {
-    const serves = await isServing(address, { ask: this.#network.ask, timeoutMs: ANSWER_MS, signal });
+    const serves = await isServing(address, { probe: this.#network.probe, timeoutMs: ANSWER_MS, signal });
     return serves ? this.#open([address], ANSWER_MS) : undefined;
   }
 

@@ -12,7 +12,7 @@ export interface Client extends ClientConnection {
 export async function askMembers(
   observed: ObservedEnsemble,
   word: string,
-  { engine, ask, signal }: ActionContext,
+  { engine, probe, signal }: ActionContext,
   skipped: readonly number[] = [],
 ): Promise<{ readonly member: number; readonly text: string }[]> {
   const running = membersOf(observed).filter(
@@ -21,7 +21,7 @@ export async function askMembers(
   const answers = await Promise.all(
     running.map(async (member) => {
       const address = await addressOf(engine, observed, member);
-      const text = address && (await ask(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(() => ''));
+      const text = address && (await probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(() => ''));
       return text ? [{ member: member.id, text }] : [];
     }),
   );

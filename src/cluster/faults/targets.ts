@@ -28,9 +28,14 @@ export async function chooseTargets(
     checkMembers(observed, [target]);
     return [target];
   }
-  const { engine, ask, observer, signal, ownSessions } = context;
+  const { engine, probe, observer, signal, ownSessions } = context;
   refuseBlind(engine, observed);
-  const { members } = await viewAfterElection(engine, observed, { ask, observer, signal, timeoutMs: PROBE_TIMEOUT_MS });
+  const { members } = await viewAfterElection(engine, observed, {
+    probe,
+    observer,
+    signal,
+    timeoutMs: PROBE_TIMEOUT_MS,
+  });
   const leader = findLeader(members);
   const voters = members.filter(isVoter);
   if (target === 'majority') {
@@ -50,7 +55,7 @@ export async function chooseTargets(
   const [busiest] = followers.sort((a, b) => countOf(b) - countOf(a));
   if (busiest === undefined) throw lacks(observed, 'follower');
   if (countOf(busiest) === 0 && (clients.length > 0 || !ownSessions))
-    observer.caution(`no follower has a client, so the fault of member ${busiest} hits none`);
+    observer.warn(`no follower has a client, so the fault of member ${busiest} hits none`);
   return [busiest];
 }
 

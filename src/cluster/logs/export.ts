@@ -35,7 +35,7 @@ export interface ExportRequest {
 
 export interface ExportContext {
   readonly engine: Engine;
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly signal: AbortSignal;
   readonly show?: ChangeOptions['show'];
 }
@@ -108,7 +108,7 @@ class Exporter {
   }
 
   async write(): Promise<readonly ExportGap[]> {
-    const { engine, ask, signal } = this.#context;
+    const { engine, probe, signal } = this.#context;
     const { name, members: asked } = this.#request;
     const known = new Set([...membersOf(this.#observed).map(({ id }) => id), ...this.#observed.members.keys()]);
     const ids = [...known].filter((id) => asked.length === 0 || asked.includes(id));
@@ -117,7 +117,7 @@ class Exporter {
     const redactor = new Redactor(configurations.flatMap((files) => secretsIn(files)));
     await allOf([
       this.#json('engine.json', redactor, async () => ({ ...(await engine.info()), endpoint: engine.endpoint.url })),
-      this.#json('status.json', redactor, () => readStatus(engine, name, ask)),
+      this.#json('status.json', redactor, () => readStatus(engine, name, probe)),
       this.#noting(EVENTS_FILE, () => this.#folder.write(EVENTS_FILE, this.#events())),
       ...ids.map((id, index) => this.#member(id, configurations[index], redactor)),
     ]);
@@ -178,14 +178,14 @@ class Exporter {
   }
 
   async #answer(file: string, { id, container }: ObservedMember, word: string, redactor: Redactor): Promise<void> {
-    const { engine, ask, signal } = this.#context;
+    const { engine, probe, signal } = this.#context;
     const member = membersOf(this.#observed).find((other) => other.id === id);
     await this.#noting(file, async () => {
       if (container.state !== 'running') throw new Error(`not asked: its container is ${container.state}`);
       if (!member) throw new Error('not asked: the ensemble has no such member');
       const address = await addressOf(engine, this.#observed, member);
       if (!address) throw new Error(outOfReach(reachFrom(engine, this.#observed)) ?? 'cannot be reached from here');
-      const text = await ask(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal });
+      const text = await probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal });
       await this.#folder.write(file, redactor.text(text));
     });
   }

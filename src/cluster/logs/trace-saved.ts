@@ -58,8 +58,8 @@ export async function traceSavedLogs({ files, since, stdin }: SavedTraceRequest,
     else obstacles.push(`${log.source.name} ${found}`);
   }
   if (members.length === 0) throw new ZkdError('usage', `No log can be traced: ${obstacles.join('; ')}`);
-  for (const obstacle of obstacles) output.caution(`a log is left out: ${obstacle}`);
-  for (const limit of describeLimits(members)) output.caution(limit);
+  for (const obstacle of obstacles) output.warn(`a log is left out: ${obstacle}`);
+  for (const limit of describeLimits(members)) output.warn(limit);
   const timeline = new Timeline(output, since);
   for (const { member, log } of members) {
     timeline.add({ time: log.firstTime, member, kind: 'log', text: `its log begins: ${log.source.name}` });

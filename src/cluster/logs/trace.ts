@@ -19,7 +19,7 @@ export interface TraceEvent {
 
 export interface TraceOutput {
   readonly show: (events: readonly TraceEvent[]) => Promise<unknown>;
-  readonly caution: (text: string) => void;
+  readonly warn: (text: string) => void;
 }
 
 export type Step = Omit<TraceEvent, 'afterMs'>;
@@ -66,7 +66,7 @@ export class Timeline {
   warn(): void {
     for (const [member, reader] of this.#readers) {
       const gap = reader.describeGap();
-      if (gap !== undefined) this.#output.caution(`the log of member ${member} ${gap}`);
+      if (gap !== undefined) this.#output.warn(`the log of member ${member} ${gap}`);
     }
   }
 
@@ -81,7 +81,7 @@ export class Timeline {
 
 export async function traceFolder(folder: string, since: string | undefined, output: TraceOutput): Promise<void> {
   const timeline = new Timeline(output, since);
-  for await (const lines of readExportedLogs(folder, output.caution)) timeline.read(lines);
+  for await (const lines of readExportedLogs(folder, output.warn)) timeline.read(lines);
   for (const event of await readExportedEvents(folder)) timeline.add(event);
   timeline.warn();
   await timeline.show();

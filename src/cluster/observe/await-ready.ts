@@ -19,7 +19,7 @@ import { observe, type ObservedEnsemble } from './observe.js';
 export interface AwaitOptions extends Demand {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   /** Also wait for members that are stopped or missing, because another process may start or recreate them. */
   readonly untilStarted?: boolean;
   /** Called with the causes after every check that finds the ensemble not ready. */
@@ -50,9 +50,9 @@ const QUICK_PROOFS = 5;
  * engine.
  */
 export async function awaitReady(engine: Engine, first: ObservedEnsemble, options: AwaitOptions): Promise<AwaitResult> {
-  const { ask, signal, timeoutMs, only, untilStarted = false } = options;
+  const { probe: ask, signal, timeoutMs, only, untilStarted = false } = options;
   const demand = { level: options.level ?? 'same-data', only };
-  const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const isMeant = ({ id }: MemberView): boolean => only?.includes(id) ?? true;
   const view = async (observed: ObservedEnsemble): Promise<EnsembleView> => {
     const said = await viewMembers(engine, observed, probe);
@@ -123,10 +123,10 @@ async function allServe(
   engine: Engine,
   observed: ObservedEnsemble,
   serving: Set<number>,
-  { ask, signal, only }: AwaitOptions,
+  { probe: ask, signal, only }: AwaitOptions,
 ): Promise<boolean> {
   // A slower member is left to the full check, which is due by then.
-  const probe = { ask, timeoutMs: OBSERVE_EVERY_MS, signal };
+  const probe = { probe: ask, timeoutMs: OBSERVE_EVERY_MS, signal };
   const waited = membersOf(observed).filter(({ id }) => !serving.has(id) && (!only || only.includes(id)));
   await Promise.all(
     waited.map(async (member) => {

@@ -25,7 +25,7 @@ export interface BackupMember {
 }
 
 export interface BackupMemberOptions {
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly observer: StepObserver;
   readonly signal: AbortSignal;
 }
@@ -37,13 +37,13 @@ export interface BackupMemberOptions {
 export async function findBackupMembers(
   engine: Engine,
   name: string,
-  { ask, observer, signal }: BackupMemberOptions,
+  { probe: ask, observer, signal }: BackupMemberOptions,
 ): Promise<[BackupMember, ...BackupMember[]]> {
   const observed = await observe(engine, name);
   const { record } = observed;
   if (!record) throw noSuchEnsemble(name);
   refuseBlind(engine, observed);
-  const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const here = record.hosts && (await engine.swarm.listHosts()).find(({ isHere }) => isHere);
   const isWithinReach = ({ id }: { readonly id: number }): boolean =>
     !record.hosts || record.hosts[id]?.id === here?.id;

@@ -55,7 +55,7 @@ async function readAtNextZxid(
   const since = leader.health.status?.zxid ?? 0n;
   await writeUntil((since / DIGEST_INTERVAL + 1n) * DIGEST_INTERVAL, leader, leaderAddress, options);
   // A write through a member succeeds only after that member has applied all earlier ones.
-  await writeInTurns(followers, (address) => options.ask.roundTrip(address, options));
+  await writeInTurns(followers, (address) => options.probe.roundTrip(address, options));
   const histories = (await readHistories(followers, options)) ?? [];
   const at = (zxid: bigint): Digest[] => histories.flatMap((history) => history.filter((one) => one.zxid === zxid));
   const common = histories[0]?.findLast(({ zxid }) => zxid > since && at(zxid).length === followers.length);
@@ -66,7 +66,7 @@ async function readAtNextZxid(
 async function writeUntil(zxid: bigint, { health }: MemberView, address: Address, options: ViewOptions): Promise<void> {
   let reached = 0n;
   while (reached < zxid) {
-    const { outcome } = await options.ask.roundTrip(address, options);
+    const { outcome } = await options.probe.roundTrip(address, options);
     const { status } = await probeMember({ id: health.id, role: health.role, address }, options, []);
     if (outcome !== 'done' || !status?.zxid || status.zxid <= reached) return;
     reached = status.zxid;
@@ -75,7 +75,8 @@ async function writeUntil(zxid: bigint, { health }: MemberView, address: Address
 
 /** Returns undefined if a server does not answer, or does not allow the word. */
 async function readHistories(addresses: readonly Address[], options: ViewOptions): Promise<Digest[][] | undefined> {
-  const read = async (address: Address): Promise<Digest[]> => parseDigests(await options.ask(address, 'hash', options));
+  const read = async (address: Address): Promise<Digest[]> =>
+    parseDigests(await options.probe(address, 'hash', options));
   try {
     return await Promise.all(addresses.map(read));
   } catch (error) {

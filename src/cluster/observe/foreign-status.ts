@@ -93,9 +93,9 @@ export async function checkServers(connection: Connection, options: ExternalOpti
 
 /** Two transactions do not fit between the zxids of two writes of an idle ensemble. */
 const writeWith =
-  ({ ask, timeoutMs, signal }: ProofOptions): Write =>
+  ({ probe, timeoutMs, signal }: ProofOptions): Write =>
   ({ address }) =>
-    ask.roundTrip(address, { timeoutMs: timeoutMs * WRITE_FACTOR, signal, writes: 2 });
+    probe.roundTrip(address, { timeoutMs: timeoutMs * WRITE_FACTOR, signal, writes: 2 });
 
 /** Writes through each server. Only those that have an address of their own are compared. */
 async function proveAll(
@@ -134,7 +134,7 @@ async function proveAll(
 async function proveBalancer({ server, view }: ExternalMember, probe: ProofOptions): Promise<MemberView> {
   const after = probe.after?.members.find(({ id }) => id === view.id)?.roundTrip?.session;
   const limits = { timeoutMs: probe.timeoutMs * WRITE_FACTOR, signal: probe.signal, after };
-  return { ...view, roundTrip: await writeThroughAny(server, ({ address }) => probe.ask.roundTrip(address, limits)) };
+  return { ...view, roundTrip: await writeThroughAny(server, ({ address }) => probe.probe.roundTrip(address, limits)) };
 }
 
 /** Returns the members whose answers can be compared: no balancers, and no members of another ensemble. */

@@ -50,7 +50,7 @@ export interface MemberHealth {
 }
 
 export interface ProbeOptions {
-  readonly ask: FourLetterProbe;
+  readonly probe: FourLetterProbe;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
 }
@@ -75,7 +75,7 @@ function silenceOf(error: unknown): Silence {
 /** Sends `srvr` and the further words to one member. */
 export async function probeMember(
   { id, role, address }: ProbeTarget,
-  { ask, timeoutMs, signal }: ProbeOptions,
+  { probe, timeoutMs, signal }: ProbeOptions,
   words: readonly ('mntr' | 'conf')[] = ['mntr', 'conf'],
 ): Promise<MemberHealth> {
   // A handshake takes a busy server longer than the answer.
@@ -83,14 +83,14 @@ export async function probeMember(
   const optional = async (word: (typeof words)[number]): Promise<string> => {
     if (!words.includes(word)) return '';
     try {
-      return await ask(address, word, options);
+      return await probe(address, word, options);
     } catch (error) {
       silenceOf(error);
       return '';
     }
   };
   const shown: { expiresAt?: string } = {};
-  const answer = await ask(address, 'srvr', {
+  const answer = await probe(address, 'srvr', {
     ...options,
     onCertificate: (end) => (shown.expiresAt = end.toISOString()),
   }).then(
@@ -126,11 +126,11 @@ export async function probeMember(
  */
 export async function isAnswering(
   address: Address | undefined,
-  { ask, timeoutMs, signal }: ProbeOptions,
+  { probe, timeoutMs, signal }: ProbeOptions,
 ): Promise<boolean> {
   if (!address) return false;
   try {
-    await ask(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) });
+    await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) });
     return true;
   } catch (error) {
     return ['not-serving', 'not-whitelisted'].includes(silenceOf(error));
@@ -140,11 +140,11 @@ export async function isAnswering(
 /** Whether a server is part of a quorum, determined with a single query; false without an address. */
 export async function isServing(
   address: Address | undefined,
-  { ask, timeoutMs, signal }: ProbeOptions,
+  { probe, timeoutMs, signal }: ProbeOptions,
 ): Promise<boolean> {
   if (!address) return false;
   try {
-    return parseServerStatus(await ask(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) })).mode !== null;
+    return parseServerStatus(await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) })).mode !== null;
   } catch (error) {
     silenceOf(error);
     return false;

@@ -31,7 +31,7 @@ export async function probeServers(
   const readMembership = createSessionReader(connection, options);
   const probe = async (server: DistinctServer): Promise<ProbedServer> => {
     const target = { id: 0, role: 'participant', address: server.address } as const;
-    const health = await probeMember(target, { ...options, ask: connection.ask }, ['conf']);
+    const health = await probeMember(target, { ...options, probe: connection.probe }, ['conf']);
     const mayBeMember = server.isBalanced || (health.status?.mode && health.status.mode !== 'standalone');
     const before = earlier.find((one) => one.server.name === server.name)?.health;
     const known = health.servers || !mayBeMember ? health : (before ?? (await readMembership(server.address)));

@@ -52,9 +52,9 @@ export async function proveServers(
   reach: (member: MemberView) => Promise<Address | undefined>,
   options: ProofOptions & { readonly comparesDigests: boolean },
 ): Promise<readonly MemberView[]> {
-  const { ask, signal, after, comparesDigests } = options;
+  const { probe: ask, signal, after, comparesDigests } = options;
   const how = { timeoutMs: options.timeoutMs * WRITE_FACTOR, signal };
-  const probe = { ask, timeoutMs: how.timeoutMs, ...(signal && { signal }) };
+  const probe = { probe: ask, timeoutMs: how.timeoutMs, ...(signal && { signal }) };
   const earlier = ({ id }: MemberView): MemberView | undefined => after?.members.find((one) => one.id === id);
   let members = asked;
   const forEach = async (isMeant: (member: MemberView) => boolean, step: Step): Promise<void> => {
@@ -74,7 +74,7 @@ export async function proveServers(
   const sessionOf = (member: MemberView): RoundTrip['session'] => earlier(member)?.roundTrip?.session;
   const isServing = ({ health }: MemberView): boolean =>
     Boolean(health.status?.mode) || health.silence === 'not-whitelisted';
-  const proofs = await sendRoundTrips(members.filter(isServing), reach, sessionOf, { ask, ...how });
+  const proofs = await sendRoundTrips(members.filter(isServing), reach, sessionOf, { probe: ask, ...how });
   members = members.map((member) => ({ ...member, ...proofs.get(member.id) }));
   await forEach(hasRoundTrip, refresh);
 
@@ -83,7 +83,7 @@ export async function proveServers(
   const hasNewMismatches = (member: MemberView): boolean =>
     Boolean(member.health.mismatches) && earlier(member)?.health.mismatches !== member.health.mismatches;
   const suspects = members.filter(isCompared).filter(hasNewMismatches);
-  const repeated = await sendRoundTrips(suspects, reach, () => undefined, { ask, ...how });
+  const repeated = await sendRoundTrips(suspects, reach, () => undefined, { probe: ask, ...how });
   await forEach(isCompared, async (member, address) => {
     const { mismatches } = member.health;
     if (!mismatches) return { ...member, isMismatching: false };
@@ -113,7 +113,7 @@ async function sendRoundTrips(
   members: readonly MemberView[],
   reach: (member: MemberView) => Promise<Address | undefined>,
   sessionOf: (member: MemberView) => RoundTrip['session'],
-  { ask, ...limits }: Pick<ViewOptions, 'ask'> & Pick<RoundTripOptions, 'timeoutMs' | 'signal'>,
+  { probe: ask, ...limits }: Pick<ViewOptions, 'probe'> & Pick<RoundTripOptions, 'timeoutMs' | 'signal'>,
 ): Promise<Map<number, Proof>> {
   const leader = findClaimant(members);
   const ordered = members.toSorted((a, b) => Number(b === leader) - Number(a === leader));

@@ -14,7 +14,7 @@ export interface Selection {
   /** Whether `--cluster` was given on the command line. The variable has lower priority than the argument. */
   readonly isFlagTyped: boolean;
   /** Asks the user to choose; undefined if that is not possible. */
-  readonly ask: ((names: readonly string[]) => Promise<string>) | undefined;
+  readonly prompt: ((names: readonly string[]) => Promise<string>) | undefined;
   /**
    * For commands that remove something: without a TTY, the user has to give the name, unless it is the default name.
    */
@@ -43,7 +43,7 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
   if (said !== undefined) return said;
   const names = await listClusterNames(await engine());
   const [only] = names;
-  if (selection.mustBeSaid && !selection.ask) {
+  if (selection.mustBeSaid && !selection.prompt) {
     // Never guess which ensemble to remove. Only the default name may be omitted.
     if (names.length === 0 || names.includes(DEFAULT_CLUSTER)) return DEFAULT_CLUSTER;
     throw new ZkdError('usage', `No ensemble is named: choose one of ${names.join(', ')}`, {
@@ -57,7 +57,7 @@ export async function selectCluster(engine: () => Promise<Engine>, selection: Se
       suggestions: [cmd`zkd cluster up`],
       details: { clusters: [] },
     });
-  if (selection.ask) return selection.ask(names);
+  if (selection.prompt) return selection.prompt(names);
   throw new ZkdError('usage', `There are several ensembles: choose one of ${names.join(', ')}`, {
     suggestions: ['--cluster NAME'],
     details: { clusters: names },

@@ -82,7 +82,7 @@ export async function checkStatus(
 ): Promise<StatusCheck> {
   const observed = await observe(engine, name, { details: true, readsVolumes: !after });
   if (!observed.record) throw noSuchEnsemble(name);
-  const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, after };
+  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, after };
   const queried = await viewMembers(engine, observed, probe);
   const [proven, files] = await Promise.all([
     proveMembers(engine, queried, probe),

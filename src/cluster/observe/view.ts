@@ -29,7 +29,7 @@ export interface EnsembleView {
 }
 
 export interface ViewOptions {
-  readonly ask: ServerProbe;
+  readonly probe: ServerProbe;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
 }

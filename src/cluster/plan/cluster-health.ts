@@ -19,7 +19,7 @@ const PATIENCE_MS = 10_000;
 export async function readClusterHealth(
   engine: Engine,
   observed: ObservedEnsemble,
-  { observer, ...options }: Pick<AwaitOptions, 'timeoutMs' | 'signal' | 'ask'> & { readonly observer: StepObserver },
+  { observer, ...options }: Pick<AwaitOptions, 'timeoutMs' | 'signal' | 'probe'> & { readonly observer: StepObserver },
 ): Promise<{ readonly health: ClusterHealth; readonly view: EnsembleView }> {
   const timeoutMs = Math.min(options.timeoutMs, PATIENCE_MS);
   const { ensemble: seen } = await awaitReady(engine, observed, { ...options, timeoutMs, level: 'in-sync' });
@@ -36,9 +36,9 @@ export async function readClusterHealth(
 export async function predictHealthAfterFault(
   engine: Engine,
   observed: ObservedEnsemble,
-  { ask, signal }: Pick<AwaitOptions, 'signal' | 'ask'>,
+  { probe, signal }: Pick<AwaitOptions, 'signal' | 'probe'>,
 ): Promise<{ readonly health: ClusterHealth; readonly view: EnsembleView }> {
-  const view = await viewMembers(engine, observed, { ask, signal, timeoutMs: PROBE_TIMEOUT_MS });
+  const view = await viewMembers(engine, observed, { probe, signal, timeoutMs: PROBE_TIMEOUT_MS });
   const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
   return { view, health: { leader: judge(view.members).leader, healthy: new Set(running.map(({ id }) => id)) } };
 }

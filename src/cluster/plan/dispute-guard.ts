@@ -53,11 +53,11 @@ export function refuseDisputedSync(view: EnsembleView, operations: readonly Oper
 export async function checkDisputedSync(
   observed: ObservedEnsemble,
   operations: readonly Operation[],
-  { engine, ask, observer, signal }: Pick<UpContext, 'engine' | 'ask' | 'observer' | 'signal'>,
+  { engine, probe, observer, signal }: Pick<UpContext, 'engine' | 'probe' | 'observer' | 'signal'>,
 ): Promise<void> {
   const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
   if (running.length < 2 || syncingMembers(operations).length === 0) return;
-  const view = await viewAfterElection(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
+  const view = await viewAfterElection(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
   refuseDisputedSync(view, operations);
 }
 

@@ -57,7 +57,7 @@ export async function chooseImage(engine: Engine, request: ImageRequest): Promis
   }
   if (fallback) {
     const used = fallback.reference;
-    request.observer.caution(`image ${wanted} is not available (${reasonOf(failure)}); using ${used} instead`);
+    request.observer.warn(`image ${wanted} is not available (${reasonOf(failure)}); using ${used} instead`);
     return { wanted, used, id: fallback.id };
   }
   throw new ZkdError('engine-unavailable', `Image "${wanted}" is not available: ${reasonOf(failure)}`, {

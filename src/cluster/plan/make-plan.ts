@@ -23,7 +23,7 @@ import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js'
  * health first.
  */
 export async function makePlan(wanted: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<Plan> {
-  const { engine, ask, signal, observer } = context;
+  const { engine, probe, signal, observer } = context;
   const request = observed.record && wanted.pull === 'always' ? withImage(wanted, observed.record) : wanted;
   const { size = 0, observers = 0, ...others } = request.given;
   const present = observed.record?.settings;
@@ -37,7 +37,7 @@ export async function makePlan(wanted: UpRequest, observed: ObservedEnsemble, co
   if (!needsHealth(asked, observed)) return planEnsemble(asked, observed);
   const readHealth = activeCut(observed) ? predictHealthAfterFault : readClusterHealth;
   const [{ health, view }, images] = await Promise.all([
-    readHealth(engine, observed, { timeoutMs: request.timeoutMs, signal, ask, observer }),
+    readHealth(engine, observed, { timeoutMs: request.timeoutMs, signal, probe, observer }),
     Promise.all([observed.record?.image.id ?? '', asked.creation.image.id].map((id) => engine.findImage(id))),
   ]);
   const [from, to] = images.map(imageVersion);
@@ -53,7 +53,7 @@ async function cautionSettings({ given, creation }: PlanRequest, { engine, obser
   const version = imageVersion(await engine.findImage(creation.image.id || creation.image.used));
   for (const key of keys) {
     const warning = settingWarning(key, version);
-    if (warning !== undefined) observer.caution(warning);
+    if (warning !== undefined) observer.warn(warning);
   }
 }
 
@@ -93,7 +93,7 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
     refusedPorts,
   );
   const image = await placement.image(context.plannedImage ?? (await findImage(request, context)));
-  for (const warning of warnings) observer.caution(warning);
+  for (const warning of warnings) observer.warn(warning);
   return {
     ...base,
     creation: { ensemble: randomBytes(8).toString('hex'), image, ...places, owner: request.owner },
@@ -115,7 +115,7 @@ function refuseUnreachableCreation(
   if (reach.kind !== 'none') return;
   const isBindMissing = endpoint.remoteHost !== null && given.bind === undefined;
   if (isBindMissing || wait) throw sayHowToReach(name, reach, { endpoint, ownContainer });
-  observer.caution(`Its members ${outOfReach(reach)}`);
+  observer.warn(`Its members ${outOfReach(reach)}`);
 }
 
 /** Refuses to change an existing ensemble that zkd cannot reach, if the change has to wait for its members. */

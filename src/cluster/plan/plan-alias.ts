@@ -48,7 +48,7 @@ export async function checkAliasConflicts(
     if (!other) continue;
     const message = `"${alias}" on network "${network}" is also a name of container "${other.name}", so clients would reach either that container or ensemble "${record.cluster}"`;
     if (isAliasInUse(alias, observed)) {
-      observer.caution(`the alias ${message}`);
+      observer.warn(`the alias ${message}`);
       continue;
     }
     throw new ZkdError('conflict', `The alias ${message}`, {

@@ -15,7 +15,7 @@ export async function findImage(
 ): Promise<ImageChoice> {
   const check = (reference: string, image: ImageSummary): void => {
     const warning = checkLayout(reference, image);
-    if (warning !== null) observer.caution(warning);
+    if (warning !== null) observer.warn(warning);
   };
   if (dryRun && pull !== 'never') {
     const wanted = given.image ?? DEFAULT_IMAGE;

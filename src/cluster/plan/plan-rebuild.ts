@@ -24,14 +24,14 @@ export interface Rebuild {
 export async function planRebuild(
   { rebuild: ids = [], acceptDataLoss }: UpRequest,
   observed: ObservedEnsemble,
-  { engine, ask, observer, signal }: UpContext,
+  { engine, probe, observer, signal }: UpContext,
 ): Promise<Rebuild | undefined> {
   if (ids.length === 0) return undefined;
   if (!observed.record) throw noSuchEnsemble(observed.name);
   for (const id of ids) if (membersOf(observed).every((member) => member.id !== id)) throw noSuchMember(observed, id);
   refuseBlind(engine, observed);
   const detailed = await observe(engine, observed.name, { details: true });
-  const view = await viewAfterElection(engine, detailed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
+  const view = await viewAfterElection(engine, detailed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
   if (acceptDataLoss && isValidChoice(await explainTrouble(engine, view), ids)) return { ids, sources: undefined };
   const sources = await requireSources(engine, view, ids);
   if (mayCopyDisputedData(view.members, ids)) throw disputedSync(view, ids);

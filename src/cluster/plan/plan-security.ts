@@ -31,12 +31,12 @@ export async function planSecurity(
   observed: ObservedEnsemble,
   context: UpContext,
 ): Promise<SecurityPlan | undefined> {
-  const { engine, ask, signal } = context;
+  const { engine, probe: ask, signal } = context;
   const { record } = observed;
   const security = nextSecurity(request, observed, findEngineName(request, observed, context));
   if (!security || !record) return security && { security, restarts: new Map(), questions: [] };
   if (!record.security) refuseVersion(request.name, imageVersion(await engine.findImage(record.image.id)));
-  const probe = { ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const isClosing = security.goal === 'only' && record.security?.goal !== 'only';
   const [{ members }, behind, questions] = await Promise.all([
     viewMembers(engine, observed, probe),
@@ -100,7 +100,7 @@ const SESSIONS_NAMED = 10;
 async function closingQuestions(
   engine: Engine,
   observed: ObservedEnsemble,
-  { ask, ...how }: ViewOptions,
+  { probe: ask, ...how }: ViewOptions,
 ): Promise<string[]> {
   const answers = await Promise.all(
     membersOf(observed).map(async (member) => {

@@ -22,13 +22,13 @@ export async function prepareResize(
   { given, replaceHost }: UpRequest,
   observed: ObservedEnsemble,
   record: EnsembleRecord,
-  { engine, ask, signal, refusedPorts }: Pick<UpContext, 'engine' | 'ask' | 'signal' | 'refusedPorts'>,
+  { engine, probe, signal, refusedPorts }: Pick<UpContext, 'engine' | 'probe' | 'signal' | 'refusedPorts'>,
 ): Promise<Resize | undefined> {
   const { members, leaving } = membershipOf(record);
   const replaced = replaceHost && (await replaceMemberOn(engine, record, replaceHost));
   if (!replaced && !changeMembership(record, given, new Set([...members, ...leaving].map(({ id }) => id))))
     return undefined;
-  const view = await viewMembers(engine, { ...observed, record }, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  const view = await viewMembers(engine, { ...observed, record }, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   // One that leaves and has no container any more cannot be called back.
   const isLost = (id: number): boolean => !observed.members.has(id) && leaving.some((member) => member.id === id);
   const all = listedBy(view) ?? new Set([...members, ...leaving].map(({ id }) => id));

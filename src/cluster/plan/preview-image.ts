@@ -12,7 +12,7 @@ interface ImagePreview {
 /** Predicts the result of `chooseImage` without a pull or a warning. Rejects if a needed pull is forbidden. */
 export async function previewImage(engine: Engine, reference: string, request: ImageRequest): Promise<ImagePreview> {
   if (request.pull === 'never') {
-    const observer = { ...request.observer, caution: () => undefined };
+    const observer = { ...request.observer, warn: () => undefined };
     const { id } = await chooseImage(engine, { ...request, observer });
     return { id, steps: [] };
   }

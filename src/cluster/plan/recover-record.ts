@@ -42,12 +42,12 @@ export function keepSecure(observed: ObservedEnsemble, step: TlsStep = 'only'): 
 
 export function warnOfRecordProblem({ name, recordProblem }: ObservedEnsemble, observer: StepObserver): void {
   if (recordProblem === 'no-image')
-    observer.caution(
+    observer.warn(
       `the settings of ensemble "${name}" cannot be read before an image is pulled, so the plan may differ`,
     );
   if (recordProblem === 'keys') {
     const addUser = cmd`zkd cluster user add NAME --cluster ${name} --out DIR`;
-    observer.caution(
+    observer.warn(
       advice`ensemble "${name}" stays secure, but its users and changed settings are lost. Add each user again: ${addUser}`,
     );
   }

@@ -25,11 +25,11 @@ const hasOwnData = (observed: ObservedEnsemble): boolean => !observed.restore &&
 /** Compares the members' files with what the ensemble had. Throws `refused` if no quorum has all of that. */
 export async function checkEmptied(
   observed: ObservedEnsemble,
-  { engine, ask, signal }: Pick<UpContext, 'engine' | 'ask' | 'signal'>,
+  { engine, probe, signal }: Pick<UpContext, 'engine' | 'probe' | 'signal'>,
   { acceptDataLoss = false, mayCreate = false } = {},
 ): Promise<DataCheck> {
   const { name } = observed;
-  const view = await viewMembers(engine, observed, { ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   const [running, emptied] = await Promise.all([checkProgress(engine, view), findEmptied(engine, view, mayCreate)]);
   const acceptedLoss = [running.progress, emptied.progress].find((progress) => progress?.loss);
   if (!acceptDataLoss) refuseEarlierLoss(name, acceptedLoss);

@@ -100,4 +100,4 @@ export function suggestContinuation({
 }
 
 export const sayOtherPorts = (error: unknown, { observer }: UpContext): void =>
-  observer.caution(`${messageOf(error).split('\n')[0]}; trying other ports`);
+  observer.warn(`${messageOf(error).split('\n')[0]}; trying other ports`);

@@ -132,7 +132,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     // What went into a pipe or a device cannot be taken back.
     const isRepeatable = file !== null && ((await stat(file).catch(() => undefined))?.isFile() ?? true);
     const backup = await backUp({ ...request, isRepeatable }, write, context);
-    if (file !== null) warnIfUnprotected(this.context.platform, file, (text) => this.caution(text));
+    if (file !== null) warnIfUnprotected(this.context.platform, file, (text) => this.printWarning(text));
     return { sizeBytes, backup };
   }
 
@@ -155,7 +155,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
   }
 
   #showPlan({ file, removed }: BackupResult): void {
-    if (file === null) return this.talk(this.withTarget('Would write a backup to stdout'));
+    if (file === null) return this.printInfo(this.withTarget('Would write a backup to stdout'));
     this.summarize(`${file}: would be ${existsSync(file) ? 'replaced' : 'written'}`);
     this.print(removed.map((old) => `would remove ${old}`));
   }
@@ -164,7 +164,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     const { znodes, zxid, lastChangeAt } = backup;
     const content = znodes === null ? 'not verified' : `verified, ${znodes} znodes`;
     const facts = `${formatSize(sizeBytes)}, ${content}, last change ${lastChangeAt ?? 'unknown'} (${zxid}), ${formatDurationMs(tookMs)}`;
-    if (file === null) return this.talk(`Backup of ${backup.cluster}: ${facts}`);
+    if (file === null) return this.printInfo(`Backup of ${backup.cluster}: ${facts}`);
     this.summarize(`${file}: ${facts}`);
     this.print(removed.map((old) => `removed ${old}`));
     this.next(cmd`zkd cluster backup inspect ${file}`);

@@ -42,13 +42,13 @@ If other containers use the network, nothing is removed (exit 12); --force disco
     }
     const isKept = result.kept.length > 0;
     if (!result.changed)
-      this.talk(
+      this.printInfo(
         `Nothing to do: ensemble "${name}" ${isKept ? 'is already down, and its data volumes are kept' : 'does not exist'}`,
       );
     else if (isKept) this.next(cmd`zkd cluster up ${name}`);
     const member = result.changed || isKept ? undefined : await findMemberByContainer(context.engine, name);
     if (member) {
-      this.talk(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
+      this.printInfo(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
       this.next(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);
     }
     this.print(result.changed ? `${name}: down` : '');

@@ -19,7 +19,7 @@ Reads the settings from the container engine, so it also works while the ensembl
     const name = await this.clusterName(parsed);
     const { document, file, warnings } = await inspectEnsemble(await this.engine(parsed.flags), name);
     this.print(file.trimEnd().split('\n'));
-    for (const warning of warnings) this.caution(warning);
+    for (const warning of warnings) this.printWarning(warning);
     return document;
   }
 }

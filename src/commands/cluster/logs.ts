@@ -85,7 +85,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     const signal = this.interruption();
     const result = await exportEnsemble(request, {
       engine: await this.engine(flags),
-      ask: this.context.askServer,
+      probe: this.context.queryServer,
       signal,
       show: this.changeOptions.show,
     });
@@ -93,7 +93,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       this.print(`${request.name}: would write an export into ${result.dir}`);
       return result;
     }
-    for (const { file, error } of result.missing) this.caution(`${file} is missing: ${error}`);
+    for (const { file, error } of result.missing) this.printWarning(`${file} is missing: ${error}`);
     this.print(`${request.name}: ${result.files.length} files in ${result.dir}`);
     this.next(cmd`cat ${request.directory}/export.json`);
     return result;
@@ -107,10 +107,10 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       engine: await this.engine(flags),
       signal,
       onEngine: (isThere: boolean) =>
-        this.talk(
+        this.printInfo(
           isThere ? 'The container engine is available again' : 'The container engine is unavailable: waiting for it',
         ),
-      onNothing: () => this.talk(`Ensemble "${request.name}" has no containers with a log`),
+      onNothing: () => this.printInfo(`Ensemble "${request.name}" has no containers with a log`),
     };
     const print = async (): Promise<void> => {
       for await (const lines of readLogs(request, context)) {

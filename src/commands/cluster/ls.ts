@@ -24,7 +24,9 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(ClusterLs);
     const clusters = await listClusters(await this.engine(flags), (name) => {
-      this.caution(`ensemble "${name}" was created by another version of zkd, and this version cannot read its labels`);
+      this.printWarning(
+        `ensemble "${name}" was created by another version of zkd, and this version cannot read its labels`,
+      );
     });
     await this.printList(clusters, { clusters }, clusterList(this.style.stdout), flags.output);
     this.ifEmpty(clusters, {

@@ -65,23 +65,23 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
     const flags = await this.withName(parsed.flags, name);
     const signal = this.interruption();
     const ensemble = await unlessAborted(this.ensemble(flags), signal);
-    const { ask } = ensemble.connection;
+    const { probe } = ensemble.connection;
     const ids = flags.member ?? [];
-    let found = await unlessAborted(findTargets(ensemble, ask, signal), signal);
+    let found = await unlessAborted(findTargets(ensemble, probe, signal), signal);
     if (!ids.every((id) => found.some((target) => target.id === id)))
-      found = await unlessAborted(identifySlowTargets(found, ask, { timeoutMs: flags.timeout, signal }), signal);
+      found = await unlessAborted(identifySlowTargets(found, probe, { timeoutMs: flags.timeout, signal }), signal);
     const targets = selectTargets(found, ids);
     for (const { address } of targets.filter(({ isBalanced }) => isBalanced))
-      this.caution(`${address} leads to several servers in turn, and only one of them gets the word`);
-    const members = await this.execute(planQuery({ word, targets, ask, timeoutMs: flags.timeout, signal }));
+      this.printWarning(`${address} leads to several servers in turn, and only one of them gets the word`);
+    const members = await this.execute(planQuery({ word, targets, probe, timeoutMs: flags.timeout, signal }));
     const result: QueryResult = { word, members, dryRun: this.isDryRun };
     if (result.dryRun) return result;
     if (members.every(({ answer }) => answer === null)) throw await noAnswer(result, ensemble);
     await this.#printAnswers(members);
     await this.#reportFailures(result, ensemble);
     if (word.startsWith('wch'))
-      this.talk(`"${word}" leaves out child watches. zk_watch_count in "mntr" includes them.`);
-    if (this.isChanging) this.talk(this.withTarget(`Sent "${word}"`));
+      this.printInfo(`"${word}" leaves out child watches. zk_watch_count in "mntr" includes them.`);
+    if (this.isChanging) this.printInfo(this.withTarget(`Sent "${word}"`));
     return result;
   }
 
@@ -99,7 +99,7 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
     const failed = result.members.filter(({ answer }) => answer === null);
     if (failed.length === 0) return;
     this.endWith('partial');
-    for (const member of failed) this.complain(describeFailure(member));
+    for (const member of failed) this.printError(describeFailure(member));
     for (const suggestion of await suggestFixes(result, ensemble)) this.next(suggestion);
   }
 }

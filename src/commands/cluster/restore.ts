@@ -81,7 +81,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
   async run(): Promise<RestoreResult> {
     const { args, flags } = await this.parse(ClusterRestore);
     const { from, argument } = this.#source(args, flags);
-    const name = saidName({ argument, flag: flags.cluster, isFlagTyped: this.isTyped('cluster') });
+    const name = saidName({ argument, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
 
     const result = await restore(
       {
@@ -113,7 +113,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     flags: Parameters<typeof namedFiles>[0] & { readonly 'from-cluster'?: string | undefined },
   ): { readonly from: DataOrigin; readonly argument: string | undefined } {
     // A typed place overrides the variables of all.
-    const typed = Object.entries(flags).filter(([flag]) => PLACE_FLAGS.includes(flag) && this.isTyped(flag));
+    const typed = Object.entries(flags).filter(([flag]) => PLACE_FLAGS.includes(flag) && this.isExplicit(flag));
     const cluster = flags['from-cluster'];
     const from = cluster === undefined ? namedFiles(typed.length > 0 ? Object.fromEntries(typed) : flags) : { cluster };
     if (from && name !== undefined)

@@ -51,10 +51,10 @@ With --secure, the command also gets the files of a user: the variables of zkd.e
   async run(): Promise<UpResult> {
     const { args, flags } = await this.parse(ClusterRun);
     const child = this.child(flags);
-    if (this.isTyped('logs') && !(child && flags.logs))
+    if (this.isExplicit('logs') && !(child && flags.logs))
       throw new ZkdError('usage', '--logs needs a folder, and a command after "--"');
     if (!child) return this.bringUp({ args, flags });
-    const cluster = this.isTyped('cluster') ? flags.cluster : undefined;
+    const cluster = this.isExplicit('cluster') ? flags.cluster : undefined;
     const request = await this.request({ args, flags: { ...flags, cluster } }, nameForRun());
     const result = await withEnsemble({ ...request, logs: flags.logs }, await this.upContext(flags), (environment) =>
       this.#runChild({ ...child, env: { ...child.env, ...environment } }),
@@ -70,7 +70,7 @@ With --secure, the command also gets the files of a user: the variables of zkd.e
     const { exitCode, startError } = await runInFront({ ...child, hasOwnGroup: this.context.stdin.isTTY !== true });
     // One further signal does not keep the ensemble from being removed.
     this.interruption();
-    if (startError !== null) this.complain(`Cannot run ${JSON.stringify(child.command[0])}: ${startError}`);
+    if (startError !== null) this.printError(`Cannot run ${JSON.stringify(child.command[0])}: ${startError}`);
     await this.report.endAsChild({ source: 'child', code: exitCode });
     return exitCode === 0;
   }

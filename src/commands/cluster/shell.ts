@@ -28,7 +28,7 @@ At a terminal it is interactive; otherwise it reads commands from stdin, one per
     const engine = await this.engine(flags);
     const target =
       flags.member === undefined
-        ? await servingTarget(engine, name, this.context.askServer)
+        ? await servingTarget(engine, name, this.context.queryServer)
         : await execTarget(engine, name, flags.member);
     return this.runIn(target, { cluster: name, command: target.shell, user: undefined, tty: undefined, input: false });
   }

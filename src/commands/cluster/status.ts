@@ -61,13 +61,15 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     const { watch, interval } = parsed.flags;
     const servers = await otherServers(
       parsed.flags,
-      parsed.args.name !== undefined || this.isTyped('cluster'),
+      parsed.args.name !== undefined || this.isExplicit('cluster'),
       this.context,
     );
     const name = servers ? '' : await this.clusterName(parsed);
-    const ask = this.context.askServer;
+    const probe = this.context.queryServer;
     const check: Check = async (after) =>
-      servers ? checkServers(servers, { ask, after }) : checkStatus(await this.engine(parsed.flags), name, ask, after);
+      servers
+        ? checkServers(servers, { probe, after })
+        : checkStatus(await this.engine(parsed.flags), name, probe, after);
     if (watch) return this.#watch(check, interval);
     const { status: result, view } = await check();
     this.printReport(renderStatus(this.#shown(result), this.layout));
@@ -111,7 +113,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
   }
 
   #tell(update: Exclude<StatusUpdate, { kind: 'status' }>): void {
-    if (update.kind === 'back') this.talk('The container engine answers again');
-    else this.caution(`${update.error.message}; trying again until it answers`);
+    if (update.kind === 'back') this.printInfo('The container engine answers again');
+    else this.printWarning(`${update.error.message}; trying again until it answers`);
   }
 }

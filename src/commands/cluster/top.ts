@@ -71,9 +71,9 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
     return last as Load;
   }
 
-  protected override caution(warning: Suggestion): void {
-    if (this.#view) this.#view.aside(() => super.caution(warning));
-    else super.caution(warning);
+  protected override printWarning(warning: Suggestion): void {
+    if (this.#view) this.#view.aside(() => super.printWarning(warning));
+    else super.printWarning(warning);
   }
 
   async #openView(intervalMs: number): Promise<void> {

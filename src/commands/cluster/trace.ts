@@ -49,7 +49,7 @@ Kills, pauses and partitions come from the engine, which remembers only its last
     const { since, follow, 'from-dir': folder } = parsed.flags;
     const output = {
       show: (events: readonly TraceEvent[]) => this.#show(events),
-      caution: (text: string) => this.caution(text),
+      warn: (text: string) => this.printWarning(text),
     };
     const files = repeated(parsed.flags.log);
     if (folder === undefined && files.length === 0) {
@@ -57,11 +57,11 @@ Kills, pauses and partitions come from the engine, which remembers only its last
       const trace = async (signal: AbortSignal) =>
         traceEnsemble(request, { engine: await this.engine(parsed.flags), signal }, output);
       await (follow ? this.stream(trace) : trace(this.interruption()));
-    } else if (parsed.args.name !== undefined || this.isTyped('cluster'))
+    } else if (parsed.args.name !== undefined || this.isExplicit('cluster'))
       throw new ZkdError('usage', `Give an ensemble or ${folder === undefined ? '--log' : '--from-dir'}, not both`);
     else if (folder === undefined) await traceSavedLogs({ files, since, stdin: this.context.stdin }, output);
     else await traceFolder(folder, since, output);
-    if (!this.#hasEvents && !follow) this.talk('The logs show no election in this time');
+    if (!this.#hasEvents && !follow) this.printInfo('The logs show no election in this time');
     return {};
   }
 

@@ -40,7 +40,7 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
     const { for: state, timeout: timeoutMs } = parsed.flags;
     const servers = await otherServers(
       parsed.flags,
-      parsed.args.name !== undefined || this.isTyped('cluster'),
+      parsed.args.name !== undefined || this.isExplicit('cluster'),
       this.context,
     );
     if (servers && state !== 'ready')
@@ -50,7 +50,7 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
       );
     const result = servers
       ? await waitForServers(servers, timeoutMs, {
-          ask: this.context.askServer,
+          probe: this.context.queryServer,
           observer: await this.observer(),
           signal: this.interruption(),
         })

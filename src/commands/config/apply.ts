@@ -50,12 +50,12 @@ Keys that are not in the file stay. With --prune they are removed from the appli
       if (prune) this.tellDenied(comparison.denied);
       const { differences, ephemeral } = comparison;
       if (prune && ephemeral.length > 0)
-        this.caution(
+        this.printWarning(
           `--prune keeps ${countKeys(ephemeral.length)}, such as "${ephemeral[0]}": it never removes ephemeral znodes or their parents`,
         );
       const applied = differences.filter((each) => prune || !isExtra(each));
       const keptCount = differences.length - applied.length;
-      if (keptCount > 0) this.talk(`${countKeys(keptCount)} not in the file; --prune removes such keys`);
+      if (keptCount > 0) this.printInfo(`${countKeys(keptCount)} not in the file; --prune removes such keys`);
       // So many values are not useful to read, and finding the secret ones takes as long as writing them all.
       const isBrief = changes.length > MOST_VALUES;
       // Make this call even without changes: an interrupted call may have committed changes that are not written to all

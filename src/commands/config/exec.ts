@@ -105,7 +105,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     const over = new AbortController();
     const signal = AbortSignal.any([this.interruption(), over.signal]);
     const onConnection = (isThere: boolean): void =>
-      this.talk(isThere ? 'Connected again' : 'The connection is lost; the command stays as it is');
+      this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the command stays as it is');
     const followed =
       onChange === 'ignore'
         ? this.#once(flags, prefix)
@@ -133,14 +133,14 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
             this.report.isStarted = true;
           },
           onForeign: (processes) =>
-            this.caution(
+            this.printWarning(
               `zkd has no permission to signal ${describeForeign(processes)}, and cannot stop or restart it: start zkd as ${processes[0]?.user}`,
             ),
           onChange: () =>
-            this.talk(
+            this.printInfo(
               `The keys have changed: ${onChange === 'restart' ? 'restarting the command' : `sending ${onChange}`}`,
             ),
-          onTrouble: (message) => this.caution(`the command keeps running as it is: ${message}`),
+          onTrouble: (message) => this.printWarning(`the command keeps running as it is: ${message}`),
         },
       );
       if (end.startError !== null)

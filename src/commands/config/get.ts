@@ -49,6 +49,6 @@ While a large "config apply" is being written, this command already prints the n
     }
     await this.writeFile(value);
     // End the line for the shell's prompt, but on stderr, so that the value itself stays unchanged.
-    if (stdout.isTTY === true && value.length > 0 && value.at(-1) !== 0x0a) this.talk('');
+    if (stdout.isTTY === true && value.length > 0 && value.at(-1) !== 0x0a) this.printInfo('');
   }
 }

@@ -81,7 +81,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     const { args, flags } = await this.parse(ConfigRender);
     const { out, watch, root, registry, settle: settleMs } = flags;
     if (watch && out === undefined) throw new ZkdError('usage', '--watch needs a file: give it with --out');
-    const loose = out === undefined ? OF_A_FILE.find((name) => this.isTyped(name)) : undefined;
+    const loose = out === undefined ? OF_A_FILE.find((name) => this.isExplicit(name)) : undefined;
     if (loose !== undefined) throw new ZkdError('usage', `--${loose} needs a file: give it with --out`);
     if (out !== undefined) this.#checkPlatform(out, flags);
     const template = asUtf8(await readInput(args.template, this.context.stdin, TEMPLATE_FILE));
@@ -102,7 +102,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
         await this.inSession(flags, async (session) => write(await readSources(session, request, signal))),
       );
     const onConnection = (isThere: boolean): void =>
-      this.talk(isThere ? 'Connected again' : 'The connection is lost; the file stays as it is');
+      this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the file stays as it is');
     const isUnfinished = placement && (() => isReloadDue(placement));
     const following = { ...request, settleMs, isUnfinished };
     return this.#watch(
@@ -117,7 +117,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     if (flags.exec !== undefined) refuseOnWindows(platform, '--exec', 'shell');
     // Node would end the process instead.
     if (flags.signal !== undefined) refuseOnWindows(platform, '--signal', 'signals');
-    warnIfUnprotected(platform, out, (text) => this.caution(text));
+    warnIfUnprotected(platform, out, (text) => this.printWarning(text));
   }
 
   #place(content: Uint8Array, placement: Placement): Promise<boolean> {
@@ -134,7 +134,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
   #once(rendered: Rendered): Rendered {
     const { out, changed, dryRun } = rendered;
     if (changed === true) this.summarize(`${out}: ${dryRun ? 'would be written' : 'written'}`);
-    if (changed === false) this.talk(this.withTarget(`${out}: nothing changed, nothing written`));
+    if (changed === false) this.printInfo(this.withTarget(`${out}: nothing changed, nothing written`));
     return rendered;
   }
 
@@ -148,7 +148,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
         const rendered = await write(sources).catch((error: unknown) => {
           if (isFirst || signal.aborted) throw error;
           // Report the same problem only once, not at every retry.
-          if (messageOf(error) !== trouble) this.caution(messageOf(error));
+          if (messageOf(error) !== trouble) this.printWarning(messageOf(error));
           trouble = messageOf(error);
         });
         if (!rendered) continue;

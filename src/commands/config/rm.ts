@@ -61,7 +61,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
 
   async #removeKey(session: ZooKeeperSession, root: string, key: string, version?: number): Promise<RmResult> {
     const found = await getKey(session, { root, key, signal: this.interruption() });
-    if (found.isEphemeral) this.caution(`"${key}" is an ephemeral znode of a live session`);
+    if (found.isEphemeral) this.printWarning(`"${key}" is an ephemeral znode of a live session`);
     const changes = [{ ...removalOf(found), expected: version ?? found.version }];
     const result = await this.change(session, { root, changes });
     this.summarize(renderChangedKey({ key, action: 'deleted' }, result.dryRun));
@@ -89,7 +89,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     const { keys } = await readConfiguration(session, { root, prefix, signal: this.interruption() });
     if (keys.size === 0) return;
     const [first] = keys.keys();
-    this.caution(`zkd did not remove ${countKeys(keys.size)} that appeared in the meantime, such as "${first}"`);
+    this.printWarning(`zkd did not remove ${countKeys(keys.size)} that appeared in the meantime, such as "${first}"`);
   }
 
   async #below(session: ZooKeeperSession, root: string, prefix: string): Promise<ConfigurationKey[]> {

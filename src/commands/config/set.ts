@@ -40,7 +40,7 @@ With --version nothing is written if somebody else has changed the key in the me
     const { root, version } = flags;
     const kept = keptFlags(flags);
     const given = await readData(
-      { data: typed, file: flags.file, isFileTyped: this.isTyped('file', 'f') },
+      { data: typed, file: flags.file, isFileTyped: this.isExplicit('file', 'f') },
       this.context.stdin,
     );
     if (given === undefined) {
@@ -51,7 +51,7 @@ With --version nothing is written if somebody else has changed the key in the me
     const isRead = typed === undefined || typed === '-';
     const value = isRead && flags.trim ? withoutLineBreak(given) : given;
     // Files and "echo" end with one. Passwords rarely do, and a login then fails without a hint.
-    if (isRead && !flags.trim && isLine(given)) this.talk('The value ends with a line break; --trim removes it');
+    if (isRead && !flags.trim && isLine(given)) this.printInfo('The value ends with a line break; --trim removes it');
     return this.inSession(flags, async (session) => {
       if (typed !== undefined && typed !== '-' && (await findSecrets(session, { root, keys: [key] })).size > 0)
         throw exposed(key, kept);

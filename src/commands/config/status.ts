@@ -67,13 +67,13 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
       await this.execute({ preview: () => undefined, apply: () => forgetTargets(session, planned) });
       const names = [...new Set(planned.map(({ name }) => name))];
       const verb = this.isDryRun ? 'Would forget' : 'Forgotten';
-      if (names.length > 0) this.talk(this.withTarget(`${verb}: ${names.join(', ')}`));
+      if (names.length > 0) this.printInfo(this.withTarget(`${verb}: ${names.join(', ')}`));
       const asked = view && { engine: await this.engine(flags), view };
       const status = await readDeliveryStatus(session, asked, signal, this.isDryRun ? planned : []);
       return { ...status, forgotten: names };
     });
-    for (const target of denied) this.caution(`no permission to read the record of "${target}": it is not shown`);
-    for (const why of newer) this.caution(why);
+    for (const target of denied) this.printWarning(`no permission to read the record of "${target}": it is not shown`);
+    for (const why of newer) this.printWarning(why);
     if (denied.length + newer.length > 0) this.endWith('partial');
     if (targets.some(({ inStep }) => !inStep)) this.endWith('negative');
     const result = { targets, forgotten, dryRun: this.isDryRun };

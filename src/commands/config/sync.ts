@@ -110,9 +110,9 @@ With --dry-run zkd reports once which containers would get the file. It does not
             signal,
             // After an interruption the command ends anyway, so ignore the rejection.
             onContainer: (outcome) => void this.#tell(outcome).catch(() => undefined),
-            onTrouble: (error) => this.caution(messageOf(error)),
+            onTrouble: (error) => this.printWarning(messageOf(error)),
             onConnection: (isThere) =>
-              this.talk(isThere ? 'Connected again' : 'The connection is lost; the containers stay as they are'),
+              this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the containers stay as they are'),
           },
         ),
       );
@@ -123,7 +123,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
         signal,
         allowsMissing: flags.watch,
         onContainer: (outcome) => this.#show(outcome),
-        onMissing: (why) => this.caution(messageOf(why)),
+        onMissing: (why) => this.printWarning(messageOf(why)),
       });
       const apply = (): Promise<DeliveryOutcome[]> => {
         signal.throwIfAborted();
@@ -157,12 +157,12 @@ With --dry-run zkd reports once which containers would get the file. It does not
   #show(outcome: DeliveryOutcome): void {
     // Failures are reported at the end.
     if (outcome.error === null) this.print(renderDelivery(outcome, this.style.stdout));
-    if (outcome.caution !== null) this.caution(`${outcome.container}: ${outcome.caution}`);
+    if (outcome.caution !== null) this.printWarning(`${outcome.container}: ${outcome.caution}`);
   }
 
   /** Returns false if the reader has gone. */
   #tell(outcome: DeliveryOutcome): Promise<boolean> {
-    if (outcome.caution !== null) this.caution(`${outcome.container}: ${outcome.caution}`);
+    if (outcome.caution !== null) this.printWarning(`${outcome.container}: ${outcome.caution}`);
     const document = { time: new Date().toISOString(), ...documentOf(outcome) };
     const delivery = renderDelivery(outcome, this.style.stdout);
     const line = this.#hasNamedTarget ? delivery : this.withTarget(delivery);

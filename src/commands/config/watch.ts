@@ -31,9 +31,9 @@ Changes of one "config apply" are reported together. After a lost connection the
         open: this.sessionsThroughOutages(flags),
         signal,
         onConnection: (isThere) =>
-          this.talk(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
-        onDenied: (denied) => this.caution(`no permission to read "${denied}": it is not watched`),
-        onStart: (count) => this.talk(`Watching: ${count} keys`),
+          this.printInfo(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
+        onDenied: (denied) => this.printWarning(`no permission to read "${denied}": it is not watched`),
+        onStart: (count) => this.printInfo(`Watching: ${count} keys`),
       },
       { root: flags.root, prefix: args.prefix },
     );

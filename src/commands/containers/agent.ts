@@ -101,7 +101,7 @@ With --json, each line of the log is a document.`;
     if (how === 'host' && hostAddress === undefined)
       throw new ZkdError('usage', '--advertise host requires --host-address');
     if (payload === 'spring')
-      this.caution('Curator clients without Spring Cloud cannot read records with the Spring payload');
+      this.printWarning('Curator clients without Spring Cloud cannot read records with the Spring payload');
     const rules: AgentRules = { ...given, cluster: await this.identifyCluster(flags) };
     if (flags.once) return this.#once(flags, rules);
     if (this.isDryRun) return this.#preview(flags, rules);
@@ -127,14 +127,15 @@ With --json, each line of the log is a document.`;
       const engine = await this.engine(flags);
       const result = this.#show(await previewAgent(rules, engine, session));
       const balancers = await findFollowers(engine, { registryId: await findRegistryId(session), names: [] });
-      for (const { name } of balancers) this.talk(`An agent also keeps the servers of balancer "${name}" up to date`);
+      for (const { name } of balancers)
+        this.printInfo(`An agent also keeps the servers of balancer "${name}" up to date`);
       return result;
     });
   }
 
   #show(result: OnceResult): PassResult {
-    for (const { container, problem } of result.problems) this.caution(`${container}: ${problem}`);
-    for (const note of result.notes) this.caution(note);
+    for (const { container, problem } of result.problems) this.printWarning(`${container}: ${problem}`);
+    for (const note of result.notes) this.printWarning(note);
     const { changes, registered } = result;
     this.print(renderRecordChanges(changes, this.style.stdout, this.isDryRun));
     const total = `${registered} ${this.isDryRun ? 'would be registered' : 'registered'}`;
@@ -152,6 +153,6 @@ With --json, each line of the log is a document.`;
     const style = isChange ? this.style.stdout : this.style.stderr;
     const line = renderAgentEntry(entry, time, style);
     if (isChange) this.print(line);
-    else this.talk(line);
+    else this.printInfo(line);
   }
 }

@@ -75,7 +75,7 @@ An existing record of the same container is replaced. If the record belongs to a
       isPersistent,
       ...factsOf(flags),
     };
-    if (payload === 'spring') this.caution(springNote(service));
+    if (payload === 'spring') this.printWarning(springNote(service));
     return this.inSession(flags, async (session, signal) => {
       const plan = await planRegistration(session, engine, args.container, request);
       const registered = { ...(await this.execute(plan)), dryRun: this.isDryRun };
@@ -97,20 +97,20 @@ An existing record of the same container is replaced. If the record belongs to a
     signal: AbortSignal,
   ): Promise<void> {
     const held = holdNode(session, path, (isThere) => {
-      if (isThere) this.talk('Connected again');
-      else this.caution('the connection is lost; the record is removed unless the connection returns in time');
+      if (isThere) this.printInfo('Connected again');
+      else this.printWarning('the connection is lost; the record is removed unless the connection returns in time');
     });
     const followed = new AbortController();
     const stop = (): void => followed.abort();
     signal.addEventListener('abort', stop, { once: true });
     try {
-      const onOutage = (cause: string): void => this.caution(`${cause}; the container stays registered`);
+      const onOutage = (cause: string): void => this.printWarning(`${cause}; the container stays registered`);
       await Promise.race([held, containerEnds(engine, container, followed.signal, onOutage)]);
     } finally {
       stop();
       held.catch(() => undefined);
     }
     signal.throwIfAborted();
-    this.talk(`Container "${container}" has ended; its record is removed`);
+    this.printInfo(`Container "${container}" has ended; its record is removed`);
   }
 }

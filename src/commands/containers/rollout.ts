@@ -74,8 +74,8 @@ After an interruption, run the command again. A second rollout of the service wa
           suggestions: [cmd`zkd containers rollout --help`],
         },
       );
-    if (image === undefined && this.isTyped('pull')) throw new ZkdError('usage', '--pull requires --image');
-    if (flags.payload === 'spring') this.caution(springNote(service));
+    if (image === undefined && this.isExplicit('pull')) throw new ZkdError('usage', '--pull requires --image');
+    if (flags.payload === 'spring') this.printWarning(springNote(service));
 
     const request = { service, name, image, replicas, changes, undo, pull, order, stopTimeoutMs };
     const result = await this.execute(await planRollout(request, await this.deploying(flags)));

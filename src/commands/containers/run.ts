@@ -132,7 +132,7 @@ With --connect, you have to give --network, too.`;
     checkRun(wanted);
     // A reserved name would otherwise be rejected only by the wait, after the containers have started.
     if (flags.wait) servicePath(flags.root, wanted.service);
-    if (wanted.payload === 'spring') this.caution(springNote(wanted.service));
+    if (wanted.payload === 'spring') this.printWarning(springNote(wanted.service));
     const engine = await this.engine(flags);
     const surroundings = await this.#surroundings(engine, flags);
     const user =
@@ -204,7 +204,7 @@ With --connect, you have to give --network, too.`;
         });
       }
       if (flags.connect?.servers.some(({ host }) => isLoopback(host)))
-        this.caution(`inside a container, ${connect} is that container itself`);
+        this.printWarning(`inside a container, ${connect} is that container itself`);
       this.nameTarget(connect);
       return { network: given, connect, ensemble: connect, owner: { root: flags.root } };
     }

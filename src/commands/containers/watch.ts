@@ -33,10 +33,10 @@ After a lost connection, the command reports how the registry differs from befor
         open: () => this.session(flags),
         signal,
         view: () => this.engineView(flags),
-        onRegistered: ({ length }) => this.talk(`Watching: ${length} registered`),
+        onRegistered: ({ length }) => this.printInfo(`Watching: ${length} registered`),
         onConnection: (isThere) =>
-          this.talk(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
-        onDenied: (denied) => this.caution(`"${denied}" is not watched: access control denies reading it`),
+          this.printInfo(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
+        onDenied: (denied) => this.printWarning(`"${denied}" is not watched: access control denies reading it`),
       },
     );
     await this.stream(async () => {

@@ -20,7 +20,7 @@ export default class LbLs extends ZkdCommand<LsResult> {
 
   async run(): Promise<LsResult> {
     const { flags } = await this.parse(LbLs);
-    const balancers = await listBalancers(await this.engine(flags), ({ message }) => this.caution(message));
+    const balancers = await listBalancers(await this.engine(flags), ({ message }) => this.printWarning(message));
     const style = this.style.stdout;
     await this.printList(balancers, { balancers }, balancerList(style), flags.output);
     this.ifEmpty(balancers, {

@@ -64,9 +64,9 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
     });
     for (const { name, servers, error } of balancers) {
       if (servers) this.#show(name, servers);
-      else this.caution(`${name}: ${error}`);
+      else this.printWarning(`${name}: ${error}`);
     }
-    if (balancers.length === 0) this.talk(this.withTarget('No balancer on this engine follows this registry'));
+    if (balancers.length === 0) this.printInfo(this.withTarget('No balancer on this engine follows this registry'));
     if (!flags.watch && balancers.some(({ error }) => error !== null)) this.endWith('partial');
     return { balancers, dryRun: this.isDryRun };
   }
@@ -74,7 +74,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
   #show(name: string, servers: Synced): void {
     this.summarize(renderSynced(name, servers, this.style.stdout, this.isDryRun));
     for (const address of servers.leftOut)
-      this.caution(`${name}: "${address}" is registered, but the balancer cannot use this address`);
+      this.printWarning(`${name}: "${address}" is registered, but the balancer cannot use this address`);
   }
 
   async #watch(flags: Parameters<LbSync['session']>[0], names: readonly string[]): Promise<SyncResult> {
@@ -84,7 +84,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
     const { registryId, windowMs } = await this.inSession(flags, async (session) => {
       const followers = await findFollowers(engine, { registryId: await findRegistryId(session), names });
       const id = await identifyRegistry(session);
-      this.talk(this.withTarget(`Watching: ${followers.length} balancer${followers.length === 1 ? '' : 's'}`));
+      this.printInfo(this.withTarget(`Watching: ${followers.length} balancer${followers.length === 1 ? '' : 's'}`));
       return { registryId: id, windowMs: session.timeoutMs };
     });
     await this.stream((signal) =>
@@ -109,10 +109,10 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
             // After an interruption the command ends anyway, so ignore the rejection.
             part.catch(() => undefined);
           },
-          failed: (name, error) => this.caution(`${name}: ${messageOf(error)}`),
-          recovered: (name) => this.talk(`${name}: recovered`),
+          failed: (name, error) => this.printWarning(`${name}: ${messageOf(error)}`),
+          recovered: (name) => this.printInfo(`${name}: recovered`),
           connection: (isThere) =>
-            this.talk(isThere ? 'Connected again' : 'The connection is lost; the servers stay as they are'),
+            this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the servers stay as they are'),
         },
       }),
     );

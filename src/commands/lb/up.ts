@@ -154,7 +154,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
       {
         engine,
         session,
-        onWait: (other) => this.talk(`Waiting for another zkd lb up: ${other}`),
+        onWait: (other) => this.printInfo(`Waiting for another zkd lb up: ${other}`),
         instances: () => unlessAborted(readInstances(session, flags.root, args.service), signal),
         signal,
         observer: await this.observer(),
@@ -169,11 +169,11 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
       return { ...result, dryRun: true };
     }
     if (slots !== undefined && slots < result.balancer.slots)
-      this.caution(`the balancer keeps its ${result.balancer.slots} slots: their number can only grow`);
+      this.printWarning(`the balancer keeps its ${result.balancer.slots} slots: their number can only grow`);
     this.#nameIneffective(given, result.balancer);
     if (certificate === undefined) this.#nameExpiry(result.balancer.certificate);
     for (const other of await findNetworksToJoin(engine, result.balancer))
-      this.caution(
+      this.printWarning(
         `the servers are on network "${other}", and the balancer is not: repeat this with --network ${other}`,
       );
     this.#show(result);
@@ -182,13 +182,13 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
 
   #nameExpiry(certificate: UpResult['balancer']['certificate'] | undefined): void {
     const warning = certificate && expiryWarning(certificate);
-    if (warning) this.caution(warning);
+    if (warning) this.printWarning(warning);
   }
 
   /** Names the flags that do nothing with the balancer's other settings. */
   #nameIneffective(given: object, { checkPath, mode }: UpResult['balancer']): void {
     const without = (flags: readonly string[], needed: string): void => {
-      for (const flag of flags) if (flag in given) this.caution(`--${flag} has no effect without ${needed}`);
+      for (const flag of flags) if (flag in given) this.printWarning(`--${flag} has no effect without ${needed}`);
     };
     if (checkPath === null) without(['check-host', 'check-status'], '--check-path');
     if (mode === 'tcp') without(['request-timeout'], '--mode http');
@@ -202,9 +202,9 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     const style = this.style.stdout;
     const { name, service, publish, up, total, failedChecks } = balancer;
     for (const address of servers.leftOut)
-      this.caution(`"${address}" is registered, but the balancer cannot use this address`);
-    if (failedChecks.length > 0) this.caution(renderFailedChecks(failedChecks));
-    if (total === 0) this.caution(`service "${service}" has no available instance yet`);
+      this.printWarning(`"${address}" is registered, but the balancer cannot use this address`);
+    if (failedChecks.length > 0) this.printWarning(renderFailedChecks(failedChecks));
+    if (total === 0) this.printWarning(`service "${service}" has no available instance yet`);
     if (servers.how === 'reload') this.print(renderSynced(name, servers, style));
     const what = changed ? plan.join(', ') : 'nothing to do';
     this.summarize(`${style.strong(name)}: ${what}`);

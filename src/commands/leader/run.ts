@@ -63,7 +63,7 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
   async run(): Promise<HoldResult> {
     const { args, flags } = await this.parse(LeaderRun);
     const [file, ...rest] = this.childArgv;
-    const isContainerMeant = flags.container !== undefined && (file === undefined || this.isTyped('container'));
+    const isContainerMeant = flags.container !== undefined && (file === undefined || this.isExplicit('container'));
     if ((file !== undefined) === isContainerMeant) {
       const what = 'a command after "--", or --container NAME';
       throw new ZkdError(

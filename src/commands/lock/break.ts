@@ -68,9 +68,9 @@ If nobody holds the lock, the command succeeds. A znode that has changed in the 
           : `Removed ${node}, which held the lock until ${until}`,
       );
     }
-    if (holders.length === 0 && !minimumHold) this.talk(this.withTarget(`Nobody holds "${path}"`));
+    if (holders.length === 0 && !minimumHold) this.printInfo(this.withTarget(`Nobody holds "${path}"`));
     if (holders.length > 0 && flags.force)
-      this.caution(
+      this.printWarning(
         'the old holder may still be alive, and continue to work as if it held the lock: a zkd that is cut off for up to its session timeout, other programs for any time',
       );
     this.next(cmd`zkd lock inspect ${path}`);

@@ -64,7 +64,8 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
     const { session, acquired, rules, readTicks } = grant;
     const holding = await hold(session, acquired.node, rules, {
       readTicks,
-      onSuspend: () => this.caution(`ZooKeeper does not confirm the session: "${args.path}" is lost if this continues`),
+      onSuspend: () =>
+        this.printWarning(`ZooKeeper does not confirm the session: "${args.path}" is lost if this continues`),
     });
     await this.stream(async () => {
       const { path, node, acquiredMs } = acquired;

@@ -92,7 +92,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
   };
 
   override async init(): Promise<void> {
-    this.isStream = this.isTyped('ephemeral', 'e');
+    this.isStream = this.isExplicit('ephemeral', 'e');
     await super.init();
   }
 
@@ -101,7 +101,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
     const mode = modeOf(flags);
     const acl = aclOf(repeated(flags.acl));
     const data = await readData(
-      { data: args.data, file: flags.file, isFileTyped: this.isTyped('file', 'f') },
+      { data: args.data, file: flags.file, isFileTyped: this.isExplicit('file', 'f') },
       this.context.stdin,
     );
     const request = {
@@ -117,15 +117,15 @@ The servers remove a node with --ttl when it has had no changes and no children 
         throw flags.ttl === undefined ? error : withoutTtl(error);
       });
       this.print(path);
-      if (!this.jsonEnabled()) this.talk(this.withTarget(`${path}: created`));
+      if (!this.jsonEnabled()) this.printInfo(this.withTarget(`${path}: created`));
       if (!flags.ephemeral) return { path };
       // Print the document now, because the command only ends after a signal or a failure.
       this.isStream = true;
       this.runsUntilInterrupted = true;
       if (this.jsonEnabled()) this.logJson({ path });
       return holdNode(session, path, (isThere) => {
-        if (isThere) this.talk('Connected again');
-        else this.caution('the connection is lost; the node is removed unless the connection returns in time');
+        if (isThere) this.printInfo('Connected again');
+        else this.printWarning('the connection is lost; the node is removed unless the connection returns in time');
       });
     });
   }

@@ -45,7 +45,7 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
     try {
       return contentOf(path, data).data;
     } catch (error) {
-      this.caution(messageOf(error));
+      this.printWarning(messageOf(error));
       return data;
     }
   }
@@ -58,6 +58,6 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
     }
     await this.writeFile(data);
     // End the line for the shell's prompt, but on stderr, so that the data itself stays unchanged.
-    if (stdout.isTTY === true && data.length > 0 && data.at(-1) !== 0x0a) this.talk('');
+    if (stdout.isTTY === true && data.length > 0 && data.at(-1) !== 0x0a) this.printInfo('');
   }
 }

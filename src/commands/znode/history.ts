@@ -59,7 +59,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     const context = {
       signal,
       observer: await this.observer(),
-      ask: this.context.askServer,
+      probe: this.context.queryServer,
       openEngine: () => this.engine(flags),
     };
     await withCleanUp(async (later) => {
@@ -86,8 +86,8 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
   ): Promise<boolean> {
     let count = 0;
     const onFault = ({ kind, message }: LogFault): void => {
-      if (kind !== 'loss') return this.caution(message);
-      this.complain(`The history is incomplete: ${message}`);
+      if (kind !== 'loss') return this.printWarning(message);
+      this.printError(`The history is incomplete: ${message}`);
       this.endWith('partial');
     };
     const lineOf = (document: HistoryDocument): string => this.wrap(renderHistory(document, this.style.stdout));
@@ -97,9 +97,9 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     }
     const { first, last } = history;
     if (first && history.startsBeforeLogs)
-      this.caution(`the logs start after --since, so changes before ${formatStamp(first)} are not listed`);
+      this.printWarning(`the logs start after --since, so changes before ${formatStamp(first)} are not listed`);
     const reach = first && last ? `reach from ${formatStamp(first)} to ${formatStamp(last)}` : 'are empty';
-    this.talk(`${count} change${count === 1 ? '' : 's'}. The logs ${reach}`);
+    this.printInfo(`${count} change${count === 1 ? '' : 's'}. The logs ${reach}`);
     return true;
   }
 
@@ -107,7 +107,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     const choice = chooseUndo(deletions);
     if (!choice || this.jsonEnabled()) return;
     const { notes, next } = renderUndo(choice, path);
-    for (const note of this.onTarget(notes)) this.talk(note);
+    for (const note of this.onTarget(notes)) this.printInfo(note);
     if (next) this.next(next);
   }
 
@@ -117,7 +117,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     return (note) => {
       if (performance.now() - shownAt < PROGRESS_MS) return;
       shownAt = performance.now();
-      this.talk(note);
+      this.printInfo(note);
     };
   }
 }

@@ -80,7 +80,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const context = {
       signal,
       observer: await this.observer(),
-      ask: this.context.askServer,
+      probe: this.context.queryServer,
       openEngine: () => this.engine(flags),
     };
     const isSuperUser = cluster !== undefined && cluster === (await this.clusterOfSuperUser(flags));
@@ -117,13 +117,15 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const { differentCount, changeCount, parents, write } = plan;
     const counters = counterOptions(flags);
     const lowCounters = flags['keep-counters'] ? plan.lowCounterCount : 0;
-    if (lowCounters > 0) this.talk(`Unchanged, but with a lower sequence counter: ${counted(lowCounters)}`);
+    if (lowCounters > 0) this.printInfo(`Unchanged, but with a lower sequence counter: ${counted(lowCounters)}`);
     // A dry run names the counters afterwards.
     if (plan.hasCounterGaps && !this.isDryRun)
-      this.talk('To bring back sequence counters, zkd creates and deletes temporary children, up to --counter-limit');
+      this.printInfo(
+        'To bring back sequence counters, zkd creates and deletes temporary children, up to --counter-limit',
+      );
     const count = changeCount + parents.length + lowCounters;
     const newer = prune ? 0 : differentCount - changeCount;
-    if (newer > 0) this.talk(`Newer, and kept without --prune: ${counted(newer)}`);
+    if (newer > 0) this.printInfo(`Newer, and kept without --prune: ${counted(newer)}`);
     const preview = async (): Promise<WriteTreeCommandResult> => {
       const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
       this.reportCounters(result.counters);
@@ -132,7 +134,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       return { ...result, dryRun: this.isDryRun };
     };
     const onDrift = (paths: readonly string[], total: number): void =>
-      this.caution(`these znodes have changed since the question, and are left alone: ${listPaths(paths, total)}`);
+      this.printWarning(`these znodes have changed since the question, and are left alone: ${listPaths(paths, total)}`);
     // --yes confirms the planned paths, whatever they contain by then: a busy znode could never be restored otherwise.
     const concurrency = yes ? { ignoresRevisions: true } : { onDrift };
     const apply = (): Promise<WriteTreeCommandResult> =>

@@ -94,7 +94,7 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     // With --yes, the whole tree is confirmed, whatever it contains by the time of its removal.
     const plan = await planTreeRemoval(session, path, { signal, withRevisions: !yes && !this.isDryRun });
     const { nodes, ephemerals, revisions } = plan;
-    if (!this.isDryRun) this.talk(`"${path}": ${describeCount(plan)}`);
+    if (!this.isDryRun) this.printInfo(`"${path}": ${describeCount(plan)}`);
     return this.execute({
       questions: [{ text: `Remove "${path}" with everything below it (${describeCount(plan)})?` }],
       preview: () => {

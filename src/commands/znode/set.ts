@@ -46,7 +46,7 @@ With --dry-run, the stat in the JSON document is the current one; for a node tha
       throw new ZkdError('usage', 'Give --create or --version, not both: a new node has no version to compare');
     }
     const given = await readData(
-      { data: args.data, file: flags.file, isFileTyped: this.isTyped('file', 'f') },
+      { data: args.data, file: flags.file, isFileTyped: this.isExplicit('file', 'f') },
       this.context.stdin,
     );
     if (given === undefined) {

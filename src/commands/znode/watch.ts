@@ -48,10 +48,11 @@ The first command that fails ends the watch with its exit code. If the exit code
     const context: WatchContext = {
       open: () => this.session(flags),
       signal,
-      onStart: (isThere) => this.talk(isThere ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`),
+      onStart: (isThere) =>
+        this.printInfo(isThere ? `Watching "${path}"` : `Watching "${path}", which does not exist yet`),
       onConnection: (isThere) =>
-        this.talk(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
-      onDenied: (denied) => this.caution(`"${denied}" is not watched: access control denies reading it`),
+        this.printInfo(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
+      onDenied: (denied) => this.printWarning(`"${denied}" is not watched: access control denies reading it`),
     };
     await this.stream(async () => {
       for await (const event of watchTree({ path, recursive: flags.recursive }, context)) {
@@ -72,7 +73,7 @@ The first command that fails ends the watch with its exit code. If the exit code
     const env = { ...this.context.env, ZKD_EVENT: event.type, ZKD_PATH: event.path };
     const { exitCode, startError } = await runChild({ command, input: stateBytes(event), env, signal });
     signal.throwIfAborted();
-    if (startError !== null) this.complain(`Cannot run ${JSON.stringify(command[0])}: ${startError}`);
+    if (startError !== null) this.printError(`Cannot run ${JSON.stringify(command[0])}: ${startError}`);
     if (exitCode === 0) return true;
     await this.report.endAsChild({ source: 'child', code: exitCode });
     return false;

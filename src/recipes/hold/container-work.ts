@@ -31,7 +31,7 @@ export interface ContainerRequest {
   readonly engineOptions: (WatchedTarget & { readonly kind: 'container' })['engine'];
   /** The processes that were started under the same lock and are ended with the container. */
   readonly tree: ProcessTree;
-  readonly caution: (text: string) => void;
+  readonly warn: (text: string) => void;
 }
 
 /**
@@ -68,11 +68,11 @@ export async function awaitNotRunning(
   {
     patienceMs,
     signal,
-    caution,
-  }: Pick<ContainerRequest, 'caution'> & { readonly patienceMs: number; readonly signal: AbortSignal },
+    warn,
+  }: Pick<ContainerRequest, 'warn'> & { readonly patienceMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
   const hasEnded = async (): Promise<true | undefined> => {
-    await endAbandoned(election, caution);
+    await endAbandoned(election, warn);
     const container = await election.engine.findContainer(election.container);
     return container && isUp(container) ? undefined : true;
   };
@@ -84,11 +84,11 @@ export async function awaitNotRunning(
 }
 
 /** Rejects if one of them cannot be ended. */
-async function endAbandoned(election: Election, caution: ContainerRequest['caution']): Promise<void> {
+async function endAbandoned(election: Election, warn: ContainerRequest['warn']): Promise<void> {
   const { engine, path } = election;
   // An engine may deny access to volumes. The warning comes when this term is to be recorded.
   for (const { id, name } of await findAbandoned(election).catch(() => [])) {
-    caution(`killing container "${name}": an earlier leader of "${path}" has left it running`);
+    warn(`killing container "${name}": an earlier leader of "${path}" has left it running`);
     await engine.killContainer(id, 'KILL').catch(async (error: unknown) => {
       const still = await engine.findContainer(id);
       if (still && isUp(still)) throw error;
@@ -97,18 +97,18 @@ async function endAbandoned(election: Election, caution: ContainerRequest['cauti
 }
 
 export function containerWork(request: ContainerRequest): GuardedWork {
-  const { engine, container, engineOptions, tree, caution } = request;
+  const { engine, container, engineOptions, tree, warn } = request;
   let record: string | undefined;
   return {
     target: { kind: 'container', id: container.id, engine: engineOptions, mark: tree.mark },
     tree,
     async prepare(session, acquired) {
       const election = { engine, session: async () => session, path: acquired.path, container: container.id };
-      await endAbandoned(election, caution);
+      await endAbandoned(election, warn);
       try {
         record = await recordTerm(election, acquired);
       } catch (error) {
-        caution(
+        warn(
           `no later leader can stop "${container.name}" if zkd is killed together with its watchdog: ${messageOf(error)}`,
         );
       }

@@ -21,7 +21,7 @@ export interface Holder {
   /** What is known of the lock so far, and whether work has started: for the report of a failure. */
   readonly report: { facts: object; isStarted: boolean };
   talk(text: string): void;
-  caution(text: string): void;
+  warn(text: string): void;
   complain(text: string): void;
 }
 

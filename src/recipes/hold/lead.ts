@@ -126,7 +126,7 @@ async function announce(
 }
 
 function hook(holder: Holder, line: string, { exitCode }: { readonly exitCode: number }): void {
-  if (exitCode !== 0) holder.caution(`${JSON.stringify(line)} has ended with exit code ${exitCode}`);
+  if (exitCode !== 0) holder.warn(`${JSON.stringify(line)} has ended with exit code ${exitCode}`);
 }
 
 /** Prepares the container as the work of a term, after ensuring that it does not run without the leadership. */
@@ -142,15 +142,14 @@ async function ledContainer(
     signal: holder.interruption(),
     isOutage: (error) => !isFirst && hasCode(error, 'engine-unavailable'),
     onOutage(_, isNew) {
-      if (isNew)
-        holder.caution('the container engine does not answer: this candidate leaves the election until it does');
+      if (isNew) holder.warn('the container engine does not answer: this candidate leaves the election until it does');
     },
   };
   const container = await outlast(policy, () => checkLedContainer(engine, name));
-  const caution = (text: string): void => holder.caution(text);
+  const warn = (text: string): void => holder.warn(text);
   const isLocal = engine.endpoint.kind === 'unix';
   if (isFirst && (isLocal ? await engine.findOwnContainer() : findOwnContainerId()))
-    caution(
+    warn(
       `zkd runs in a container: if that is killed, "${name}" runs on until zkd is restarted or a candidate on the same engine leads`,
     );
   if (container.state === 'running' || container.state === 'paused') {
@@ -163,11 +162,11 @@ async function ledContainer(
       container: container.id,
     };
     // A session expires up to a tick late, which is at most half its timeout.
-    const wait = { patienceMs: 1.5 * sessionMs, signal: holder.interruption(), caution };
+    const wait = { patienceMs: 1.5 * sessionMs, signal: holder.interruption(), warn };
     await outlast(policy, () => awaitNotRunning(election, name, wait));
     await holder.sessions.close();
   }
-  return containerWork({ engine, container, engineOptions, tree, caution });
+  return containerWork({ engine, container, engineOptions, tree, warn });
 }
 
 /**

@@ -26,7 +26,7 @@ const TRANSACTIONS_APART = 10_000n;
 export function checkOneEnsemble(connection: Connection, signal: AbortSignal) {
   const answers = new Map<Address, ServerStatus>();
   const query = async (server: Address): Promise<void> => {
-    const status = parseServerStatus(await connection.ask(server, 'srvr', { timeoutMs: ANSWER_MS, signal }));
+    const status = parseServerStatus(await connection.probe(server, 'srvr', { timeoutMs: ANSWER_MS, signal }));
     if (status.mode) answers.set(server, status);
   };
   const started = connection.resolveAddresses().then((servers) => {

@@ -45,7 +45,7 @@ export async function runWithLock(
   let heldUntil = Infinity;
   const elsewhere = runsElsewhere(command);
   if (elsewhere)
-    holder.caution(
+    holder.warn(
       `if "${path}" is lost, zkd may not be able to stop what ${what} starts ${elsewhere.where}: ${elsewhere.instead}`,
     );
   const watchdog = await holder.startWatchdog();
@@ -62,21 +62,21 @@ export async function runWithLock(
     isRevocable,
     onStart: () => (holder.report.isStarted = true),
     onSuspend: (started) => {
-      holder.caution(`ZooKeeper does not confirm the session: "${path}" is lost if this continues`);
+      holder.warn(`ZooKeeper does not confirm the session: "${path}" is lost if this continues`);
       if (suspendSignal !== undefined) started.signal(suspendSignal);
     },
     onForeign: (processes) =>
-      holder.caution(
+      holder.warn(
         `zkd has no permission to signal ${describeForeign(processes)}, and cannot stop it if "${path}" is lost: start zkd as ${processes[0]?.user}`,
       ),
-    onUnheard: (signal) => holder.caution(`${signal} cannot be passed on: ${what} runs as another user`),
+    onUnheard: (signal) => holder.warn(`${signal} cannot be passed on: ${what} runs as another user`),
   });
   // From now on the holder handles signals again. A signal does not prevent it from closing the session.
   holder.interruption();
   holder.report.facts = { ...lockFacts(grant.acquired), heldMs: end.heldMs, token: end.token };
   if (end.startError !== null) holder.complain(`Cannot run ${what}: ${end.startError}`);
   if (session.state === 'disconnected')
-    holder.caution(`the connection is lost: "${path}" is released when the session expires`);
+    holder.warn(`the connection is lost: "${path}" is released when the session expires`);
   // If the work never started, other contenders need not wait for the minimum hold. If removing it fails, the next
   // lock holder does it.
   else if (atLeastMs !== undefined && end.loss === null && (end.startError !== null || performance.now() > heldUntil))
@@ -84,8 +84,8 @@ export async function runWithLock(
   // Release the lock before the slow search through all processes, so that the next contender need not wait for it.
   // After a lost lock, the session is closed only when the remaining processes have been ended.
   if (!goesOn && end.loss === null) await holder.sessions.close();
-  if (end.leavesProcesses()) holder.caution(onLeft);
+  if (end.leavesProcesses()) holder.warn(onLeft);
   else if (end.loss === null && work.tree.listError !== null)
-    holder.caution(`zkd cannot check whether ${what} has left processes running: ${work.tree.listError}`);
+    holder.warn(`zkd cannot check whether ${what} has left processes running: ${work.tree.listError}`);
   return end;
 }

@@ -40,7 +40,7 @@ export function takeLock(holder: Holder, request: LockRequest): Promise<LockGran
   const isOutage = (error: unknown): boolean =>
     hasCode(error, 'zookeeper-unavailable') && holder.sessions.hasConnected && leftMs() !== 0;
   const onOutage = (error: unknown): void =>
-    holder.caution(
+    holder.warn(
       hasReason(error, 'session-expired')
         ? 'the session expired while waiting: queueing again at the end of the queue'
         : `waiting until ZooKeeper answers, then queueing again: ${messageOf(error)}`,
@@ -109,7 +109,7 @@ async function comparePermits(
   // The comparison only serves a warning, so ignore its failure.
   const other = await findOtherPermits(session, node, permits).catch(() => undefined);
   if (other !== undefined)
-    holder.caution(
+    holder.warn(
       `another holder of "${path}" uses --permits ${other}, not ${permits}: up to ${Math.max(other, permits)} can hold it at once`,
     );
 }

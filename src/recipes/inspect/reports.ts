@@ -21,8 +21,8 @@ const ownersOf = async (inquiry: Inquiry, nodes: readonly (QueuedNode | null)[])
     )
   ).of;
 
-function reportDenied({ caution, onPartial }: Inquiry, denied: readonly string[], what: string): void {
-  for (const path of denied) caution(`no permission to read "${path}": ${what} in it are not shown`);
+function reportDenied({ warn, onPartial }: Inquiry, denied: readonly string[], what: string): void {
+  for (const path of denied) warn(`no permission to read "${path}": ${what} in it are not shown`);
   if (denied.length > 0) onPartial();
 }
 

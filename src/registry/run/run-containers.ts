@@ -83,11 +83,11 @@ export async function planContainers(
   const plan = planRun(request, existing);
   checkNoneReplaced(plan, existing);
   if (plan.surplus.length > 0)
-    context.observer.caution(
+    context.observer.warn(
       `more containers exist than asked for (${request.replicas}); not changed: ${plan.surplus.join(', ')}`,
     );
   if (plan.outdated.length > 0) {
-    context.observer.caution(
+    context.observer.warn(
       `old connection string in ${plan.outdated.join(', ')}; the ensemble is at ${request.connect} now`,
     );
   }

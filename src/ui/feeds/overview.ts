@@ -34,10 +34,10 @@ async function* onStatusChange<Data>(read: () => Promise<Data>, everyMs: number,
 export const doctor = {
   command: () => cmd`zkd doctor`,
   follow(_: string, context: FeedContext) {
-    const { insight, own, ask, signal, connection, onTarget } = context;
+    const { insight, own, probe, signal, connection, onTarget } = context;
     const read = async () =>
       diagnose(
-        await examine({ ...insight, own, ask, signal, connection: await connection(), onTreeProgress: undefined }),
+        await examine({ ...insight, own, probe, signal, connection: await connection(), onTreeProgress: undefined }),
       ).map((check) => ({ ...check, cures: onTarget(check.cures) }));
     return onStatusChange(read, 60_000, context);
   },
@@ -51,7 +51,7 @@ export const election = {
       let last: readonly TraceEvent[] = [];
       const output = {
         show: async (events: readonly TraceEvent[]) => (last = lastElection(events)),
-        caution: insight.caution,
+        warn: insight.warn,
       };
       if (own)
         await traceEnsemble(

@@ -14,13 +14,13 @@ export const instances = {
     onTreeChange(
       context.registry,
       async () => {
-        const { session, askEngine, caution } = await context.inquire();
+        const { session, askEngine, warn } = await context.inquire();
         const { registrations, denied, warnings } = await listRegistrations(
           session,
           { root: context.registry },
           askEngine(viewEngine),
         );
-        for (const text of [...warnings, ...denied.map((path) => `no permission to read "${path}"`)]) caution(text);
+        for (const text of [...warnings, ...denied.map((path) => `no permission to read "${path}"`)]) warn(text);
         return registrations.map((one) => ({ ...one, note: noteOf(one) }));
       },
       context,
@@ -30,7 +30,7 @@ export const instances = {
 export const balancers = {
   command: () => cmd`zkd lb ls`,
   follow: (_: string, { engine, insight, signal }: FeedContext) =>
-    repeat(async () => listBalancers(await engine(), ({ message }) => insight.caution(message)), {
+    repeat(async () => listBalancers(await engine(), ({ message }) => insight.warn(message)), {
       signal,
       everyMs: 2000,
     }),
@@ -41,11 +41,11 @@ export const deliveries = {
   follow: (_: string, { inquire, signal }: FeedContext) =>
     repeat(
       async () => {
-        const { session, askEngine, caution } = await inquire();
+        const { session, askEngine, warn } = await inquire();
         const asked = await askEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
         const { targets, denied, newer } = await readDeliveryStatus(session, asked, signal);
         for (const text of [...newer, ...denied.map((target) => `no permission to read the record of "${target}"`)])
-          caution(text);
+          warn(text);
         return targets;
       },
       { signal, everyMs: 2000 },

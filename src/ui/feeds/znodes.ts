@@ -65,12 +65,12 @@ async function describeNode(path: string, { data, stat }: NodeData, inquiry: Inq
   };
 }
 
-function describeData(path: string, stored: Buffer, { caution }: Inquiry) {
+function describeData(path: string, stored: Buffer, { warn }: Inquiry) {
   let data = stored;
   try {
     ({ data } = contentOf(path, stored));
   } catch (error) {
-    caution(messageOf(error));
+    warn(messageOf(error));
   }
   const text = dataDocument(data).data;
   return {
@@ -98,13 +98,13 @@ export const node = {
 
 export const history = {
   command: (path: string) => cmd`zkd znode history ${path}`,
-  async *follow(path: string, { own, ask, signal, engine, inquire }: FeedContext) {
+  async *follow(path: string, { own, probe, signal, engine, inquire }: FeedContext) {
     const inquiry = await inquire();
-    const { caution } = inquiry;
-    const observer = { start() {}, end() {}, update() {}, caution };
+    const { warn } = inquiry;
+    const observer = { start() {}, end() {}, update() {}, warn };
     yield await withCleanUp(async (later) => {
       const { source } = await openData(filesOfEnsemble(own?.name), ['datalog'], {
-        ask,
+        probe,
         signal,
         observer,
         later,
@@ -113,10 +113,10 @@ export const history = {
       let last: HistoryEntry[] = [];
       const reading = new History({ path: checkPath(path), recursive: false }).read(
         watchedSource(source, signal, () => undefined),
-        ({ message }) => caution(message),
+        ({ message }) => warn(message),
       );
       for await (const entries of reading) last = [...last, ...entries].slice(-MOST_FOUND);
-      if (last.length === MOST_FOUND) caution(`these are the last ${MOST_FOUND} changes`);
+      if (last.length === MOST_FOUND) warn(`these are the last ${MOST_FOUND} changes`);
       const owners = await readOwners(inquiry, []);
       return last.reverse().map((entry) => historyDocument(entry, false, owners));
     });
@@ -128,18 +128,18 @@ const asPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, 
 const search = (field: 'name' | 'data') => ({
   command: (text: string) => cmd`zkd znode find / --${field} ${asPattern(text)}`,
   async *follow(text: string, context: FeedContext) {
-    const { session, caution } = await context.inquire();
+    const { session, warn } = await context.inquire();
     const paths: string[] = [];
     try {
       for await (const { path } of findNodes(session, '/', { [field]: new RegExp(asPattern(text)) }, context)) {
         if (field === 'data' && (await isHidden(session, path, context))) continue;
         if (paths.push(path) < MOST_FOUND) continue;
-        caution(`these are the first ${MOST_FOUND}`);
+        warn(`these are the first ${MOST_FOUND}`);
         break;
       }
     } catch (error) {
       if (!hasCode(error, 'partial')) throw error;
-      caution(messageOf(error));
+      warn(messageOf(error));
     }
     yield paths;
   },

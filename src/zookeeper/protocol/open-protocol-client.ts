@@ -1,7 +1,7 @@
 /** Single attempts to connect with ZooKeeper's own protocol. */
 import type { Socket } from 'node:net';
 import { thisMoment } from '../../runtime/text/moment.js';
-import { whenPatienceEnds } from '../../runtime/async/patience.js';
+import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import type { EndReason, KnownAddress, OpenClient, OpenClientOptions } from '../client.js';
 import { closePacket, connectPacket, readGrant } from './jute.js';
 import { PacketCutter } from './packet-reader.js';
@@ -175,7 +175,7 @@ function requestSession(
     const socket = openSocket(address, tls, onReady, onData);
     socket.on('error', lose);
     socket.on('close', lose);
-    const stop = atMostMs === undefined ? () => undefined : whenPatienceEnds(atMostMs, giveUp);
+    const stop = atMostMs === undefined ? () => undefined : setLoopAwareTimeout(atMostMs, giveUp);
     over.addEventListener('abort', giveUp, { once: true });
   });
 }

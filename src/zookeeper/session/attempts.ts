@@ -1,6 +1,6 @@
 /** One attempt to get a connection from any of the servers, and the error that says why none gives one. */
 import { ZkdError } from '../../errors.js';
-import { whenPatienceEnds } from '../../runtime/async/patience.js';
+import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Client, EndReason, KnownAddress, OpenClient, SessionPass } from '../client.js';
 import { formatServer } from '../connect-string.js';
@@ -46,7 +46,7 @@ export async function inTime<T>(
 ): Promise<T> {
   const round = new AbortController();
   const end = (): void => round.abort();
-  const stop = whenPatienceEnds(timeMs, end);
+  const stop = setLoopAwareTimeout(timeMs, end);
   const timer = atMostMs === undefined ? undefined : setTimeout(end, Math.ceil(atMostMs));
   over?.addEventListener('abort', end, { once: true });
   if (over?.aborted) end();

@@ -1,5 +1,5 @@
 /** Finds out over a separate socket why a server grants no session. */
-import { whenPatienceEnds } from '../../runtime/async/patience.js';
+import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import { KEEPER_VERSION, NOT_SERVING } from '../four-letter-words.js';
 import type { TlsOptions } from '../port.js';
 import { describeTlsFailure, loadTls, NO_TLS, openSocket, TLS_ONLY, type SocketAddress } from '../server-socket.js';
@@ -89,7 +89,7 @@ function talk(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOptions): 
       if (chunks.length > 0) end(judge());
       else end(isConnected ? SAYS_NOTHING : said('silent', 'does not answer'));
     };
-    const stop = whenPatienceEnds(timeoutMs, onTime);
+    const stop = setLoopAwareTimeout(timeoutMs, onTime);
     // Servers of line-based protocols, such as HTTP, identify themselves after the end of a line.
     const nudge = setTimeout(() => isConnected && socket.write('\r\n\r\n'), timeoutMs / 2);
     signal?.addEventListener('abort', onTime, { once: true });
@@ -131,7 +131,7 @@ function shakesHands(server: SocketAddress, { timeoutMs, signal }: ProbeOptions)
       resolve(speaksTls);
     };
     const onTime = (): void => end(false);
-    const stop = whenPatienceEnds(timeoutMs, onTime);
+    const stop = setLoopAwareTimeout(timeoutMs, onTime);
     signal?.addEventListener('abort', onTime, { once: true });
     socket.on('secureConnect', () => end(true));
     socket.on('error', (error: NodeJS.ErrnoException) => end(/ALERT/.test(error.code ?? '')));

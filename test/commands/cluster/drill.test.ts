@@ -71,7 +71,7 @@ function fakeGround(world: World): DrillGround {
     },
     read: async ({ container }) => znodesOf(container),
     backUp: () =>
-      findBackupMembers(engine, 'zk', { ask: zooKeeper.ask, observer, signal: new AbortController().signal }).then(
+      findBackupMembers(engine, 'zk', { probe: zooKeeper.probe, observer, signal: new AbortController().signal }).then(
         ([{ containerId }]) => znodesOf(containerId),
         () => undefined,
       ),

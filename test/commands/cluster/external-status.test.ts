@@ -15,18 +15,18 @@ const TLS_PORT = 2281;
 async function status(connect: string): Promise<string> {
   const world = createWorld();
   await world.up({ name: 'zk', given: { size: 3, clientPort: 2181 } });
-  const { ask } = world.zooKeeper;
+  const { probe } = world.zooKeeper;
   let turn = 0;
   const portOf = (port: number): number => (port === BALANCER_PORT ? 2181 + ((turn += 1) % 3) : port);
   const askWord: FourLetterProbe = async (address, word, options) => {
-    if (address.port !== TLS_PORT) return ask({ ...address, port: portOf(address.port) }, word, options);
+    if (address.port !== TLS_PORT) return probe({ ...address, port: portOf(address.port) }, word, options);
     if (address.tls) return 'Mode: leader';
     throw new ZkdError('zookeeper-unavailable', 'no answer', { details: { reason: 'silent' } });
   };
-  const roundTrip: typeof ask.roundTrip = (address, options) =>
-    ask.roundTrip({ ...address, port: portOf(address.port) }, options);
-  const askServer = Object.assign(askWord, { roundTrip });
-  return (await runCommand('cluster:status', ['--connect', connect], world, { askServer })).stdout;
+  const roundTrip: typeof probe.roundTrip = (address, options) =>
+    probe.roundTrip({ ...address, port: portOf(address.port) }, options);
+  const queryServer = Object.assign(askWord, { roundTrip });
+  return (await runCommand('cluster:status', ['--connect', connect], world, { queryServer })).stdout;
 }
 
 describe('the status of external servers', () => {

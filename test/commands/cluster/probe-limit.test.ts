@@ -35,7 +35,7 @@ describe('a member that needs 6 s for an answer', () => {
   async function run(line: string) {
     const world = await createEnsemble();
     const [verb, ...argv] = line.split(' ');
-    return runCommand(`cluster:${verb}`, argv, world, { askServer: delayed(world.zooKeeper.ask, () => 6000) });
+    return runCommand(`cluster:${verb}`, argv, world, { queryServer: delayed(world.zooKeeper.probe, () => 6000) });
   }
 
   it('is reported with a timeout by status, which names the flag', async () => {
@@ -62,7 +62,7 @@ describe('a member that needs 6 s for an answer', () => {
 describe('a probe with a limit of five minutes', () => {
   /** Returns a function that measures a probe on the simulated clock, in seconds. */
   async function createProbe(delayMs: () => number): Promise<(timeoutMs?: number) => Promise<number>> {
-    const ask = withRaisedLimit(delayed((await createEnsemble()).zooKeeper.ask, delayMs), 300_000);
+    const ask = withRaisedLimit(delayed((await createEnsemble()).zooKeeper.probe, delayMs), 300_000);
     return async (timeoutMs = 2000) => {
       const startedAt = performance.now();
       await ask(ADDRESS, 'srvr', { timeoutMs }).catch(() => undefined);

@@ -24,7 +24,7 @@ describe('cluster query', () => {
   it.each(['mntr zk --member 2', 'mntr --member 2'])('"%s" prints one answer unchanged', async (line) => {
     const { stdout } = await query(line);
     expect(sent('mntr')).toEqual(['mntr 127.0.0.1:2182']);
-    expect(stdout).toBe(await world.members.ask({ host: '127.0.0.1', port: 2182 }, 'mntr', { timeoutMs: 1 }));
+    expect(stdout).toBe(await world.members.probe({ host: '127.0.0.1', port: 2182 }, 'mntr', { timeoutMs: 1 }));
   });
 
   it('exits with 9 if a member is stopped, and sends nothing to its port', async () => {
@@ -92,14 +92,14 @@ describe('cluster query', () => {
   ])('sends %s to %i members at a time', async (word, expected) => {
     let running = 0;
     let peak = 0;
-    const askServer = world.members.askWith(async () => {
+    const queryServer = world.members.askWith(async () => {
       running += 1;
       peak = Math.max(peak, running);
       await new Promise((resolve) => setImmediate(resolve));
       running -= 1;
       return 'answer\n';
     });
-    await query(`${word} zk`, { askServer });
+    await query(`${word} zk`, { queryServer });
     expect(peak).toBe(expected);
   });
 });

@@ -86,7 +86,7 @@ const ask: FourLetterProbe = async ({ port }, word, { timeoutMs, signal }) => {
 };
 
 const top = (line: string, options: RunOptions = {}) =>
-  world.run('cluster:top', line.split(' '), { askServer: world.members.askWith(ask), ...options });
+  world.run('cluster:top', line.split(' '), { queryServer: world.members.askWith(ask), ...options });
 
 async function measure(line: string, options?: RunOptions): Promise<Load[]> {
   const { stdout, stderr, exitCode } = await top(`${line} --json`, options);
@@ -154,11 +154,11 @@ describe('cluster top', () => {
 
   it('does not measure an address that leads to several servers', async () => {
     let turn = 0;
-    const askServer = world.members.askWith((address, ...rest) => {
+    const queryServer = world.members.askWith((address, ...rest) => {
       turn += 1;
       return ask({ ...address, port: 2181 + (turn % 3) }, ...rest);
     });
-    const { exitCode, stderr } = await top('--connect 127.0.0.1:2181 --count 1', { askServer });
+    const { exitCode, stderr } = await top('--connect 127.0.0.1:2181 --count 1', { queryServer });
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining("each server's own address")]);
   });
 
@@ -205,9 +205,11 @@ describe('cluster top', () => {
 
   it('shows why a server cannot be asked, as cluster query does', async () => {
     servers[0].failure = new ZkdError('zookeeper-unavailable', 'requires TLS', { details: { reason: 'tls-failed' } });
-    const askServer = world.members.askWith(ask);
+    const queryServer = world.members.askWith(ask);
     for (const flags of [[], ['--member', '1']]) {
-      const query = await world.run('cluster:query', ['ruok', '--connect', '127.0.0.1:2181', ...flags], { askServer });
+      const query = await world.run('cluster:query', ['ruok', '--connect', '127.0.0.1:2181', ...flags], {
+        queryServer,
+      });
       expect(query.stderr).toContain('requires TLS');
     }
     expect((await top('--connect 127.0.0.1:2181')).stderr).toContain('requires TLS');
@@ -216,7 +218,7 @@ describe('cluster top', () => {
   it('lets cluster query select a slow server by its id', async () => {
     servers[0].delayMs = 3000;
     const argv = ['srvr', '--connect', '127.0.0.1:2181,127.0.0.1:2183', '--member', '1'];
-    const { stdout } = await world.run('cluster:query', argv, { askServer: world.members.askWith(ask) });
+    const { stdout } = await world.run('cluster:query', argv, { queryServer: world.members.askWith(ask) });
     expect(stdout).toContain('Mode: follower');
   });
 

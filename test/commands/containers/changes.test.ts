@@ -70,7 +70,7 @@ describe('a dry run', () => {
       ensemble: CONNECT,
       files: [{ path: '/zkd-user/user.pem', content: 'new', mode: 0o444, uid: 0, gid: 0 }],
     };
-    const observer = { start() {}, end() {}, update() {}, caution() {} };
+    const observer = { start() {}, end() {}, update() {}, warn() {} };
     const context = { engine: world.engine, pull: 'never', signal: new AbortController().signal, observer } as const;
     const mutations = recordMutations(world);
     const plan = await planContainers(request, context);

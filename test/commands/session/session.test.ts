@@ -53,12 +53,12 @@ const entry = () => ({
 
 describe('session ls', () => {
   it('sends no word during its session if a server has room for only one more connection', async () => {
-    const { ask, askWith } = world.members;
-    const askServer = askWith(async (server, word, options) => {
-      const answer = await ask(server, word, options);
+    const { probe, askWith } = world.members;
+    const queryServer = askWith(async (server, word, options) => {
+      const answer = await probe(server, word, options);
       return word === 'conf' ? `${answer}\nmaxClientCnxns=2\n` : answer;
     });
-    const { exitCode, document } = await world.json('session:ls', ['--watches'], { askServer });
+    const { exitCode, document } = await world.json('session:ls', ['--watches'], { queryServer });
     // The servers would have listed the command's own session.
     expect([exitCode, document['sessions']]).toMatchObject([0, [{ id: client.id, watches: 1 }]]);
   });
@@ -162,11 +162,11 @@ describe('session ls', () => {
 describe('child watches', () => {
   /** The second member has one data watch. It reports these totals, one after the other. */
   function withTotals(...totals: number[]): RunOptions {
-    const askServer = world.members.askWith(async (server, word, options) => {
-      if (word !== 'mntr' || server.port !== 2182) return world.members.ask(server, word, options);
+    const queryServer = world.members.askWith(async (server, word, options) => {
+      if (word !== 'mntr' || server.port !== 2182) return world.members.probe(server, word, options);
       return `zk_watch_count\t${totals.shift()}\n`;
     });
-    return { askServer };
+    return { queryServer };
   }
 
   it('are counted for a session that is alone on its member', async () => {

@@ -241,12 +241,12 @@ describe('znode export and import', () => {
 
   it('tell what the servers had reached before and after, where they say', async () => {
     let zxid = 0x100000005;
-    const askServer = new FakeMembers(new FakeEngine()).askWith(async (address) => {
+    const queryServer = new FakeMembers(new FakeEngine()).askWith(async (address) => {
       if (address.host === 'zoo-1') throw new Error('refused');
       return `Zookeeper version: 3.9.3\nZxid: 0x${(zxid++).toString(16)}\nMode: follower\n`;
     });
     const file = join(folder, 'zxid.jsonl');
-    const { document } = await world.json('export', ['/app', file], { askServer });
+    const { document } = await world.json('export', ['/app', file], { queryServer });
     expect(document).toMatchObject({ firstZxid: '0x100000005', lastZxid: '0x100000006' });
     expect((await world.json('export', ['/app', file])).document).toMatchObject({ firstZxid: null, lastZxid: null });
   });

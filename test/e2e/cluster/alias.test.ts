@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { askServer } from '../../../src/zookeeper/index.js';
+import { queryServer } from '../../../src/zookeeper/index.js';
 import { KAZOO } from '../../support/clients/foreign-clients.js';
 import { COMPOSE } from '../../support/machines/machine.js';
 import { buildOwnImage } from '../../support/own-image.js';
@@ -47,8 +47,8 @@ describe('an ensemble with an alias', () => {
 describe('a new member', () => {
   it('answers ruok and stat', async () => {
     const address = { host: '127.0.0.1', port: Number(cluster.connect.split(':')[1]) };
-    expect(await askServer(address, 'ruok', { timeoutMs: 20_000 })).toBe('imok');
-    expect(await askServer(address, 'stat', { timeoutMs: 20_000 })).toContain('Mode: standalone');
+    expect(await queryServer(address, 'ruok', { timeoutMs: 20_000 })).toBe('imok');
+    expect(await queryServer(address, 'stat', { timeoutMs: 20_000 })).toContain('Mode: standalone');
   });
 
   it('tells kazoo its version', { tags: ['kazoo'] }, async () => {

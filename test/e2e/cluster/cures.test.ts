@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
-import { askServer, openSession, parseConnectString, parseServerStatus } from '../../../src/zookeeper/index.js';
+import { queryServer, openSession, parseConnectString, parseServerStatus } from '../../../src/zookeeper/index.js';
 import { damage, DAMAGE, expectCure } from '../../support/damage.js';
 import { IMAGE_3_9_3 } from '../../support/images.js';
 import { itInSoak } from '../../support/run/long-forms.js';
@@ -169,7 +169,7 @@ itInSoak('a steady writer raises no alarm, and a watch writes nothing', async ()
   const zxids = () =>
     Promise.all(
       parseConnectString(cluster.connect).servers.map(
-        async (server) => parseServerStatus(await askServer(server, 'srvr', { timeoutMs: 5000 })).zxid,
+        async (server) => parseServerStatus(await queryServer(server, 'srvr', { timeoutMs: 5000 })).zxid,
       ),
     );
   const before = await zxids();

@@ -1,7 +1,7 @@
 /** Connection strings whose servers are, or only seem to be, several ensembles. */
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { askServer, parseConnectString } from '../../../src/zookeeper/index.js';
+import { queryServer, parseConnectString } from '../../../src/zookeeper/index.js';
 import { useEnsembles } from '../../support/story.js';
 import { startZkd, zkd } from '../../support/zkd.js';
 
@@ -25,7 +25,7 @@ it('a lock is refused if the servers do not share their znodes', async () => {
   const contender = startZkd(lock(...connects));
   await once(contender.stderr, 'data');
   const { servers } = parseConnectString(connects.join());
-  await Promise.all(servers.map((server) => askServer(server, 'srvr', { timeoutMs: 10_000 })));
+  await Promise.all(servers.map((server) => queryServer(server, 'srvr', { timeoutMs: 10_000 })));
   for (const holder of holders) holder.kill('SIGTERM');
   const { exitCode, stdout, stderr } = await contender;
   expect([exitCode, stdout]).toEqual([12, '']);

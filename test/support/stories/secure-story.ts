@@ -11,7 +11,7 @@ import { demandKeys } from '../../../src/cluster/observe/keys.js';
 import { observe } from '../../../src/cluster/observe/observe.js';
 import { readTlsFiles } from '../../../src/connection/tls-files.js';
 import { pemBlocks } from '../../../src/runtime/text/pem.js';
-import { askServer, openSession, parseConnectString, type TlsOptions } from '../../../src/zookeeper/index.js';
+import { queryServer, openSession, parseConnectString, type TlsOptions } from '../../../src/zookeeper/index.js';
 import { until, useWriters, type Writer } from '../clients/curator-writer.js';
 import { KAZOO, openKazoo } from '../clients/foreign-clients.js';
 import { failureOf } from '../failure-of.js';
@@ -149,7 +149,7 @@ export function testSecuring(image: string): void {
     for (const identity of others)
       expect((await failureOf(connect(showing(identity)))).message).toContain('rejects the client certificate');
     for (const server of parseConnectString(cluster.connect).servers)
-      expect((await failureOf(askServer(server, 'dump\n', { timeoutMs: 20_000 }))).details.reason).toBe('closed');
+      expect((await failureOf(queryServer(server, 'dump\n', { timeoutMs: 20_000 }))).details.reason).toBe('closed');
   });
 
   it('the port for elections takes the key of a member, and not that of a user', async () => {
@@ -159,7 +159,7 @@ export function testSecuring(image: string): void {
     const shop = { ...(await tlsOf('shop')), serverName: container };
     // The word is no vote, so a server that has let it in only waits for more.
     const reasonOf = async (tls: TlsOptions) =>
-      (await failureOf(askServer({ host, port: 3888, tls }, 'srvr', { timeoutMs: tls === shop ? 20_000 : 2000 })))
+      (await failureOf(queryServer({ host, port: 3888, tls }, 'srvr', { timeoutMs: tls === shop ? 20_000 : 2000 })))
         .details.reason;
     expect(['tls-failed', 'closed']).toContain(await reasonOf(shop));
     expect(await reasonOf({ ...shop, cert: own, key: own })).toBe('silent');

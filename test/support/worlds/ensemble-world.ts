@@ -68,10 +68,10 @@ export function createWorld(through: (engine: Engine) => Engine = (engine) => en
     start: (step) => said.push(`start: ${step}`),
     end: (step, outcome) => said.push(`${outcome}: ${step}`),
     update() {},
-    caution: (text) => said.push(`caution: ${String(text)}`),
+    warn: (text) => said.push(`warning: ${String(text)}`),
   };
   const never = new AbortController().signal;
-  const context = { engine: seen, ask: zooKeeper.ask, observer };
+  const context = { engine: seen, probe: zooKeeper.probe, observer };
   return {
     engine,
     zooKeeper,

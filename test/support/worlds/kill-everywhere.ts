@@ -6,7 +6,7 @@ import type { World } from './ensemble-world.js';
 
 export const contextOf = ({ engine, zooKeeper, observer }: World): UpContext => ({
   engine,
-  ask: zooKeeper.ask,
+  probe: zooKeeper.probe,
   observer,
   signal: new AbortController().signal,
 });

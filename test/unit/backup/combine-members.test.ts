@@ -48,7 +48,7 @@ async function read(source: DataSource): Promise<string> {
 
 function load(source: DataSource, before?: string) {
   const request = { acceptDataLoss: false, before: before === undefined ? undefined : parseLogPoint(before) };
-  const context = { observer: { ...SILENT_PROGRESS, caution() {} }, signal: new AbortController().signal };
+  const context = { observer: { ...SILENT_PROGRESS, warn() {} }, signal: new AbortController().signal };
   return loadData(source, request, () => new DataNeeds(), context);
 }
 const justBefore = (at: string): string => new Date(timeOf(at) - 500).toISOString();

@@ -24,7 +24,7 @@ import { failureOf } from '../../support/failure-of.js';
 
 function quiet() {
   const warnings: string[] = [];
-  const observer = { ...SILENT_PROGRESS, caution: (text: string) => void warnings.push(text) };
+  const observer = { ...SILENT_PROGRESS, warn: (text: string) => void warnings.push(text) };
   return { warnings, observer, signal: new AbortController().signal };
 }
 

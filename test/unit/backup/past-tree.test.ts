@@ -7,7 +7,7 @@ import { NULL_DATA, OPEN_ACL, parentPath, parseAcl } from '../../../src/zookeepe
 import { OP } from '../../../src/zookeeper/jute/index.js';
 import { logOf, snapshotOf, sourceWith, stepsOf, type Step } from '../../support/data-files.js';
 
-const observer = { ...SILENT_PROGRESS, caution: (): void => undefined };
+const observer = { ...SILENT_PROGRESS, warn: (): void => undefined };
 const steps = stepsOf(1n);
 
 /** Replays the log over a snapshot in which `/app` has the counter 7. */

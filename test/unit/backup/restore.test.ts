@@ -213,7 +213,7 @@ describe('a restore', () => {
       return writeArchive(...args);
     };
     const failure = await failureOf(world.restore({ file, replace: true }));
-    const { causes } = await readStatus(engine, 'zk', world.context.ask);
+    const { causes } = await readStatus(engine, 'zk', world.context.probe);
     expect(causes.map(({ cause }) => cause)).toEqual(
       Array(3).fill(expect.stringContaining('a restore from a backup is not finished')),
     );

@@ -27,7 +27,7 @@ async function bringUp(
     engine: interceptEngine(world.engine, interceptor),
     instances: () => readInstances(session, '/docker', 'web'),
     signal: new AbortController().signal,
-    observer: { start() {}, end() {}, update() {}, caution() {} },
+    observer: { start() {}, end() {}, update() {}, warn() {} },
   };
   await bringUpBalancer(request, context);
 }

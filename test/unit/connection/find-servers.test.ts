@@ -30,7 +30,7 @@ const NAMES: Readonly<Record<string, string[]>> = {
 const find = (connect: string, servers: Readonly<Record<string, Server>>): Promise<DistinctServer[]> =>
   findServers(parseConnectString(connect).servers, {
     resolveHost: async (host) => NAMES[host] ?? [],
-    ask: async ({ host }) => (servers[host] ?? servers[NAMES[host]?.[0] ?? ''])?.() ?? unavailable('port-closed'),
+    probe: async ({ host }) => (servers[host] ?? servers[NAMES[host]?.[0] ?? ''])?.() ?? unavailable('port-closed'),
   });
 
 describe('the servers of a connection string', () => {

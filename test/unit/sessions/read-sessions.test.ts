@@ -20,12 +20,12 @@ function read(servers: readonly Answers[], given: Partial<ReadSessionsOptions> =
     states: [],
     mayBeUnused: false,
   }));
-  const ask: FourLetterProbe = async ({ host }, word) => {
+  const probe: FourLetterProbe = async ({ host }, word) => {
     const answer = servers[Number(host.slice(3)) - 1]?.[word as keyof Answers];
     if (answer === undefined) throw new Error(`no ${word}`);
     return answer;
   };
-  return readSessions(found, { ask, askAnyServer: ask }, { ...OPTIONS, ...given });
+  return readSessions(found, { probe, askAnyServer: probe }, { ...OPTIONS, ...given });
 }
 const follower: Answers = { ...FOLLOWER, conf: 'serverId=1\n' };
 const leader: Answers = { ...LEADER, conf: 'serverId=2\n' };
@@ -82,10 +82,10 @@ describe('the sessions of an ensemble', () => {
   it('have no members and are never complete behind a balancer, whose answers come from any server', async () => {
     const turns = [leader, follower];
     let turn = 0;
-    const ask: FourLetterProbe = async (_, word) => turns[turn++ % 2]?.[word as keyof Answers] ?? '';
+    const probe: FourLetterProbe = async (_, word) => turns[turn++ % 2]?.[word as keyof Answers] ?? '';
     const address = { host: 'lb', port: 2181 };
     const balancer = { name: 'lb:2181', address, isBalanced: true, states: [], mayBeUnused: false };
-    const view = await readSessions([balancer], { ask, askAnyServer: ask }, OPTIONS);
+    const view = await readSessions([balancer], { probe, askAnyServer: probe }, OPTIONS);
     expect(view).toMatchObject({ isComplete: false, silent: [], balancers: ['lb:2181'] });
     expect(listSessions(view, undefined)).toMatchObject([{ id: SESSION, member: null, connected: true }]);
   });

@@ -6,7 +6,7 @@ import type { FourLetterProbe } from '../../../src/zookeeper/index.js';
 
 /** Finds the ids behind a name with three addresses. Nothing listens at the last one. */
 async function findIds(members: readonly number[]): Promise<(number | null)[]> {
-  const askServer: FourLetterProbe = async ({ host }, word) => {
+  const queryServer: FourLetterProbe = async ({ host }, word) => {
     const id = Number(host.at(-1));
     if (id === 3) throw new ZkdError('zookeeper-unavailable', 'refused', { details: { reason: 'port-closed' } });
     if (word === 'srvr') return `Mode: ${id === 1 ? 'leader' : 'follower'}\n`;
@@ -15,12 +15,12 @@ async function findIds(members: readonly number[]): Promise<(number | null)[]> {
   const connection = new Connection(
     { servers: [{ host: 'zoo', port: 2181 }] },
     {
-      askServer,
+      queryServer,
       openSession: () => expect.fail('A session was opened'),
       resolveHost: async () => ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
     },
   );
-  const targets = await findTargets({ connection, own: undefined }, connection.ask, new AbortController().signal);
+  const targets = await findTargets({ connection, own: undefined }, connection.probe, new AbortController().signal);
   return targets.map(({ id }) => id);
 }
 

@@ -13,7 +13,7 @@ import { useFolder } from '../../support/worlds/backup-world.js';
 
 const inFolder = useFolder();
 const signal = new AbortController().signal;
-const observer = { ...SILENT_PROGRESS, caution: (): void => undefined };
+const observer = { ...SILENT_PROGRESS, warn: (): void => undefined };
 let server: FakeZooKeeper;
 let scratch: Scratch;
 beforeEach(() => {

@@ -64,7 +64,7 @@ On one engine, ZooKeeper 3.8.5 or later needs no restart. Otherwise the members 
       return result;
     }
     for (const { folder } of result.users)
-      warnIfUnprotected(this.context.platform, folder, (text) => this.caution(text));
+      warnIfUnprotected(this.context.platform, folder, (text) => this.printWarning(text));
     for (const { name, folder, expiresAt } of result.users)
       this.summarize(`${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`);
     for (const name of renew ? names : []) {

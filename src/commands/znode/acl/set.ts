@@ -120,7 +120,7 @@ With --recursive, the command counts the nodes and asks before it changes them, 
       questions: [{ text: `Replace the ACLs of "${path}" and everything below it (${counted(plan.length)})?` }],
       preview: () => {
         for (const node of plan.filter(({ isDenied }) => isDenied))
-          this.caution(`nodes below "${node.path}" are not counted: access control denies listing them`);
+          this.printWarning(`nodes below "${node.path}" are not counted: access control denies listing them`);
         this.summarize(`${path}: ACLs would be replaced, ${counted(plan.length)}`);
         return plan.length;
       },

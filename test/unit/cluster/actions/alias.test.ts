@@ -24,7 +24,7 @@ async function worldWith(given: GivenSettings): Promise<World> {
   return world;
 }
 
-const statusOf = (world: World) => readStatus(world.engine, 'zk', world.zooKeeper.ask);
+const statusOf = (world: World) => readStatus(world.engine, 'zk', world.zooKeeper.probe);
 const namesOf = async (world: World, container: string, network = 'zkd-zk') =>
   (await world.engine.findContainer(container))?.networkAliases[network];
 
@@ -33,7 +33,7 @@ const addAliasThrough = (world: World, interceptor: Interceptor) =>
     { ...AS_STORED, name: 'zk', given: ALIAS, timeoutMs },
     {
       engine: interceptEngine(world.engine, interceptor),
-      ask: world.zooKeeper.ask,
+      probe: world.zooKeeper.probe,
       observer: world.observer,
       signal: new AbortController().signal,
     },
@@ -217,7 +217,7 @@ describe('an alias that another container on the network has', () => {
     await world.up({ given: SHARED, timeoutMs });
     await world.engine.createContainer({ name: 'zookeeper', image: TEST_IMAGE, network: 'shared' });
     await world.up({ timeoutMs });
-    expect(world.said).toContainEqual(expect.stringMatching(/^caution: the alias "zookeeper"/));
+    expect(world.said).toContainEqual(expect.stringMatching(/^warning: the alias "zookeeper"/));
   });
 });
 
@@ -225,5 +225,5 @@ it('a new ensemble on the network of a compose project warns that compose down c
   const world = createWorld();
   await world.engine.createNetwork({ name: 'shop_default', labels: { 'com.docker.compose.project': 'shop' } });
   await world.up({ given: { network: 'shop_default' }, timeoutMs });
-  expect(world.said).toContainEqual(expect.stringMatching(/^caution: .*compose down.*external network/));
+  expect(world.said).toContainEqual(expect.stringMatching(/^warning: .*compose down.*external network/));
 });

@@ -47,7 +47,7 @@ function loseZnode({ engine }: World, id: number): void {
 const holders = ({ engine }: World, ids = [1, 2, 3]): number[] =>
   ids.filter((id) => dataOf(engine.container(`zkd-zk-${id}`)).znodes.some(([, name]) => name === 'precious'));
 
-const statusOf = ({ engine, zooKeeper }: World) => readStatus(engine, 'zk', zooKeeper.ask);
+const statusOf = ({ engine, zooKeeper }: World) => readStatus(engine, 'zk', zooKeeper.probe);
 const adviceOf = async (world: World): Promise<string[]> => (await statusOf(world)).suggestions.map(String);
 
 describe('under a leader that lacks a znode', () => {
@@ -99,7 +99,7 @@ describe('under a leader that lacks a znode', () => {
   it('a backup comes from the followers', async () => {
     const world = await withZnode();
     loseZnode(world, 3);
-    const context = { ask: world.zooKeeper.ask, observer: world.observer, signal: new AbortController().signal };
+    const context = { probe: world.zooKeeper.probe, observer: world.observer, signal: new AbortController().signal };
     expect((await findBackupMembers(world.engine, 'zk', context)).map(({ id }) => id)).toEqual([1, 2]);
   });
 

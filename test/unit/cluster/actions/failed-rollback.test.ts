@@ -32,7 +32,7 @@ async function createEnsemble(...calls: string[]): Promise<World & { readonly br
 }
 
 const isHealthy = async ({ engine, zooKeeper }: World): Promise<boolean> =>
-  (await readStatus(engine, 'zk', zooKeeper.ask)).healthy;
+  (await readStatus(engine, 'zk', zooKeeper.probe)).healthy;
 
 it.each([
   [['removeContainer'], ['remove container']],

@@ -61,7 +61,7 @@ describe("the files in an image's /conf", () => {
     await loseData(world, [2, 3]);
     haveLastZxid(world, 1, '0x100000009');
     const { engine, zooKeeper, observer } = world;
-    const context = { engine, ask: zooKeeper.ask, observer, signal: new AbortController().signal };
+    const context = { engine, probe: zooKeeper.probe, observer, signal: new AbortController().signal };
     await rescue({ name: 'zk', yes: true, dryRun: false, timeoutMs: 20_000 }, context);
     expect(await read(world, '/conf/jaas.conf')).toBe('by hand');
   });
@@ -122,8 +122,8 @@ describe("the files in an image's /conf", () => {
     await runImage(world, 'own:1', files, { SERVER_JVMFLAGS: '-Dpassword=secret', JVMFLAGS: '-Xmx900m' });
     expect(warningsOf(world)).toEqual([
       expect.stringMatching(/logback\.xml .* WARN, so "zkd cluster trace"/),
-      'caution: SERVER_JVMFLAGS of image own:1 has no effect in a member; use --java-options instead',
-      expect.stringMatching(/^caution: JVMFLAGS .* overrides --heap/),
+      'warning: SERVER_JVMFLAGS of image own:1 has no effect in a member; use --java-options instead',
+      expect.stringMatching(/^warning: JVMFLAGS .* overrides --heap/),
     ]);
   });
 });

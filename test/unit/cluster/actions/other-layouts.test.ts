@@ -19,7 +19,7 @@ const COMMANDS: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
   'rm --volumes --force': (world) => world.rm({ volumes: true, force: true }),
   ps: ({ engine }) => listMembers(engine, 'zk'),
   env: ({ engine }) => readEnvironment(engine, 'zk'),
-  status: ({ engine, zooKeeper }) => readStatus(engine, 'zk', zooKeeper.ask),
+  status: ({ engine, zooKeeper }) => readStatus(engine, 'zk', zooKeeper.probe),
 };
 
 const MADE: Readonly<Record<string, (world: World) => Promise<unknown>>> = {

@@ -19,7 +19,7 @@ async function diverged(): Promise<World> {
   return world;
 }
 
-const statusOf = ({ engine, zooKeeper }: World) => readStatus(engine, 'zk', zooKeeper.ask);
+const statusOf = ({ engine, zooKeeper }: World) => readStatus(engine, 'zk', zooKeeper.probe);
 
 it('a rebuild names the volume of the old files, which only --volumes removes', async () => {
   const world = await diverged();

@@ -47,7 +47,7 @@ const rescueIn = (
     { name: 'zk', yes: true, dryRun: false, ...TIMEOUT, ...request },
     {
       engine: interceptEngine(world.engine, interceptor),
-      ask: world.zooKeeper.ask,
+      probe: world.zooKeeper.probe,
       observer: world.observer,
       signal: new AbortController().signal,
       confirm,
@@ -57,7 +57,7 @@ const rescueIn = (
 const idsOf = ({ cluster }: Pick<RescueResult, 'cluster'>): number[] => cluster?.members.map(({ id }) => id) ?? [];
 
 const suggestionsOf = async ({ engine, zooKeeper }: World): Promise<string[]> =>
-  (await readStatus(engine, 'zk', zooKeeper.ask)).suggestions.map(String);
+  (await readStatus(engine, 'zk', zooKeeper.probe)).suggestions.map(String);
 
 /** Three voters and an observer that has loaded this zxid. */
 async function createObserved(zxid: string): Promise<World> {

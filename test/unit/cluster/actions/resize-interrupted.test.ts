@@ -28,7 +28,7 @@ const resizeThrough = (world: World, size: number | undefined, interceptor: Inte
     },
     {
       engine: interceptEngine(world.engine, interceptor),
-      ask: world.zooKeeper.ask,
+      probe: world.zooKeeper.probe,
       observer: world.observer,
       signal: new AbortController().signal,
     },
@@ -136,7 +136,7 @@ function holdUpBefore(
 async function serversOf(world: World): Promise<number[]> {
   const [container] = await world.engine.listContainers({});
   const port = container?.ports[0]?.hostPort ?? 0;
-  const text = await world.zooKeeper.ask({ host: '127.0.0.1', port }, 'conf', { timeoutMs: 100 });
+  const text = await world.zooKeeper.probe({ host: '127.0.0.1', port }, 'conf', { timeoutMs: 100 });
   return [...text.matchAll(/^server\.(\d+)=/gm)].map(([, id]) => Number(id));
 }
 

@@ -297,7 +297,7 @@ describe('consent', () => {
     expect(failure.message).toContain('outage');
     expect(await world.inventory()).toEqual(before);
     await world.up({ given: HEAP_512, dryRun: true });
-    expect(world.said.join('\n')).toContain('caution: this change of ensemble "zk" means an outage');
+    expect(world.said.join('\n')).toContain('warning: this change of ensemble "zk" means an outage');
     expect((await world.up({ given: HEAP_512, yes: true })).outages).toHaveLength(size);
     expect(await world.inventory()).toEqual(whole(size, 2));
   });
@@ -408,7 +408,7 @@ describe('zoo.cfg', () => {
     );
     expect(now.join('\n')).not.toContain('snapCount');
     expect(await read(world, 2, '/conf/zoo.cfg.dynamic.100000000')).toBe(dynamic);
-    expect(world.said).toContain('caution: the configuration of member 2 was edited (syncLimit); it is left as it is');
+    expect(world.said).toContain('warning: the configuration of member 2 was edited (syncLimit); it is left as it is');
     expect(world.said.filter((line) => line.includes('was edited'))).toHaveLength(1);
   });
 });
@@ -430,7 +430,7 @@ describe('restart', () => {
   ) =>
     restartMembers(
       { name: 'zk', members: [], force: false, timeoutMs: 300, ...request },
-      { engine, ask: zooKeeper.ask, observer, signal: new AbortController().signal },
+      { engine, probe: zooKeeper.probe, observer, signal: new AbortController().signal },
     );
   const startedAt = async ({ engine }: World) =>
     Promise.all([1, 2, 3].map(async (id) => (await engine.findContainer(`zkd-zk-${id}`))?.startedAt ?? ''));

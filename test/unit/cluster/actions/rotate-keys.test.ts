@@ -73,7 +73,7 @@ async function expectRotated(world: World, old: MemberFiles | undefined, generat
 }
 
 const warningsOf = async (world: World) =>
-  ((await readStatus(world.engine, 'zk', world.zooKeeper.ask)).warnings ?? []).map(String);
+  ((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).warnings ?? []).map(String);
 
 /** Returns the user's `ca.pem`. */
 async function addUser(world: World, name: string): Promise<string> {

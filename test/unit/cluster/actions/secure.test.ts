@@ -46,7 +46,7 @@ async function worldWith(given: UpRequest['given']): Promise<World> {
 }
 
 const statusOf = async (world: World) =>
-  withRenderedSuggestions(await readStatus(world.engine, 'zk', world.zooKeeper.ask), (all) => all.map(String));
+  withRenderedSuggestions(await readStatus(world.engine, 'zk', world.zooKeeper.probe), (all) => all.map(String));
 const filesOf = (world: World, path: string): Promise<string[]> =>
   Promise.all(MEMBERS.map(async (name) => String(await world.engine.readFile(name, path))));
 const add = (context: UpContext, further: Partial<AddRequest> = {}) =>

@@ -41,7 +41,7 @@ const upThrough = (
     { ...REQUEST, mode, name, given },
     {
       engine: interceptEngine(world.engine, interceptor),
-      ask: world.zooKeeper.ask,
+      probe: world.zooKeeper.probe,
       observer: world.observer,
       signal: new AbortController().signal,
     },

@@ -199,7 +199,7 @@ describe('start', () => {
     const text = files.get('/conf/zoo.cfg')?.content?.toString().replace('tickTime=2000', 'tickTime=3000') ?? '';
     files.put({ path: '/conf/zoo.cfg', content: text, mode: 0o644, uid: 1000, gid: 1000 });
     await world.start();
-    expect(world.said.join('\n')).toContain('caution: the configuration of member 1 was edited (tickTime)');
+    expect(world.said.join('\n')).toContain('warning: the configuration of member 1 was edited (tickTime)');
     expect(files.get('/conf/zoo.cfg')?.content?.toString()).toBe(text);
   });
 
@@ -301,7 +301,7 @@ describe('the wait of start', () => {
     const startedAt = performance.now();
     expect(await world.start({ members: [2], timeoutMs: 60_000 })).toMatchObject({ changed: true });
     expect(performance.now() - startedAt).toBeLessThan(5000);
-    expect(world.said).toContain('caution: 1 of 3 voting members run, 2 are needed: not waiting for a quorum');
+    expect(world.said).toContain('warning: 1 of 3 voting members run, 2 are needed: not waiting for a quorum');
   });
 
   it('is a conflict where somebody takes the containers away meanwhile', async () => {

@@ -141,7 +141,7 @@ describe('an ensemble on a swarm', () => {
     await world.engine.createNetwork({ name: 'zkd-zk', labels: { 'zkd.cluster': 'zk' }, isOverlay: true });
     for (const failure of [
       await failureOf(up(world)),
-      await failureOf(readStatus(world.engine, 'zk', world.zooKeeper.ask)),
+      await failureOf(readStatus(world.engine, 'zk', world.zooKeeper.probe)),
     ])
       expect(failure).toMatchObject({
         code: 'refused',
@@ -230,11 +230,11 @@ function remove(world: World, ...names: string[]): void {
 
 const contextOf = ({ engine, zooKeeper, observer }: World): UpContext => ({
   engine,
-  ask: zooKeeper.ask,
+  probe: zooKeeper.probe,
   observer,
   signal: new AbortController().signal,
 });
-const statusOf = (world: World) => readStatus(world.engine, 'zk', world.zooKeeper.ask);
+const statusOf = (world: World) => readStatus(world.engine, 'zk', world.zooKeeper.probe);
 const rescueWith = (context: UpContext) => rescue({ name: 'zk', yes: true, dryRun: false, ...TIMEOUT }, context);
 const restoreWith = (context: UpContext, further: Partial<RestoreRequest> = {}) =>
   restore(
@@ -327,7 +327,7 @@ describe('a lost host', () => {
   it('is named by status', async () => {
     const world = await createEnsemble({}, 'a', 'b', 'c');
     lose(world, 'b');
-    const { healthy, causes } = await readStatus(world.engine, 'zk', world.zooKeeper.ask);
+    const { healthy, causes } = await readStatus(world.engine, 'zk', world.zooKeeper.probe);
     expect(healthy).toBe(false);
     expect(causes).toContainEqual({ member: 2, cause: 'its host b is down' });
     expect(await listClusters(world.engine)).toMatchObject([{ state: 'partial', running: 2 }]);
@@ -341,7 +341,7 @@ describe('a lost host', () => {
     const times: Record<string, number> = {};
     const ask = world.zooKeeper.askWith((address, word, options) => {
       times[address.host] = options.timeoutMs;
-      return world.zooKeeper.ask(address, word, options);
+      return world.zooKeeper.probe(address, word, options);
     });
     await readStatus(world.engine, 'zk', ask);
     expect(times).toEqual({ '10.0.0.1': 2000, '10.0.0.2': 500, '10.0.0.3': 2000 });
@@ -384,7 +384,7 @@ it('is not held up by a name server that does not answer: this machine does not 
   // No other test asks for these names: the questions stay open.
   const world = worldOf('x', 'y', 'z');
   await up(world, { swarm: true });
-  expect(world.said.join('\n')).toContain('caution: x, y, z are names that this machine does not know');
+  expect(world.said.join('\n')).toContain('warning: x, y, z are names that this machine does not know');
 });
 
 describe('zkd is killed', () => {

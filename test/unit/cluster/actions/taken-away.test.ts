@@ -75,7 +75,7 @@ describe('an interruption of down', () => {
     const request = { name: 'zk', volumes: true, force: false };
     expect(
       await failureOf(
-        takeDown(request, { engine, ask: world.zooKeeper.ask, observer: world.observer, signal: stop.signal }),
+        takeDown(request, { engine, probe: world.zooKeeper.probe, observer: world.observer, signal: stop.signal }),
       ),
     ).toMatchObject({
       code: 'interrupted',
@@ -100,7 +100,7 @@ describe('an interruption of down', () => {
     const request = { name: 'zk', volumes: false, force: false };
     expect(
       await failureOf(
-        takeDown(request, { engine, ask: world.zooKeeper.ask, observer: world.observer, signal: stop.signal }),
+        takeDown(request, { engine, probe: world.zooKeeper.probe, observer: world.observer, signal: stop.signal }),
       ),
     ).toMatchObject({
       code: 'terminated',

@@ -35,7 +35,7 @@ beforeEach(async () => {
 
 const contextOf = ({ engine, zooKeeper, observer }: World, interceptor?: Interceptor): UpContext => ({
   engine: interceptor ? interceptEngine(engine, interceptor) : engine,
-  ask: zooKeeper.ask,
+  probe: zooKeeper.probe,
   observer,
   signal: new AbortController().signal,
 });
@@ -210,7 +210,7 @@ describe('the removal of a user', { timeout: 60_000 }, () => {
       users: [],
       removals: [{ name: 'alice', state: 'removing' }],
     });
-    const { warnings } = await readStatus(world.engine, 'zk', world.zooKeeper.ask);
+    const { warnings } = await readStatus(world.engine, 'zk', world.zooKeeper.probe);
     expect(String(warnings)).toContain('user alice may still get in through members 1, 2');
   });
 });

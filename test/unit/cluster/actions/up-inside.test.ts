@@ -40,10 +40,10 @@ describe('on the network of the ensemble', () => {
     const world = createWorld();
     await world.up({ given: { size: 1 } });
     await world.runIn('bridge');
-    expect((await readStatus(world.engine, 'zk', world.zooKeeper.ask)).healthy).toBe(false);
+    expect((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).healthy).toBe(false);
     const [network] = await world.engine.listNetworks({ name: 'zkd-zk' });
     await world.engine.connectNetwork(network?.id ?? '', 'ci');
-    expect((await readStatus(world.engine, 'zk', world.zooKeeper.ask)).healthy).toBe(true);
+    expect((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).healthy).toBe(true);
   });
 });
 
@@ -92,7 +92,7 @@ describe('off the network of the ensemble', () => {
     await world.runIn('bridge');
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 0 });
     const before = world.zooKeeper.questions.length;
-    const { healthy, causes, cluster } = await readStatus(world.engine, 'zk', world.zooKeeper.ask);
+    const { healthy, causes, cluster } = await readStatus(world.engine, 'zk', world.zooKeeper.probe);
     expect(world.zooKeeper.questions.slice(before)).toEqual([]);
     expect(healthy).toBe(false);
     const why =

@@ -74,15 +74,15 @@ describe('up, where nothing is there', () => {
     const world = createWorld();
     const { cluster } = await world.up();
     expect(cluster?.connect).not.toContain(':2181');
-    expect(world.said.join('\n')).toMatch(/caution: ports 2181-2183 are not all free; using ports from 2\d{4} on/);
+    expect(world.said.join('\n')).toMatch(/warning: ports 2181-2183 are not all free; using ports from 2\d{4} on/);
   });
 
   it('warns of an even size once', async () => {
     const world = createWorld();
     await world.up({ given: { size: 2 } });
     await world.up();
-    expect(world.said.filter((line) => line.startsWith('caution:'))).toEqual([
-      'caution: 2 voting members survive the loss of 0, as 1 does: an odd size is better',
+    expect(world.said.filter((line) => line.startsWith('warning:'))).toEqual([
+      'warning: 2 voting members survive the loss of 0, as 1 does: an odd size is better',
     ]);
   });
 
@@ -159,7 +159,7 @@ describe('up, where it is there already', () => {
     files.put({ path: '/conf/zoo.cfg', content: text, mode: 0o644, uid: 1000, gid: 1000 });
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     await world.up();
-    expect(world.said).toContain('caution: the configuration of member 1 was edited (tickTime); it is left as it is');
+    expect(world.said).toContain('warning: the configuration of member 1 was edited (tickTime); it is left as it is');
     expect(files.get('/conf/zoo.cfg')?.content?.toString()).toContain('tickTime=3000');
   });
 

@@ -40,7 +40,7 @@ const removeOld = (world: World) =>
   removeUser({ cluster: 'zk', name: 'shop', onlyOld: true, timeoutMs }, contextOf(world));
 const readKey = (...path: string[]): Promise<string> => readFile(join(out, ...path, 'user.pem'), 'utf8');
 const warningsOf = async (world: World): Promise<string[] | undefined> =>
-  (await readStatus(world.engine, 'zk', world.zooKeeper.ask)).warnings?.map(String);
+  (await readStatus(world.engine, 'zk', world.zooKeeper.probe)).warnings?.map(String);
 
 async function isTrusted(world: World, key: string): Promise<boolean> {
   const issuers = pemBlocks(String(await world.engine.readFile('zkd-zk-1', TLS_FILE.users)), 'CERTIFICATE');
@@ -201,7 +201,7 @@ describe('a folder with a key for another ensemble of the same name', () => {
   it('is refused if that ensemble still answers on this host', async () => {
     const first = await createWithUser();
     const old = await readKey('shop');
-    const context = { ...contextOf(await createSecond(3181)), ask: first.zooKeeper.ask };
+    const context = { ...contextOf(await createSecond(3181)), probe: first.zooKeeper.probe };
     expect(await failureOf(add(context))).toMatchObject({ code: 'conflict' });
     expect(await readKey('shop')).toBe(old);
   });

@@ -53,7 +53,7 @@ async function run(script: Script): Promise<CommandOutcome & { faultAtMs?: numbe
     start: ignore,
     end: ignore,
     update: ignore,
-    caution: (text: unknown) => warnings.push(String(text)),
+    warn: (text: unknown) => warnings.push(String(text)),
   };
   const options = {
     scenario: SCENARIO,

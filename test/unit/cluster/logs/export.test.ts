@@ -25,7 +25,7 @@ const never = new AbortController().signal;
 const exported = (request: Partial<ExportRequest> = {}, signal = never) =>
   exportEnsemble(
     { name: 'zk', directory: dir, members: [], ...request },
-    { engine: world.engine, ask: world.zooKeeper.ask, signal },
+    { engine: world.engine, probe: world.zooKeeper.probe, signal },
   );
 const read = (name: string): Promise<string> => readFile(join(dir, name), 'utf8');
 const document = async (name: string): Promise<unknown> => JSON.parse(await read(name)) as unknown;
@@ -193,7 +193,7 @@ describe('the folder of an export', () => {
 
   it('is emptied again, and the failure told, where a file cannot be written', async () => {
     // In the middle of the work the folder of a member turns into a file.
-    const { ask } = world.zooKeeper;
+    const { probe } = world.zooKeeper;
     const sabotage = world.zooKeeper.askWith(async (address, word, options) => {
       if (word === 'dump') {
         // A file that is written at the same time may make the folder again, or keep it from being removed.
@@ -205,11 +205,11 @@ describe('the folder of an export', () => {
           );
         }
       }
-      return ask(address, word, options);
+      return probe(address, word, options);
     });
     const failing = exportEnsemble(
       { name: 'zk', directory: dir, members: [1] },
-      { engine: world.engine, ask: sabotage, signal: never },
+      { engine: world.engine, probe: sabotage, signal: never },
     );
     const failure = await failureOf(failing);
     expect(failure).toMatchObject({ code: 'failure', details: { dir } });
@@ -220,14 +220,14 @@ describe('the folder of an export', () => {
   it('is emptied again where the export is interrupted', async () => {
     const stop = new AbortController();
     const reason = new ZkdError('interrupted', 'Interrupted by SIGINT');
-    const { ask } = world.zooKeeper;
+    const { probe } = world.zooKeeper;
     const interrupting = world.zooKeeper.askWith(async (address, word, options) => {
       if (word === 'dump') stop.abort(reason);
-      return ask(address, word, options);
+      return probe(address, word, options);
     });
     const work = exportEnsemble(
       { name: 'zk', directory: dir, members: [] },
-      { engine: world.engine, ask: interrupting, signal: stop.signal },
+      { engine: world.engine, probe: interrupting, signal: stop.signal },
     );
     await expect(work).rejects.toBe(reason);
     expect(await readdir(parent)).toEqual([]);

@@ -19,7 +19,7 @@ const wait = async ({ engine, zooKeeper }: World, options: Partial<AwaitOptions>
   awaitReady(engine, await observe(engine, 'zk', { details: true }), {
     timeoutMs: 200,
     signal: new AbortController().signal,
-    ask: zooKeeper.ask,
+    probe: zooKeeper.probe,
     ...options,
   });
 

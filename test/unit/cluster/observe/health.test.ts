@@ -18,7 +18,7 @@ function probe(answers: Readonly<Record<string, string | Error>>, signal?: Abort
     return answer;
   };
   const target = { id: 1, role: 'participant', address: { host: '127.0.0.1', port: 2181 } } as const;
-  return probeMember(target, { ask, timeoutMs: 100, ...(signal ? { signal } : {}) });
+  return probeMember(target, { probe: ask, timeoutMs: 100, ...(signal ? { signal } : {}) });
 }
 
 describe('probing a member', () => {

@@ -43,7 +43,7 @@ async function upWorld(given: GivenSettings = {}): Promise<World> {
 /** Lets the leader count non-voting followers. */
 const withNonVoting = ({ zooKeeper }: World, count: () => number): ServerProbe =>
   zooKeeper.askWith(async (address, word, options) => {
-    const answer = await zooKeeper.ask(address, word, options);
+    const answer = await zooKeeper.probe(address, word, options);
     return answer.includes('zk_synced_followers') ? `${answer}zk_synced_non_voting_followers\t${count()}\n` : answer;
   });
 
@@ -144,7 +144,7 @@ it('a member that follows before it is listed, or after it was removed from the 
   const seen: string[] = [];
   let nonVotingLooks = 0;
   const countNonVoting = async (): Promise<number> => {
-    const { view, status } = await checkStatus(world.engine, 'zk', world.zooKeeper.ask);
+    const { view, status } = await checkStatus(world.engine, 'zk', world.zooKeeper.probe);
     const listed = view.members.find(({ id }) => id === status.cluster.leader)?.health.servers;
     return view.members.filter(({ id, observed }) => observed?.container.state === 'running' && !listed?.has(id))
       .length;

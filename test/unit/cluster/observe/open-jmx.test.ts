@@ -26,7 +26,7 @@ async function earlierEnsemble(given: GivenSettings = {}): Promise<World> {
 }
 
 const warningsOf = async ({ engine, zooKeeper }: World): Promise<string[]> =>
-  ((await readStatus(engine, 'zk', zooKeeper.ask)).warnings ?? []).map(String);
+  ((await readStatus(engine, 'zk', zooKeeper.probe)).warnings ?? []).map(String);
 const jmxLines = ({ said }: World): string[] => said.filter((line) => line.includes('JMX'));
 
 describe('members with the JMX port of an earlier release', () => {

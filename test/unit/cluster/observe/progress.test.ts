@@ -193,7 +193,7 @@ describe('an ensemble that the engine has restarted', () => {
     return world;
   }
   const statusOf = ({ engine, zooKeeper }: World): ReturnType<typeof readStatus> =>
-    readStatus(engine, 'zk', zooKeeper.ask);
+    readStatus(engine, 'zk', zooKeeper.probe);
 
   it.each([
     ['0x100000005', 'leading'],

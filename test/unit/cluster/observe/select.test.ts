@@ -19,7 +19,7 @@ async function select(names: readonly string[], selection: Partial<Selection> = 
     argument: undefined,
     flag: undefined,
     isFlagTyped: false,
-    ask: undefined,
+    prompt: undefined,
     mustBeSaid: false,
     ...selection,
   });
@@ -52,7 +52,7 @@ describe('no name', () => {
     const world = createWorld();
     await world.up({ name: 'dev', given: { size: 1 } });
     await world.down({ name: 'dev' });
-    const none = { argument: undefined, flag: undefined, isFlagTyped: false, ask: undefined, mustBeSaid: false };
+    const none = { argument: undefined, flag: undefined, isFlagTyped: false, prompt: undefined, mustBeSaid: false };
     expect(await selectCluster(async () => world.engine, none)).toBe('dev');
   });
 
@@ -64,10 +64,10 @@ describe('no name', () => {
   });
 
   it('asks a person where there are several, and only then', async () => {
-    const ask = async (names: readonly string[]): Promise<string> => names[1] ?? '';
-    expect((await select(['a', 'b'], { ask })).name).toBe('b');
-    expect((await select(['a'], { ask: () => Promise.reject(new Error('asked')) })).name).toBe('a');
-    expect((await failureOf(select([], { ask }))).code).toBe('usage');
+    const prompt = async (names: readonly string[]): Promise<string> => names[1] ?? '';
+    expect((await select(['a', 'b'], { prompt })).name).toBe('b');
+    expect((await select(['a'], { prompt: () => Promise.reject(new Error('asked')) })).name).toBe('a');
+    expect((await failureOf(select([], { prompt }))).code).toBe('usage');
   });
 });
 

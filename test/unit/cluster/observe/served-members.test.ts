@@ -17,7 +17,7 @@ beforeEach(async () => {
 });
 
 async function expectThreeMembers(): Promise<void> {
-  const conf = await world.zooKeeper.ask({ host: '127.0.0.1', port: 2181 }, 'conf', { timeoutMs: 100 });
+  const conf = await world.zooKeeper.probe({ host: '127.0.0.1', port: 2181 }, 'conf', { timeoutMs: 100 });
   expect([...conf.matchAll(/^server\.(\d+)=/gm)].map(([, id]) => id)).toEqual(['1', '2', '3']);
   const containers = (await world.inventory()).filter((line) => line.startsWith('container'));
   expect(containers).toEqual([1, 2, 3].map((id) => `container zkd-zk-${id} running`));

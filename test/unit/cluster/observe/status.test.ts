@@ -12,7 +12,7 @@ async function upWorld(given = {}): Promise<World> {
   await world.up({ given });
   return world;
 }
-const statusOf = ({ engine, zooKeeper }: World): Promise<StatusResult> => readStatus(engine, 'zk', zooKeeper.ask);
+const statusOf = ({ engine, zooKeeper }: World): Promise<StatusResult> => readStatus(engine, 'zk', zooKeeper.probe);
 
 describe('the status of an ensemble', () => {
   it('is healthy where one leads and all follow in sync, fresh leader or not', async () => {
@@ -50,14 +50,14 @@ describe('the status of an ensemble', () => {
     let isFirst = true;
     const ask = zooKeeper.askWith(async (address, word, options) => {
       const isFollower = address.port === 2181 && word === 'srvr';
-      const answer = isFollower && isFirst ? await zooKeeper.ask(address, word, options) : undefined;
+      const answer = isFollower && isFirst ? await zooKeeper.probe(address, word, options) : undefined;
       if (isFollower && isFirst) {
         isFirst = false;
         zooKeeper.commit('zk', 1);
       }
       // The leader and the others answer after that.
       else if (isFirst) await vi.waitUntil(() => !isFirst);
-      return answer ?? zooKeeper.ask(address, word, options);
+      return answer ?? zooKeeper.probe(address, word, options);
     });
     const { healthy, causes } = await readStatus(engine, 'zk', ask);
     expect({ healthy, causes }).toEqual({ healthy: true, causes: [] });

@@ -47,7 +47,7 @@ interface Watched {
 async function watched(
   world: Watched,
   steps: readonly (() => unknown)[],
-  options: Partial<WatchOptions & { ask: ServerProbe }> = {},
+  options: Partial<WatchOptions & { probe: ServerProbe }> = {},
 ) {
   const until = new AbortController();
   const clock = scripted(steps, () => until.abort());
@@ -58,8 +58,15 @@ async function watched(
   };
   let failure: unknown;
   try {
-    const all = { ask: world.zooKeeper.ask, intervalMs: 2000, signal: never, until: until.signal, clock, ...options };
-    for await (const update of watchStatus((after) => checkStatus(world.engine, 'zk', all.ask, after), all))
+    const all = {
+      probe: world.zooKeeper.probe,
+      intervalMs: 2000,
+      signal: never,
+      until: until.signal,
+      clock,
+      ...options,
+    };
+    for await (const update of watchStatus((after) => checkStatus(world.engine, 'zk', all.probe, after), all))
       seen.push(tell(update));
   } catch (error) {
     failure = error;

@@ -29,7 +29,7 @@ function choose(engine: FakeEngine, request: Partial<ImageRequest> = {}) {
       start: (step) => said.push(step),
       update: (_, note) => notes.push(note),
       end() {},
-      caution: (text) => said.push(`caution: ${String(text)}`),
+      warn: (text) => said.push(`warning: ${String(text)}`),
     },
     ...request,
   });
@@ -126,7 +126,7 @@ describe('the default image that cannot be had', () => {
     const { choice, said } = choose(engine);
     expect(await choice).toMatchObject({ wanted: 'zookeeper:3.9', used: 'zkd/zookeeper:3.10' });
     expect(said[1]).toMatch(
-      /^caution: image zookeeper:3\.9 is not available \(.*no such host.*\); using zkd\/zookeeper:3\.10 instead$/,
+      /^warning: image zookeeper:3\.9 is not available \(.*no such host.*\); using zkd\/zookeeper:3\.10 instead$/,
     );
   });
 

@@ -8,7 +8,7 @@ const LONGEST_TURN_MS = 50;
  * loop that was blocked for seconds leaves an answer as many turns as one that was not. Returns a function that cancels
  * the timeout.
  */
-export function whenPatienceEnds(ms: number, callback: () => void): () => void {
+export function setLoopAwareTimeout(ms: number, callback: () => void): () => void {
   let leftMs = ms;
   let timer: NodeJS.Timeout;
   let last: NodeJS.Immediate | undefined;
