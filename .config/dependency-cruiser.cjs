@@ -1,6 +1,6 @@
 /** The import arrows of docs/architecture.md, cycles, and which file may import which library. */
 const anyModule =
-  '^src/(backup|cluster|connection|deployment|doctor|registry|balancer|configuration|recipes|sessions|top|znodes)/';
+  '^src/(backup|cluster|connection|deployment|doctor|registry|balancer|configuration|images|recipes|sessions|top|znodes)/';
 const only = (library, file) => ({
   name: `only-${library}`,
   comment: `${library} has one importer, so that it can be replaced and loads late`,
@@ -16,7 +16,7 @@ const FOLDERS = {
   runtime: ['watchdog', 'process', 'streams', 'async', 'text'],
   znodes: ['transfer', 'watch', 'spool', 'tree'],
   zookeeper: ['npm-client', 'session', 'protocol'],
-  cluster: ['drill', 'faults', 'logs', 'actions', 'apply', 'plan', 'placement', 'member', 'observe', 'model'],
+  cluster: ['drill', 'faults', 'actions', 'logs', 'apply', 'plan', 'placement', 'member', 'observe', 'model'],
   configuration: ['delivery', 'files', 'templates', 'formats', 'store'],
   recipes: ['hold', 'inspect'],
   registry: ['run', 'agent', 'records'],
@@ -71,7 +71,7 @@ module.exports = {
       // An index would bring Node's modules into the browser.
       from: { path: '^src/([^/]+)/', pathNot: '^src/ui/page/' },
       to: {
-        path: '^src/(backup|cluster|connection|deployment|doctor|engine|zookeeper|registry|balancer|configuration|recipes|sessions|top|znodes)/',
+        path: '^src/(backup|cluster|connection|deployment|doctor|engine|zookeeper|registry|balancer|configuration|images|recipes|sessions|top|znodes)/',
         pathNot: ['^src/$1/', '/index\\.ts$'],
       },
     },

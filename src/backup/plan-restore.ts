@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto';
 import {
   compareVersions,
-  DEFAULT_IMAGE,
   DEFAULT_SETTINGS,
   imageVersion,
   planRestoredMembers,
@@ -31,6 +30,7 @@ import type { EnsembleFacts, OpenData } from './sources/open-data.js';
 import { temporaryImage } from './sources/temporary-containers.js';
 import { TemporaryPlace } from './sources/temporary-place.js';
 import type { ActionContext } from '../action-context.js';
+import { DEFAULT_IMAGE } from '../images/index.js';
 
 export interface RestorePlan {
   readonly data: DataSource;

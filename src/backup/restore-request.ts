@@ -1,5 +1,6 @@
 /** What a restore takes and returns. */
-import type { GivenSettings, PullPolicy, UpResult } from '../cluster/index.js';
+import type { GivenSettings, UpResult } from '../cluster/index.js';
+import type { PullPolicy } from '../images/index.js';
 import type { BackupManifest } from './formats/manifest.js';
 import type { LogPoint } from './log-point.js';
 import type { DataOrigin } from './sources/open-data.js';

@@ -1,7 +1,7 @@
 /** Creates, starts and replaces the container of a balancer. A failed operation restores the previous state. */
 import { isUp, type Engine, type Labels } from '../engine/index.js';
-import { chooseImage, type ImageRequest } from '../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
+import { chooseImage, type ImageRequest } from '../images/index.js';
 import { rollBack } from '../runtime/rollback.js';
 import { unknownLabels } from '../runtime/stored-format.js';
 import { cmd } from '../runtime/text/suggestion.js';

@@ -1,5 +1,5 @@
 /** Plans `lb up`: validates the request and predicts the changes, without making any. */
-import { previewImage } from '../cluster/index.js';
+import { previewImage } from '../images/index.js';
 import { acquireLease, findRegistryId, identifyRegistry } from '../registry/index.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { unlessAborted } from '../runtime/process/interruption.js';

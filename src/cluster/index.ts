@@ -15,8 +15,6 @@ export {
 export { inspectEnsemble, type ClusterSettings } from './actions/inspect.js';
 export { execTarget, servingTarget, type ExecTarget } from './actions/exec.js';
 export { exportEnsemble, type ExportRequest, type ExportResult } from './logs/export.js';
-export { chooseImage, type ImageRequest, type PullPolicy } from './plan/image-choice.js';
-export { previewImage } from './plan/preview-image.js';
 export { listClusters, listMembers, listMemberStates, type ClusterSummary } from './observe/list.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
@@ -39,7 +37,6 @@ export { noSuchEnsemble } from './observe/observe.js';
 export { findMemberByContainer, selectCluster, saidName } from './observe/select.js';
 export { compareVersions, imageVersion } from './model/image-version.js';
 export {
-  DEFAULT_IMAGE,
   DEFAULT_SETTINGS,
   formatSetting,
   MEMORY_BESIDE_HEAP,
@@ -86,7 +83,7 @@ export { hitMembers, type FaultResult } from './faults/hit-members.js';
 export { expireSessions } from './faults/expire.js';
 export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
-export { nameForRun, withEnsemble } from './drill/with-ensemble.js';
+export { nameForRun, withEnsemble } from './actions/run.js';
 export { traceEnsemble, traceFolder, type TraceEvent } from './logs/trace.js';
 export { traceSavedLogs } from './logs/trace-saved.js';
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';

@@ -1,6 +1,6 @@
 /** `containers rollout`: changes the image, the settings or the number of a service's containers, one at a time. */
-import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../cluster/index.js';
 import { hasReason, ZkdError } from '../errors.js';
+import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../images/index.js';
 import { acquireLease, encodeName } from '../registry/index.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { cmd } from '../runtime/text/suggestion.js';

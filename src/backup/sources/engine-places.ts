@@ -1,9 +1,9 @@
 /** Files in the volumes and containers of an engine. They stay as they are. */
 import { randomBytes } from 'node:crypto';
 import { posix } from 'node:path';
-import type { PullPolicy } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import type { PullPolicy } from '../../images/index.js';
 import type { Later } from '../../runtime/async/clean-up.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { isAnyDataFile } from '../formats/data-files.js';

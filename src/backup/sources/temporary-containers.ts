@@ -2,8 +2,9 @@
  * Containers that serve one backup or restore. They end by themselves if zkd is killed, and a later command removes
  * them.
  */
-import { chooseImage, TEMPORARY_LABEL, type PullPolicy } from '../../cluster/index.js';
+import { TEMPORARY_LABEL } from '../../cluster/index.js';
 import type { ContainerSummary, Engine, Labels } from '../../engine/index.js';
+import { chooseImage, type PullPolicy } from '../../images/index.js';
 import type { ReadContext } from './data-source.js';
 
 /** They end after this time at the latest. */

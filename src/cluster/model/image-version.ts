@@ -1,8 +1,8 @@
 /** Determines the ZooKeeper version of an image, and whether an ensemble may change to another version. Pure. */
 import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import { IMAGE_VERSION_LABEL } from '../../images/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { IMAGE_VERSION_LABEL } from './names.js';
 
 const LEADING_NUMBERS = /(\d+)\.(\d+)(?:\.(\d+))?/;
 

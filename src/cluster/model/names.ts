@@ -62,9 +62,6 @@ export const TEMPORARY_LABEL = 'zkd.backup-check';
 /** On a volume that was removed just before a temporary container mounted it: the name of that container. */
 export const RECREATED_LABEL = 'zkd.recreated-by';
 
-/** `bin/setup` puts this label on the images it builds; the value is the ZooKeeper version. */
-export const IMAGE_VERSION_LABEL = 'zkd.zookeeper.version';
-
 export const DEFAULT_CLUSTER = 'zk';
 const CLUSTER_NAME = /^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$/;
 

@@ -4,6 +4,7 @@
  */
 import type { Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import type { ImageChoice } from '../../images/index.js';
 import { newerFormat, unknownLabels } from '../../runtime/stored-format.js';
 import { hasAlias } from './alias.js';
 import type { Hosts, Membership, Ports, WantedMember } from './members.js';
@@ -18,17 +19,6 @@ import {
 } from './names.js';
 import type { Security } from './security.js';
 import { DEFAULT_SETTINGS, type GivenSettings, type Settings } from './settings.js';
-
-/** The image an ensemble runs. */
-export interface ImageChoice {
-  /** The requested reference, or the default. */
-  readonly wanted: string;
-  /** The reference in use. It differs from `wanted` if the default image was not available. */
-  readonly used: string;
-  readonly id: string;
-  /** The name with which all hosts of a swarm can pull exactly this image. */
-  readonly everywhere?: string;
-}
 
 /** The description of an ensemble, as stored in labels. */
 export interface EnsembleRecord {

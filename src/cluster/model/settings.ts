@@ -4,6 +4,7 @@
  */
 import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
+import { DEFAULT_IMAGE } from '../../images/index.js';
 import { formatBytes, parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { parseJavaOptions, refuseTlsSettings } from './further-settings.js';
 import {
@@ -41,7 +42,6 @@ export interface Setting<T> extends ValueKind<T> {
   readonly isRestored: boolean;
 }
 
-export const DEFAULT_IMAGE = 'zookeeper:3.9';
 const GIBIBYTE = GIB;
 /** Memory the JVM needs in addition to its heap. */
 export const MEMORY_BESIDE_HEAP = 256 * MIB;

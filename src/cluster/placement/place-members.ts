@@ -1,10 +1,11 @@
 /** Gives new members of an ensemble on a Docker Swarm their hosts and ports. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
+import type { ImageChoice } from '../../images/index.js';
 import { memberIds, type Hosts, type Places } from '../model/members.js';
 import { LABEL } from '../model/names.js';
 import { resolvesTo } from '../observe/environment.js';
-import { readRecord, type EnsembleRecord, type ImageChoice } from '../model/record.js';
+import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { GivenSettings } from '../model/settings.js';
 import { chooseHostPort, chooseHosts, managerWarnings, type Placed } from './choose-hosts.js';
 import type { NewEnsemble, NewPlaces } from './placement.js';

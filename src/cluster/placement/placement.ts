@@ -3,11 +3,12 @@
  * and applying call this, and do not ask which it is.
  */
 import type { ContainerSpec, ContainerSummary, ExecResult, NetworkSummary, VolumeMount } from '../../engine/index.js';
+import type { ImageChoice } from '../../images/index.js';
 import type { ConfigureRequest } from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
 import type { Keys } from '../model/keys.js';
 import type { Places, Ports, WantedMember } from '../model/members.js';
-import type { EnsembleRecord, ImageChoice } from '../model/record.js';
+import type { EnsembleRecord } from '../model/record.js';
 import type { GivenSettings, Settings } from '../model/settings.js';
 import type { ObservedEnsemble, ObservedMember } from '../observe/observe.js';
 import type { RefusedPorts } from './port-choice.js';

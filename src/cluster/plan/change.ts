@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { ZkdError } from '../../errors.js';
+import type { ImageChoice } from '../../images/index.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasAlias } from '../model/alias.js';
 import type { SettingDifference } from '../model/differences.js';
@@ -12,7 +13,7 @@ import { ignoredByFirstRelease, isOfFirstRelease } from '../model/ignored-settin
 import { internalPortOf, membershipOf, type WantedMember } from '../model/members.js';
 import type { Security } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { readRecord, type EnsembleRecord, type ImageChoice } from '../model/record.js';
+import { readRecord, type EnsembleRecord } from '../model/record.js';
 import {
   checkSettings,
   formatSetting,

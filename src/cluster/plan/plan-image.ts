@@ -1,11 +1,10 @@
 /** Finds the image that an ensemble is to run. */
 import type { ImageSummary } from '../../engine/index.js';
 import { checkLayout } from '../model/image-layout.js';
-import type { EnsembleRecord, ImageChoice } from '../model/record.js';
-import { DEFAULT_IMAGE } from '../model/settings.js';
+import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { membersOf } from '../observe/view.js';
-import { chooseImage } from './image-choice.js';
+import { DEFAULT_IMAGE, chooseImage, type ImageChoice } from '../../images/index.js';
 import type { UpContext, UpRequest } from './up-request.js';
 
 /** The given image, or the default. A dry run pulls nothing. */

@@ -2,12 +2,11 @@
 import type { ChangeOptions } from '../../runtime/change.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { ImageChoice } from '../model/record.js';
 import type { UserCertificate } from '../model/security.js';
-import type { PullPolicy } from './image-choice.js';
 import type { RefusedPorts } from '../placement/port-choice.js';
 import type { GivenSettings } from '../model/settings.js';
 import type { ActionContext } from '../../action-context.js';
+import type { PullPolicy, ImageChoice } from '../../images/index.js';
 
 export interface UpRequest {
   readonly name: string;

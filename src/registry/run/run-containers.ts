@@ -2,9 +2,9 @@
  * `containers run`: runs app containers on an ensemble's network, with its connection string and labels for the
  * registry.
  */
-import type { ImageRequest, PullPolicy } from '../../cluster/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ContainerSummary, Engine } from '../../engine/index.js';
+import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '../../images/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { describeFailedRollback, failedRollbacksOf, rollBack } from '../../runtime/rollback.js';
@@ -117,7 +117,6 @@ function describeStep({ name, action }: RunStep, { files }: RunRequest): string[
 async function applyRun(request: RunRequest, plan: RunPlan, context: RunContext): Promise<RunResult> {
   const { engine, signal } = context;
   if (createsContainer(plan)) {
-    const { chooseImage } = await loadClusterModule();
     await chooseImage(engine, imageRequest(request, context));
   }
   const outcomes = await Promise.all(
@@ -146,15 +145,11 @@ async function checkNetwork({ network }: RunRequest, { steps }: RunPlan, engine:
   });
 }
 
-/** Imports the cluster module only when an image is needed, because it is large. */
-const loadClusterModule = () => import('../../cluster/index.js');
-
 function imageRequest({ container: { image } }: RunRequest, { pull, signal, observer }: RunContext): ImageRequest {
   return { given: image, pull, signal, observer, suggestions: [cmd`docker image ls`, cmd`docker pull ${image}`] };
 }
 
 async function planPull(request: RunRequest, context: RunContext): Promise<readonly string[]> {
-  const { previewImage } = await loadClusterModule();
   const { steps } = await previewImage(context.engine, request.container.image, imageRequest(request, context));
   return steps;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { findBuiltImage } from '../../../../src/cluster/plan/built-image.js';
-import { FakeEngine } from '../../../fakes/fake-engine.js';
+import { findBuiltImage } from '../../../src/images/built-image.js';
+import { FakeEngine } from '../../fakes/fake-engine.js';
 
 const BUILT = { repositories: ['zkd/zookeeper'], versionLabel: 'version' };
 

@@ -1,5 +1,5 @@
 /** Checks an image while a change is planned. */
-import type { Engine } from '../../engine/index.js';
+import type { Engine } from '../engine/index.js';
 import { chooseImage, type ImageRequest } from './image-choice.js';
 
 interface ImagePreview {

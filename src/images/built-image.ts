@@ -1,6 +1,6 @@
 /** Finds the images that `bin/setup` has built, which can replace a default image that cannot be pulled. */
-import type { Engine } from '../../engine/index.js';
-import { compare } from '../../runtime/compare.js';
+import type { Engine } from '../engine/index.js';
+import { compare } from '../runtime/compare.js';
 
 /** How `bin/setup` marks the images of one program. */
 export interface BuiltImages {

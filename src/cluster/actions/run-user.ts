@@ -3,7 +3,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Engine } from '../../engine/index.js';
-import { UserFolder } from '../actions/user-folder.js';
+import { UserFolder } from './user-folder.js';
 import type { Identity } from '../model/keys.js';
 import { DAY_MS, type UserCertificate } from '../model/security.js';
 import { demandKeys } from '../observe/keys.js';

@@ -3,15 +3,24 @@
  * fails. Only a default image has a fallback: an image that `bin/setup` has built, with a warning.
  */
 import { existsSync } from 'node:fs';
-import type { Engine, ImageSummary } from '../../engine/index.js';
-import { messageOf, ZkdError } from '../../errors.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
-import type { Suggestion } from '../../runtime/text/suggestion.js';
-import { IMAGE_VERSION_LABEL } from '../model/names.js';
-import type { ImageChoice } from '../model/record.js';
-import { DEFAULT_IMAGE } from '../model/settings.js';
+import type { Engine, ImageSummary } from '../engine/index.js';
+import { messageOf, ZkdError } from '../errors.js';
+import type { StepObserver } from '../runtime/step-observer.js';
+import type { Suggestion } from '../runtime/text/suggestion.js';
 import { findBuiltImage, type BuiltImage, type BuiltImages } from './built-image.js';
 import { tryPull } from './pull-image.js';
+import { DEFAULT_IMAGE, IMAGE_VERSION_LABEL } from './zookeeper-image.js';
+
+/** The image that was chosen. An ensemble stores it in its record. */
+export interface ImageChoice {
+  /** The requested reference, or the default. */
+  readonly wanted: string;
+  /** The reference in use. It differs from `wanted` if the default image was not available. */
+  readonly used: string;
+  readonly id: string;
+  /** The name with which all hosts of a swarm can pull exactly this image. */
+  readonly everywhere?: string;
+}
 
 export type PullPolicy = 'missing' | 'always' | 'never';
 

@@ -1,7 +1,7 @@
 /** Pulls an image, and reports the bytes that have arrived. */
-import type { Engine, PullProgress } from '../../engine/index.js';
-import { hasReason, ZkdError } from '../../errors.js';
-import { formatSize } from '../../runtime/text/quantities.js';
+import type { Engine, PullProgress } from '../engine/index.js';
+import { hasReason, ZkdError } from '../errors.js';
+import { formatSize } from '../runtime/text/quantities.js';
 
 export interface PullRequest {
   readonly reference: string;

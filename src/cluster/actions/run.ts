@@ -1,12 +1,12 @@
 /** `run -- COMMAND`: an ensemble that exists for as long as some work takes. */
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../errors.js';
-import { takeDown } from '../actions/down.js';
-import { bringUp, type UpResult } from '../actions/up.js';
+import type { ImageChoice } from '../../images/index.js';
+import { takeDown } from './down.js';
+import { bringUp, type UpResult } from './up.js';
 import { exportEnsemble } from '../logs/export.js';
 import { ExportFolder } from '../logs/export-folder.js';
 import { LABEL } from '../model/names.js';
-import type { ImageChoice } from '../model/record.js';
 import { DEFAULT_SETTINGS } from '../model/settings.js';
 import { readEnvironment, type Environment } from '../observe/environment.js';
 import { observe } from '../observe/observe.js';

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { formatFailure, toFailure } from '../../../../src/cli/failure.js';
-import type { Style } from '../../../../src/cli/terminal/style.js';
-import { chooseImage, type ImageRequest } from '../../../../src/cluster/plan/image-choice.js';
-import { imageCalls } from '../../../../src/engine/docker/images.js';
-import type { DockerLink } from '../../../../src/engine/docker/link.js';
-import { ZkdError } from '../../../../src/errors.js';
-import { FakeEngine } from '../../../fakes/fake-engine.js';
-import { failureOf } from '../../../support/failure-of.js';
+import { formatFailure, toFailure } from '../../../src/cli/failure.js';
+import type { Style } from '../../../src/cli/terminal/style.js';
+import { chooseImage, type ImageRequest } from '../../../src/images/image-choice.js';
+import { imageCalls } from '../../../src/engine/docker/images.js';
+import type { DockerLink } from '../../../src/engine/docker/link.js';
+import { ZkdError } from '../../../src/errors.js';
+import { FakeEngine } from '../../fakes/fake-engine.js';
+import { failureOf } from '../../support/failure-of.js';
 
 const OURS = { labels: { 'zkd.zookeeper.version': '3.9.3' } };
 

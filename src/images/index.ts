@@ -1,0 +1,4 @@
+/** Finds, pulls and chooses container images. Other modules import only from this file. */
+export { chooseImage, type ImageChoice, type ImageRequest, type PullPolicy } from './image-choice.js';
+export { previewImage } from './preview-image.js';
+export { DEFAULT_IMAGE, IMAGE_VERSION_LABEL } from './zookeeper-image.js';
