@@ -15,7 +15,8 @@ export {
 export { inspectEnsemble, type ClusterSettings } from './actions/inspect.js';
 export { execTarget, servingTarget, type ExecTarget } from './actions/exec.js';
 export { exportEnsemble, type ExportRequest, type ExportResult } from './logs/export.js';
-export { listClusters, listMembers, listMemberStates, type ClusterSummary } from './observe/list.js';
+export { listClusters, listMemberStates, type ClusterSummary } from './observe/list.js';
+export { listMembers } from './observe/list-members.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
 export { firstPort, memberIds, nameMembers } from './model/members.js';

@@ -5,7 +5,7 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { rollName } from '../model/names.js';
 import { volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import { membersOf } from '../observe/view.js';
+import { membersOf } from '../observe/addresses.js';
 
 /** An incomplete ensemble counts as abandoned after this time without a change. */
 const QUIET_MS = 2000;

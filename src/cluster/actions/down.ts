@@ -5,7 +5,7 @@ import { endCuts } from '../apply/cut.js';
 import { chooseVolumes, removeVolumes } from '../apply/remove-volumes.js';
 import { TEMPORARY_LABEL } from '../model/names.js';
 import { chooseMembers } from '../observe/choose-members.js';
-import { removeFilesContainer } from '../observe/member-files.js';
+import { removeFilesContainer } from '../observe/volume-access.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import {

@@ -3,11 +3,11 @@ import type { AttachedExec, AttachedExecOptions, Engine } from '../../engine/ind
 import { ZkdError } from '../../errors.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { zkCliArguments } from '../member/client-settings.js';
-import { internalAddress } from '../observe/describe.js';
+import { internalAddress, membersOf } from '../observe/addresses.js';
 import { checkMembers, runningMember } from '../observe/find-member.js';
 import { readRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import { membersOf, PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The member in which a command is to run. */

@@ -14,7 +14,7 @@ import type { Security } from '../model/security.js';
 import { saveProgress, type ProgressCheck } from '../observe/check-progress.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { findOtherUsers, removedIds, unreachableMembers } from '../observe/trust.js';
-import { refuseBlind } from '../observe/view.js';
+import { refuseBlind } from '../observe/addresses.js';
 import { changedRecord } from '../plan/change.js';
 import { readClusterHealth } from '../plan/cluster-health.js';
 import { refuseDisputedSync, syncingMembers } from '../plan/dispute-guard.js';

@@ -7,7 +7,8 @@ import { explainTrouble, isUnloadable, lostMembers, lostVoters } from '../observ
 import { suggestRestore } from '../observe/last-resort.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { isRotationUnfinished } from '../observe/rotation.js';
-import { PROBE_TIMEOUT_MS, refuseBlind, viewMembers, type EnsembleView } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { refuseBlind } from '../observe/addresses.js';
 import { demandHosts } from '../placement/regroup.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { keepSecure, warnOfRecordProblem } from '../plan/recover-record.js';

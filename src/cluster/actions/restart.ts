@@ -22,7 +22,7 @@ import { createStartGate } from '../apply/start-gate.js';
 import { saveProgress } from '../observe/check-progress.js';
 import { checkShutdown } from './remember.js';
 import { awaitStarted } from './start.js';
-import { membersOf, recordInUse, refuseBlind } from '../observe/view.js';
+import { membersOf, recordInUse, refuseBlind } from '../observe/addresses.js';
 import { readClusterHealth } from '../plan/cluster-health.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
 import { cmd } from '../../runtime/text/suggestion.js';

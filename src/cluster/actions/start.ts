@@ -11,7 +11,7 @@ import { planStart, type StartPlan } from '../plan/start-plan.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
 import { createStartGate } from '../apply/start-gate.js';
 import { notReady } from '../apply/up-failure.js';
-import { membersOf } from '../observe/view.js';
+import { membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 
 export interface StartRequest {

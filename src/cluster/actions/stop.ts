@@ -12,7 +12,8 @@ import { viewAfterElection } from '../observe/await-election.js';
 import { noSuchEnsemble, observe, type ObservedMember } from '../observe/observe.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import { stopContainer } from '../apply/stop-container.js';
-import { PROBE_TIMEOUT_MS, refuseBlind } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS } from '../observe/view.js';
+import { refuseBlind } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 
 export interface StopRequest {

@@ -10,7 +10,7 @@ import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { speaksTls } from '../model/security.js';
 import { demandKeys, readSwarmSecret } from '../observe/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import { addressOf, membersOf, refuseBlind } from '../observe/view.js';
+import { addressOf, membersOf, refuseBlind } from '../observe/addresses.js';
 import { superSecretName } from '../placement/placed-container.js';
 import { placementOf } from '../placement/placement-of.js';
 

@@ -8,7 +8,8 @@ import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
 import { describeCluster, type Cluster } from '../observe/describe.js';
 import { isAnswering } from '../observe/health.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { addressOf, viewMembers } from '../observe/view.js';
+import { viewMembers } from '../observe/view.js';
+import { addressOf } from '../observe/addresses.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
 
 /** Waits until the ensemble, or only these members, are in sync, and shows the reasons for waiting. */

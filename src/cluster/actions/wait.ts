@@ -12,7 +12,7 @@ import type { StatusResult } from '../observe/status.js';
 import { recordProgress } from './remember.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { notReady } from '../apply/up-failure.js';
-import { membersOf } from '../observe/view.js';
+import { membersOf } from '../observe/addresses.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
 

@@ -11,7 +11,8 @@ import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
 import { nameMembers } from '../model/members.js';
 import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../observe/check-progress.js';
 import { observe } from '../observe/observe.js';
-import { addressOf, membersOf, PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { addressOf, membersOf } from '../observe/addresses.js';
 import { formatSaving } from '../plan/preparation.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
 

@@ -10,7 +10,7 @@ import type { WantedMember } from '../model/members.js';
 import { OWN_USER } from '../model/security.js';
 import { addToTrustStore } from '../model/trust-store.js';
 import { isServing } from '../observe/health.js';
-import { addressOf } from '../observe/view.js';
+import { addressOf } from '../observe/addresses.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyContext } from './apply-context.js';
 import { anotherIsChanging } from './name-reservation.js';

@@ -14,7 +14,8 @@ import type { RollingSteps } from './roll.js';
 import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
 import { observe } from '../observe/observe.js';
 import { notReady } from './up-failure.js';
-import { membersOf, PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { membersOf } from '../observe/addresses.js';
 
 export interface RollingStepsRequest {
   readonly name: string;

@@ -5,7 +5,7 @@ import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
 import { findLateStarters } from '../observe/late-starters.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { judge } from '../observe/readiness.js';
-import { membersOf, reachFrom } from '../observe/view.js';
+import { membersOf, reachFrom } from '../observe/addresses.js';
 import { mayCopyDisputedData, syncingMembers } from '../plan/dispute-guard.js';
 import type { OperationPlan } from '../plan/operations.js';
 import type { UpContext } from '../plan/up-request.js';

@@ -10,7 +10,7 @@ import { DRILL_LABEL, drillName, LABEL } from '../model/names.js';
 import { readEnvironment } from '../observe/environment.js';
 import { observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { describeSelf, isProvenDead } from '../observe/process-owner.js';
-import { addressOf, membersOf, refuseBlind } from '../observe/view.js';
+import { addressOf, membersOf, refuseBlind } from '../observe/addresses.js';
 import type { UpContext } from '../plan/up-request.js';
 import { runScenario, type Ground } from './run-scenario.js';
 import { hasHadFault, notRun, type Scenario, type ScenarioResult } from './scenarios.js';

@@ -3,7 +3,7 @@ import { isUp, type Engine } from '../../engine/index.js';
 import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
 import { LABEL } from '../model/names.js';
 import { isKnownSchema, readRecord, type EnsembleRecord } from '../model/record.js';
-import { externalAddress, internalAddress } from './describe.js';
+import { externalAddress, internalAddress } from './addresses.js';
 import { publishedBy, reachOf, type Vantage } from './reach.js';
 
 export interface AddressOwner {

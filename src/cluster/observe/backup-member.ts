@@ -10,7 +10,8 @@ import { viewAfterElection } from './await-election.js';
 import { hasTimedOut } from './member-view.js';
 import { noSuchEnsemble, observe } from './observe.js';
 import { judge, type MemberCause } from './readiness.js';
-import { membersOf, PROBE_TIMEOUT_MS, refuseBlind } from './view.js';
+import { PROBE_TIMEOUT_MS } from './view.js';
+import { membersOf, refuseBlind } from './addresses.js';
 
 export interface BackupMember {
   readonly id: number;

@@ -1,7 +1,7 @@
 /** Selects the members a command applies to: the given ones, or all. Pure. */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { membersOf } from './view.js';
+import { membersOf } from './addresses.js';
 import type { ObservedEnsemble, ObservedMember } from './observe.js';
 
 /**

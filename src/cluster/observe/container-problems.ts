@@ -1,7 +1,8 @@
 /** What is wrong with a member as far as the engine can tell. Pure. */
 import { isLoading } from './log/load-crash.js';
 import { loggedReason, logProblem } from './log-problems.js';
-import { problem, type MemberView, type Problem } from './member-view.js';
+import type { MemberView } from './member-view.js';
+import { problem, type Problem } from './problem.js';
 
 /** With this code a member on a swarm ends if its host does not have its data. */
 export const DATA_ELSEWHERE_EXIT = 79;

@@ -3,7 +3,8 @@
  * leader with other data it is the good members that count mismatches. Pure.
  */
 import { quorumOf } from '../model/members.js';
-import { isVoter, problem, type MemberView, type Problem } from './member-view.js';
+import { isVoter, type MemberView } from './member-view.js';
+import { problem, type Problem } from './problem.js';
 
 export interface Agreement {
   /** Null if it could not be compared, or if it is unknown who is right. */

@@ -1,18 +1,25 @@
 /** Creates the `Cluster` and `Member` documents that commands print, from the observed state. Pure. */
-import { isIPv6 } from 'node:net';
 import type { EngineEndpoint } from '../../engine/index.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { epochUnder, lagBehind, type MemberHealth } from './health.js';
-import { internalPortOf, type Role } from '../model/members.js';
-import { containerName, networkName } from '../model/names.js';
+import type { Role } from '../model/members.js';
+import { containerName } from '../model/names.js';
 import type { ObservedEnsemble, ObservedMember } from './observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { findLeader } from './leader.js';
 import type { MemberView } from './member-view.js';
 import { judge, type MemberCause, type MemberVerdict } from './readiness.js';
-import { hostOf, portOf, publishedBy, reachOf, type Vantage } from './reach.js';
+import type { Vantage } from './reach.js';
 import { securityOf, type SecurityState } from './security.js';
-import { membersOf, recordInUse, recordOfMember, type EnsembleView } from './view.js';
+import type { EnsembleView } from './view.js';
+import {
+  recordInUse,
+  recordOfMember,
+  externalAddress,
+  internalAddress,
+  describeAddresses,
+  type ClusterAddresses,
+} from './addresses.js';
 
 export interface Member {
   readonly id: number;
@@ -46,13 +53,7 @@ export interface Member {
   readonly isBalancer?: true;
 }
 
-export interface Cluster {
-  readonly name: string;
-  readonly size: number;
-  readonly image: string;
-  readonly network: string;
-  readonly connect: string;
-  readonly internalConnect: string;
+export interface Cluster extends ClusterAddresses {
   readonly security: SecurityState | null;
   readonly leader: number | null;
   readonly epoch: number | null;
@@ -62,16 +63,6 @@ export interface Cluster {
 interface Described extends Vantage {
   readonly record: EnsembleRecord;
 }
-
-/** The address at which zkd reaches a member, or the published one if it cannot. */
-export function externalAddress(vantage: Vantage, record: EnsembleRecord, id: number): string {
-  const container = containerName(record.cluster, id);
-  const reach = reachOf(vantage, publishedBy(record.cluster, record.settings));
-  const host = hostOf(reach, { container, ...(record.hosts?.[id] && { host: record.hosts[id] }) });
-  return `${isIPv6(host) ? `[${host}]` : host}:${portOf(reach, record, id)}`;
-}
-export const internalAddress = (record: EnsembleRecord, id: number): string =>
-  `${record.hosts?.[id]?.name ?? containerName(record.cluster, id)}:${internalPortOf(record, id)}`;
 
 /** The managers of a swarm may have lost a host whose server still answers. */
 function stateOf(observed: ObservedMember | undefined, health: MemberHealth | undefined): string {
@@ -167,25 +158,5 @@ export function describeCluster(
     leader: leader?.id ?? null,
     epoch: leader?.health.epoch ?? null,
     members: members.map(describe),
-  };
-}
-
-/** Describes the parts that do not depend on the servers' state. */
-export function describeAddresses(
-  observed: ObservedEnsemble,
-  endpoint: EngineEndpoint,
-): Omit<Cluster, 'security' | 'leader' | 'epoch' | 'members'> {
-  const record = recordInUse(observed);
-  if (!record) throw new TypeError(`Ensemble "${observed.name}" has no record to describe`);
-  const ids = membersOf({ ...observed, record }).map(({ id }) => id);
-  const vantage = { endpoint, ownContainer: observed.ownContainer };
-  const recordOf = (id: number): EnsembleRecord => recordOfMember(record, observed.members.get(id));
-  return {
-    name: record.cluster,
-    size: record.settings.size,
-    image: record.image.used,
-    network: record.settings.network ?? networkName(record.cluster),
-    connect: ids.map((id) => externalAddress(vantage, recordOf(id), id)).join(','),
-    internalConnect: ids.map((id) => internalAddress(recordOf(id), id)).join(','),
   };
 }

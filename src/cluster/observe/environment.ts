@@ -9,14 +9,13 @@ import { inShellQuotes } from '../../runtime/text/encode-text.js';
 import { parseConnectString, type TlsOptions } from '../../zookeeper/index.js';
 import { hasAlias } from '../model/alias.js';
 import { speaksTls } from '../model/security.js';
-import { describeAddresses, externalAddress } from './describe.js';
+import { describeAddresses, externalAddress, reachFrom, recordInUse } from './addresses.js';
 import { wantedMembers, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { demandKeys } from './keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from './observe.js';
 import { findPortHolder, waysToRun } from './port-holder.js';
 import { unreachable } from './reach.js';
-import { reachFrom, recordInUse } from './view.js';
 
 export interface Environment {
   readonly ZKD_CONNECT: string;

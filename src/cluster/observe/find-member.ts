@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { noSuchEnsemble, type ObservedEnsemble, type ObservedMember } from './observe.js';
-import { membersOf } from './view.js';
+import { membersOf } from './addresses.js';
 
 /** Whether the ensemble has, or should have, this member. Its container may be missing. */
 const isKnown = (observed: ObservedEnsemble, id: number): boolean =>

@@ -5,10 +5,9 @@
 import type { ContainerState, ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { hasCode } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
-import { describeContainers, externalAddress, type Member } from './describe.js';
+import { externalAddress } from './addresses.js';
 import { memberIds, type Role } from '../model/members.js';
 import { LABEL } from '../model/names.js';
-import { noSuchEnsemble, observe } from './observe.js';
 import type { Vantage } from './reach.js';
 import { isKnownSchema, latestRecord, readRecord, type EnsembleRecord, portsInUse } from '../model/record.js';
 import { findNewestRecord, type LabelledEnsemble } from './stored-record.js';
@@ -92,16 +91,6 @@ function summarize(vantage: Vantage, latest: EnsembleRecord, containers: readonl
     connect: ids.map((id) => externalAddress(vantage, record, id)).join(','),
     state: running === 0 ? 'stopped' : running < ids.length ? 'partial' : 'running',
   };
-}
-
-/**
- * Lists the members' containers, running or not, with one listing and one inspection per container. Rejects with
- * `not-found` if the ensemble does not exist.
- */
-export async function listMembers(engine: Engine, name: string): Promise<Member[]> {
-  const observed = await observe(engine, name, { details: true });
-  if (!observed.record) throw noSuchEnsemble(name);
-  return describeContainers(observed, engine.endpoint);
 }
 
 export interface MemberState {

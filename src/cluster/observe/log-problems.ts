@@ -1,6 +1,6 @@
 /** Turns what the table of log patterns finds into the problem of a member of zkd's own ensemble. Pure. */
 import { analyzeLog, type LogFinding } from './log/analyze.js';
-import type { Problem } from './member-view.js';
+import type { Problem } from './problem.js';
 
 function findFatal(lines: readonly string[]): LogFinding | undefined {
   const { findings } = analyzeLog(

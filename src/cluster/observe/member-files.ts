@@ -9,7 +9,7 @@ import { isVoter, type MemberView } from './member-view.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble } from './observe.js';
 import { StoredFiles } from './stored-files.js';
 import type { EnsembleView } from './view.js';
-import { removeVolumeAccess } from './volume-access.js';
+import { removeFilesContainer } from './volume-access.js';
 
 const votersOf = ({ members }: EnsembleView): MemberView[] =>
   members.filter((member) => isVoter(member) && !member.change);
@@ -56,13 +56,6 @@ export async function findEmptied(engine: Engine, view: EnsembleView, mayCreate:
 
 export const hasVolumes = ({ volumes }: ObservedEnsemble, id: number): boolean =>
   DATA_KINDS.every((kind) => volumes.has(volumeKey(id, kind)));
-
-/** Removes the containers for files that a killed zkd has left. They keep volumes from being removed. */
-export async function removeFilesContainer(engine: Engine, name: string): Promise<void> {
-  const [left] = await Promise.all([engine.findContainer(filesName(name)), removeVolumeAccess(engine, name)]);
-  if (left?.labels[TEMPORARY_LABEL] === name)
-    await engine.removeContainer(left.id, { force: true, anonymousVolumes: true });
-}
 
 async function createReader(
   engine: Engine,

@@ -1,6 +1,5 @@
 /** What is known of one member, and what can be wrong with it. */
 import type { RoundTrip } from '../../zookeeper/index.js';
-import type { Cure } from './cure.js';
 import type { MemberHealth } from './health.js';
 import type { LogFinding } from './log/analyze.js';
 import type { ObservedMember } from './observe.js';
@@ -57,17 +56,6 @@ export interface MemberView {
   /** Set if it is known by its address only. `unnamed`: how many members of its ensemble were not asked. */
   readonly foreign?: { readonly unnamed: number };
 }
-
-export interface Problem {
-  /** Completes "member 1: ...". */
-  readonly cause: string;
-  readonly cure: Cure;
-}
-
-export const problem = (cause: string, by: Exclude<Cure['by'], 'maxbuffer' | 'disconnect'>): Problem => ({
-  cause,
-  cure: { by },
-});
 
 export const isVoter = ({ health }: MemberView): boolean => health.role === 'participant';
 

@@ -12,7 +12,8 @@ import { findLeader } from './leader.js';
 import { countUnlisted, isObserverLine, type LearnerCounts } from './learners.js';
 import type { MemberView } from './member-view.js';
 import { observe, type ObservedEnsemble } from './observe.js';
-import { addressOf, viewMembers, type EnsembleView, type ViewOptions } from './view.js';
+import { viewMembers, type EnsembleView, type ViewOptions } from './view.js';
+import { addressOf } from './addresses.js';
 
 export interface NonMembers {
   readonly count: number;

@@ -10,7 +10,8 @@ import { probeMember } from './health.js';
 import { findClaimant } from './leader.js';
 import { hasRoundTrip, type MemberView } from './member-view.js';
 import { judge } from './readiness.js';
-import { addressOf, type EnsembleView, type ViewOptions } from './view.js';
+import type { EnsembleView, ViewOptions } from './view.js';
+import { addressOf } from './addresses.js';
 import { writeInTurns } from './write-in-turns.js';
 
 export interface ProofOptions extends ViewOptions {

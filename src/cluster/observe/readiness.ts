@@ -3,7 +3,8 @@ import { crashProblem } from './container-problems.js';
 import { compareData, type Dispute } from './data-agreement.js';
 import { epochUnder, hasBadCertificate } from './health.js';
 import { findLeader } from './leader.js';
-import { hasRoundTrip, isAtLimit, isVoter, type MemberView, type Problem } from './member-view.js';
+import { hasRoundTrip, isAtLimit, isVoter, type MemberView } from './member-view.js';
+import type { Problem } from './problem.js';
 import { syncProblem } from './server-problems.js';
 
 export interface MemberCause {

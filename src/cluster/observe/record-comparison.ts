@@ -5,7 +5,8 @@ import { describeCluster, type Member } from './describe.js';
 import { probeMember } from './health.js';
 import type { MemberView } from './member-view.js';
 import { proveMembers } from './prove.js';
-import { addressOf, membersOf, type EnsembleView, type ViewOptions } from './view.js';
+import type { EnsembleView, ViewOptions } from './view.js';
+import { addressOf, membersOf } from './addresses.js';
 
 /** Returns the record with the zxid at which all voters agree, or with the members that differ from a majority. */
 export function withComparison<Check extends ProgressCheck>(check: Check, members: readonly Member[] = []): Check {

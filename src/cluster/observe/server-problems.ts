@@ -3,15 +3,8 @@ import { quorumOf, withoutClientPart } from '../model/members.js';
 import { containerProblem, evidentProblem } from './container-problems.js';
 import { epochUnder, type MemberHealth } from './health.js';
 import { findClaimant, findLeader } from './leader.js';
-import {
-  hasRoundTrip,
-  hasTimedOut,
-  isAtLimit,
-  isVoter,
-  problem,
-  type MemberView,
-  type Problem,
-} from './member-view.js';
+import { hasRoundTrip, hasTimedOut, isAtLimit, isVoter, type MemberView } from './member-view.js';
+import { problem, type Problem } from './problem.js';
 
 interface Context {
   readonly voters: number;

@@ -3,17 +3,14 @@
  * documents are based on this.
  */
 import type { Engine } from '../../engine/index.js';
-import type { Address, ServerProbe } from '../../zookeeper/index.js';
-import { speaksTls } from '../model/security.js';
+import type { ServerProbe } from '../../zookeeper/index.js';
 import { notAsked, probeMember } from './health.js';
 import { networkName } from '../model/names.js';
-import { keysOf } from './keys.js';
-import type { ObservedEnsemble, ObservedMember } from './observe.js';
-import { hostOf, outOfReach, portOf, publishedBy, reachOf, unreachable, type Reach } from './reach.js';
+import type { ObservedEnsemble } from './observe.js';
+import { outOfReach } from './reach.js';
 import type { MemberView } from './member-view.js';
-import { portsInUse, readRecord, type EnsembleRecord } from '../model/record.js';
 import { membershipOf, wantedMember, wantedMembers, type MemberEntry, type WantedMember } from '../model/members.js';
-import { DEFAULT_SETTINGS } from '../model/settings.js';
+import { reachFrom, addressOf } from './addresses.js';
 
 /** Timeout for the answer to a four-letter word. */
 export const PROBE_TIMEOUT_MS = 2000;
@@ -32,62 +29,6 @@ export interface ViewOptions {
   readonly probe: ServerProbe;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-}
-
-/** Determines how zkd reaches an ensemble. Without a record, assumes the default settings. */
-export function reachFrom(
-  { endpoint }: Pick<Engine, 'endpoint'>,
-  { name, record, ownContainer }: ObservedEnsemble,
-): Reach {
-  return reachOf({ endpoint, ownContainer }, publishedBy(name, record?.settings ?? DEFAULT_SETTINGS));
-}
-
-/**
- * Returns the address at which zkd reaches a member, or undefined if it cannot. Uses the labels of the member's own
- * container, because a settings change may not have reached it yet.
- */
-export async function addressOf(
-  engine: Engine,
-  observed: ObservedEnsemble,
-  member: WantedMember,
-): Promise<Address | undefined> {
-  const { id } = member;
-  const record = readRecord(observed.members.get(id)?.container.labels ?? {}) ?? observed.record;
-  const reach = reachFrom(engine, { ...observed, record });
-  if (reach.kind === 'none') return undefined;
-  const address = { host: hostOf(reach, member), port: record ? portOf(reach, record, id) : member.port };
-  // Without keys the handshake fails, which is then the member's cause.
-  return speaksTls(observed.record) ? { ...address, tls: (await keysOf(engine, observed))?.tls ?? {} } : address;
-}
-
-/** Exit 6 if zkd cannot reach the members, for commands that must query them before changing anything. */
-export function refuseBlind(engine: Pick<Engine, 'endpoint'>, observed: ObservedEnsemble): void {
-  const reach = reachFrom(engine, observed);
-  if (reach.kind === 'none') throw unreachable(observed.name, reach);
-}
-
-/** The record with the ports at which the members can be reached now: a settings change may not have reached all. */
-export const recordInUse = ({ record, members }: ObservedEnsemble): EnsembleRecord | undefined =>
-  record && {
-    ...record,
-    ports: portsInUse(
-      record,
-      Array.from(members.values(), ({ container }) => container),
-    ),
-  };
-
-/**
- * Returns the record that determines a member's addresses now. A member listens on the port of the aliases only after
- * its container has been replaced.
- */
-export function recordOfMember(inUse: EnsembleRecord, member: ObservedMember | undefined): EnsembleRecord {
-  const own = member && readRecord(member.container.labels);
-  return own ? { ...inUse, settings: { ...inUse.settings, alias: own.settings.alias } } : inUse;
-}
-
-/** Returns the members the ensemble should have according to its record. */
-export function membersOf(observed: ObservedEnsemble): WantedMember[] {
-  return observed.record ? wantedMembers(observed.record) : [];
 }
 
 type Probed = WantedMember & Pick<MemberView, 'change'>;

@@ -5,7 +5,7 @@ import { hasReason } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { withCleanup } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL } from '../model/names.js';
+import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL, filesName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 
 /** A member's folders, such as /data, are below `root` in the container. */
@@ -80,4 +80,11 @@ export async function removeAfterAccess(engine: Engine, cluster: string, volume:
 async function listAccessContainers(engine: Engine, cluster: string): Promise<ContainerSummary[]> {
   const temporary = await engine.listContainers({ [TEMPORARY_LABEL]: cluster });
   return temporary.filter(({ name }) => name.startsWith(namePrefix(cluster)));
+}
+
+/** Removes the containers for files that a killed zkd has left. They keep volumes from being removed. */
+export async function removeFilesContainer(engine: Engine, name: string): Promise<void> {
+  const [left] = await Promise.all([engine.findContainer(filesName(name)), removeVolumeAccess(engine, name)]);
+  if (left?.labels[TEMPORARY_LABEL] === name)
+    await engine.removeContainer(left.id, { force: true, anonymousVolumes: true });
 }

@@ -7,7 +7,7 @@ import { CREDENTIAL_FILE, secretsFrom } from '../member/secrets.js';
 import { firstPort, memberIds, serversKnownTo } from '../model/members.js';
 import { volumeTarget } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
-import { recordInUse } from '../observe/view.js';
+import { recordInUse } from '../observe/addresses.js';
 import { withFilesContainer } from './files-container.js';
 import type { Placement } from './placement.js';
 import { checkBindAddress, choosePorts, portsFrom, portsOfUnstarted, withFurtherPorts } from './port-choice.js';

@@ -3,7 +3,7 @@ import type { ImageSummary } from '../../engine/index.js';
 import { checkLayout } from '../model/image-layout.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { membersOf } from '../observe/view.js';
+import { membersOf } from '../observe/addresses.js';
 import { DEFAULT_IMAGE, chooseImage, type ImageChoice } from '../../images/index.js';
 import type { UpContext, UpRequest } from './up-request.js';
 

@@ -4,7 +4,7 @@ import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { unreachableMembers } from '../observe/trust.js';
-import { membersOf, recordInUse } from '../observe/view.js';
+import { membersOf, recordInUse } from '../observe/addresses.js';
 import type { Operation, OperationPlan } from './operations.js';
 import { describeOutage, restartOperations, type ClusterHealth } from './plan-roll.js';
 

@@ -10,7 +10,8 @@ import { explainTrouble, lostVoters } from '../observe/examine.js';
 import { isVoter } from '../observe/member-view.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { judge } from '../observe/readiness.js';
-import { membersOf, PROBE_TIMEOUT_MS, refuseBlind, type EnsembleView } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, type EnsembleView } from '../observe/view.js';
+import { membersOf, refuseBlind } from '../observe/addresses.js';
 import { disputedSync, mayCopyDisputedData } from './dispute-guard.js';
 import type { UpContext, UpRequest } from './up-request.js';
 

@@ -11,7 +11,7 @@ import { networkName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation, OperationPlan } from './operations.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { membersOf, recordInUse } from '../observe/view.js';
+import { membersOf, recordInUse } from '../observe/addresses.js';
 
 export interface StartPlan {
   readonly plan: OperationPlan;

@@ -5,7 +5,8 @@ import { checkProgress, type ProgressCheck } from '../observe/check-progress.js'
 import { lostVoters } from '../observe/examine.js';
 import { findEmptied, hasQuorum } from '../observe/member-files.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
-import { membersOf, PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { membersOf } from '../observe/addresses.js';
 import { chooseSetAside, refuseDataLoss, refuseEarlierLoss } from './data-loss.js';
 import type { UpContext } from './up-request.js';
 

@@ -1,7 +1,7 @@
 /** What a zkd of another version made, by the layout its labels name: nothing of it is touched. */
 import { describe, expect, it } from 'vitest';
 import { readEnvironment } from '../../../../src/cluster/observe/environment.js';
-import { listMembers } from '../../../../src/cluster/observe/list.js';
+import { listMembers } from '../../../../src/cluster/observe/list-members.js';
 import { readStatus } from '../../../../src/cluster/observe/status.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';

@@ -1,6 +1,7 @@
 /** `up`, `status` and lists where zkd itself runs in a container of the engine. */
 import { describe, expect, it } from 'vitest';
-import { listClusters, listMembers } from '../../../../src/cluster/observe/list.js';
+import { listClusters } from '../../../../src/cluster/observe/list.js';
+import { listMembers } from '../../../../src/cluster/observe/list-members.js';
 import { choosePorts } from '../../../../src/cluster/placement/port-choice.js';
 import { DEFAULT_SETTINGS } from '../../../../src/cluster/model/settings.js';
 import { readStatus } from '../../../../src/cluster/observe/status.js';
