@@ -16,7 +16,7 @@ const FOLDERS = {
   runtime: ['watchdog', 'process', 'streams', 'async', 'text'],
   znodes: ['transfer', 'watch', 'spool', 'tree'],
   zookeeper: ['npm-client', 'session', 'protocol'],
-  cluster: ['drill', 'faults', 'actions', 'logs', 'apply', 'plan', 'placement', 'member', 'observe', 'model'],
+  cluster: ['drill', 'faults', 'actions', 'logs', 'apply', 'plan', 'placement', 'member', 'health', 'observe', 'model'],
   configuration: ['delivery', 'files', 'templates', 'formats', 'store'],
   recipes: ['hold', 'inspect'],
   registry: ['run', 'agent', 'records'],

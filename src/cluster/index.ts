@@ -1,8 +1,8 @@
 /** Manages ZooKeeper ensembles on a container engine. Commands and other modules import only from here. */
-export type { Cluster, Member } from './observe/describe.js';
-export { findBackupMembers, type BackupMember } from './observe/backup-member.js';
+export type { Cluster, Member } from './health/status/describe.js';
+export { findBackupMembers, type BackupMember } from './health/backup-member.js';
 export { withCompleteFiles } from './actions/complete-members.js';
-export { hasFileProblem } from './observe/progress-problems.js';
+export { hasFileProblem } from './health/problems/progress-problems.js';
 export { removeContainers, takeDown, type RemovalResult } from './actions/down.js';
 export {
   ENVIRONMENT_FORMATS,
@@ -16,7 +16,7 @@ export { inspectEnsemble, type ClusterSettings } from './actions/inspect.js';
 export { execTarget, servingTarget, type ExecTarget } from './actions/exec.js';
 export { exportEnsemble, type ExportRequest, type ExportResult } from './logs/export.js';
 export { listClusters, listMemberStates, type ClusterSummary } from './observe/list.js';
-export { listMembers } from './observe/list-members.js';
+export { listMembers } from './health/status/list-members.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
 export { firstPort, memberIds, nameMembers } from './model/members.js';
@@ -33,7 +33,7 @@ export { findVotingSources, restartAfterKill, type FinalCopy } from './actions/f
 export { rescueEnsemble, type RescueRequest, type RescueResult } from './actions/rescue.js';
 export type { PlanEpoch } from './actions/start-epoch.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
-export { readLastEpoch } from './observe/last-epoch.js';
+export { readLastEpoch } from './observe/files/last-epoch.js';
 export { noSuchEnsemble } from './observe/observe.js';
 export { findMemberByContainer, selectCluster, saidName } from './observe/select.js';
 export { compareVersions, imageVersion } from './model/image-version.js';
@@ -56,28 +56,33 @@ export {
   withRenderedSuggestions,
   type StatusCheck,
   type StatusResult,
-} from './observe/status.js';
+} from './health/status/status.js';
 export { stopMembers } from './actions/stop.js';
 export { AS_STORED, bringUp, type UpResult } from './actions/up.js';
 export type { UpContext, UpRequest } from './plan/up-request.js';
 export { WAIT_STATES, waitFor, waitForServers, type WaitResult } from './actions/wait.js';
-export { watchStatus, type StatusUpdate } from './observe/watch-status.js';
+export { watchStatus, type StatusUpdate } from './health/status/watch-status.js';
 export { ZOOKEEPER_UID } from './member/files.js';
 export { addUsers, type AddedUser } from './actions/add-users.js';
 export { removeUser, type UserRemoval } from './actions/remove-user.js';
 export { listUsers, type User, type UserChange } from './actions/users.js';
-export { isInRecord, isRemoval, type UserState } from './observe/user-states.js';
+export { isInRecord, isRemoval, type UserState } from './observe/security/user-states.js';
 export { parseUserName } from './model/security.js';
 export { copyUserFolder, readUserFolder } from './actions/user-folder.js';
 export type { RestoreMark } from './model/record.js';
-export { hasTimedOut } from './observe/member-view.js';
+export { hasTimedOut } from './health/member-view.js';
 export { readSuperUserAccess } from './actions/super-credential.js';
-export { analyzeLog, RECENT_LOG_MS, type LogAnalysis, type LogFinding } from './observe/log/analyze.js';
-export type { MemberView } from './observe/member-view.js';
-export { identifyLearners } from './observe/identify-learners.js';
-export { readLearnerCounts, type LearnerCounts } from './observe/learners.js';
-export { confirmUnlisted, describeNonMembers, STOP_UNLESS_JOINING, type NonMembers } from './observe/non-members.js';
-export { checkServers } from './observe/foreign-status.js';
+export { analyzeLog, RECENT_LOG_MS, type LogAnalysis, type LogFinding } from './health/log/analyze.js';
+export type { MemberView } from './health/member-view.js';
+export { identifyLearners } from './observe/servers/identify-learners.js';
+export { readLearnerCounts, type LearnerCounts } from './observe/servers/learners.js';
+export {
+  confirmUnlisted,
+  describeNonMembers,
+  STOP_UNLESS_JOINING,
+  type NonMembers,
+} from './health/checks/non-members.js';
+export { checkServers } from './health/external/foreign-status.js';
 export { heal, type HealResult } from './actions/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';
 export { hitMembers, type FaultResult } from './faults/hit-members.js';

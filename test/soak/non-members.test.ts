@@ -1,4 +1,4 @@
-/** Servers that follow without being members. The short form is test/unit/cluster/observe/non-members.test.ts. */
+/** Servers that follow without being members. The short form is test/unit/cluster/health/non-members.test.ts. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { IMAGE_3_8 } from '../support/images.js';
 import { findings, runPlainServers } from '../support/stories/plain-servers.js';

@@ -8,7 +8,7 @@ import { describeUnfinishedRenewal, newestOf } from '../model/renewal.js';
 import { withCaGeneration } from '../model/rotation.js';
 import type { UserCertificate } from '../model/security.js';
 import { readEnvironment } from '../observe/environment.js';
-import { demandKeys } from '../observe/keys.js';
+import { demandKeys } from '../observe/security/keys.js';
 import type { UpContext } from '../plan/up-request.js';
 import { checkFolderOwner, type FolderTarget } from './folder-owner.js';
 import { UserFolder } from './user-folder.js';

@@ -1,11 +1,11 @@
 /** Keeps a backup from copying a member whose files were deleted under its server. */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import type { BackupMember } from '../observe/backup-member.js';
-import { checkProgress } from '../observe/check-progress.js';
+import type { BackupMember } from '../health/backup-member.js';
+import { checkProgress } from '../health/checks/check-progress.js';
 import { observe } from '../observe/observe.js';
-import { describeUnsaved } from '../observe/progress-problems.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { describeUnsaved } from '../health/problems/progress-problems.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { warnOfProblems } from './remember.js';
 import type { ActionContext } from '../../action-context.js';
 

@@ -5,7 +5,7 @@ import { endCuts } from '../apply/cut.js';
 import { chooseVolumes, removeVolumes } from '../apply/remove-volumes.js';
 import { TEMPORARY_LABEL } from '../model/names.js';
 import { chooseMembers } from '../observe/choose-members.js';
-import { removeFilesContainer } from '../observe/volume-access.js';
+import { removeFilesContainer } from '../observe/files/volume-access.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import {
@@ -18,13 +18,13 @@ import {
 } from '../apply/remove-networks.js';
 import { keepRecord } from '../apply/save-record.js';
 import { endContainer } from '../apply/stop-container.js';
-import { viewAfterElection } from '../observe/await-election.js';
-import { PROBE_TIMEOUT_MS } from '../observe/view.js';
+import { viewAfterElection } from '../health/await-election.js';
+import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import { activeCut } from '../observe/faults.js';
 import { nameCut } from '../model/fault.js';
-import { saveProgress, type ProgressCheck } from '../observe/check-progress.js';
+import { saveProgress, type ProgressCheck } from '../health/checks/check-progress.js';
 import type { MemberAction } from './member-actions.js';
 import { checkShutdown } from './remember.js';
 import type { ActionContext } from '../../action-context.js';

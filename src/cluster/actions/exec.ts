@@ -7,7 +7,7 @@ import { internalAddress, membersOf } from '../observe/addresses.js';
 import { checkMembers, runningMember } from '../observe/find-member.js';
 import { readRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The member in which a command is to run. */

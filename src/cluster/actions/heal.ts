@@ -5,7 +5,7 @@ import { nameCut } from '../model/fault.js';
 import { nameMembers } from '../model/members.js';
 import { activeCut, observeForFault } from '../observe/faults.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { awaitStarted, checkStart, startMembers } from './start.js';
 import type { ActionContext } from '../../action-context.js';
 

@@ -3,13 +3,13 @@ import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { nameMembers, quorumOf } from '../model/members.js';
-import { checkProgress, refreshProgress, type ProgressCheck } from '../observe/check-progress.js';
-import { describeCluster } from '../observe/describe.js';
-import { isVoter } from '../observe/member-view.js';
+import { checkProgress, refreshProgress, type ProgressCheck } from '../health/checks/check-progress.js';
+import { describeCluster } from '../health/status/describe.js';
+import { isVoter } from '../health/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { describeUnsaved, progressCauses } from '../observe/progress-problems.js';
-import { compareIfMismatched, withComparison } from '../observe/record-comparison.js';
-import { viewMembers, type EnsembleView } from '../observe/view.js';
+import { describeUnsaved, progressCauses } from '../health/problems/progress-problems.js';
+import { compareIfMismatched, withComparison } from '../health/checks/record-comparison.js';
+import { viewMembers, type EnsembleView } from '../health/view.js';
 import type { ActionContext } from '../../action-context.js';
 
 /** A server that hangs must not delay its own stop. */

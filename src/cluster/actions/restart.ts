@@ -19,7 +19,7 @@ import type { Outage } from '../apply/roll.js';
 import { neverStarted, notThere } from '../plan/start-plan.js';
 import { rollingStepsOf } from '../apply/rolling-steps.js';
 import { createStartGate } from '../apply/start-gate.js';
-import { saveProgress } from '../observe/check-progress.js';
+import { saveProgress } from '../health/checks/check-progress.js';
 import { checkShutdown } from './remember.js';
 import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, refuseBlind } from '../observe/addresses.js';

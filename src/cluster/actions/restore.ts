@@ -11,7 +11,7 @@ import { keepRecord, saveRecord } from '../apply/save-record.js';
 import { firstPort } from '../model/members.js';
 import type { EnsembleRecord, RestoreMark } from '../model/record.js';
 import type { GivenSettings, Settings } from '../model/settings.js';
-import { removeFilesContainer } from '../observe/volume-access.js';
+import { removeFilesContainer } from '../observe/files/volume-access.js';
 import { observe, type ObservedEnsemble, type ObservedRestore } from '../observe/observe.js';
 import { placementOf } from '../placement/placement-of.js';
 import { shrinkWarnings } from '../placement/regroup.js';

@@ -7,9 +7,9 @@ import { membershipOf, wantedMembers } from '../model/members.js';
 import { networkName, rollName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { caGenerationsInUse, keyStateOf, nextKeyState } from '../model/rotation.js';
-import { demandKeys } from '../observe/keys.js';
+import { demandKeys } from '../observe/security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import { findOtherKeys } from '../observe/rotation.js';
+import { findOtherKeys } from '../observe/security/rotation.js';
 import { placementOf } from '../placement/placement-of.js';
 import type { UpContext } from '../plan/up-request.js';
 

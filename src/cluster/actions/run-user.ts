@@ -6,7 +6,7 @@ import type { Engine } from '../../engine/index.js';
 import { UserFolder } from './user-folder.js';
 import type { Identity } from '../model/keys.js';
 import { DAY_MS, type UserCertificate } from '../model/security.js';
-import { demandKeys } from '../observe/keys.js';
+import { demandKeys } from '../observe/security/keys.js';
 import { observe } from '../observe/observe.js';
 
 const NAME = 'zkd-run';

@@ -1,10 +1,10 @@
 /** The steps of `up` that get data from the servers' memory onto disk, and record the progress. */
 import { hasCode } from '../../errors.js';
 import { forceSnapshots } from '../apply/force-snapshots.js';
-import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../observe/check-progress.js';
-import type { Cluster, Member } from '../observe/describe.js';
+import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../health/checks/check-progress.js';
+import type { Cluster, Member } from '../health/status/describe.js';
 import { observe } from '../observe/observe.js';
-import { withComparison } from '../observe/record-comparison.js';
+import { withComparison } from '../health/checks/record-comparison.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
 import { viewQuickly, warnOfProblems } from './remember.js';
 

@@ -1,6 +1,6 @@
 /** `start`: starts existing containers with `applyPlan`, including the checks before every start, and then waits. */
 import { applyPlan, takenAway } from '../apply/apply.js';
-import { awaitReady } from '../observe/await-ready.js';
+import { awaitReady } from '../health/await-ready.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
 import { recordProgress } from './remember.js';
 import { quorumOf, type WantedMember } from '../model/members.js';

@@ -4,15 +4,15 @@
  */
 import { isUp } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
-import { saveProgress } from '../observe/check-progress.js';
+import { saveProgress } from '../health/checks/check-progress.js';
 import { checkShutdown } from './remember.js';
 import { chooseMembers } from '../observe/choose-members.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
-import { viewAfterElection } from '../observe/await-election.js';
+import { viewAfterElection } from '../health/await-election.js';
 import { noSuchEnsemble, observe, type ObservedMember } from '../observe/observe.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import { stopContainer } from '../apply/stop-container.js';
-import { PROBE_TIMEOUT_MS } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { refuseBlind } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 

@@ -8,7 +8,7 @@ import type { SessionAccess } from '../../zookeeper/index.js';
 import { networkName } from '../model/names.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { speaksTls } from '../model/security.js';
-import { demandKeys, readSwarmSecret } from '../observe/keys.js';
+import { demandKeys, readSwarmSecret } from '../observe/security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { addressOf, membersOf, refuseBlind } from '../observe/addresses.js';
 import { superSecretName } from '../placement/placed-container.js';

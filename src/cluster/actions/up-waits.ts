@@ -4,11 +4,11 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import { takenAway } from '../apply/apply.js';
 import { notReady } from '../apply/up-failure.js';
 import type { WantedMember } from '../model/members.js';
-import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
-import { describeCluster, type Cluster } from '../observe/describe.js';
-import { isAnswering } from '../observe/health.js';
+import { awaitReady, type AwaitResult } from '../health/await-ready.js';
+import { describeCluster, type Cluster } from '../health/status/describe.js';
+import { isAnswering } from '../observe/servers/probe-member.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { viewMembers } from '../observe/view.js';
+import { viewMembers } from '../health/view.js';
 import { addressOf } from '../observe/addresses.js';
 import type { UpContext, UpRequest } from '../plan/up-request.js';
 

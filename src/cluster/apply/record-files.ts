@@ -4,8 +4,8 @@ import { OWNER } from '../member/files.js';
 import { LABEL } from '../model/names.js';
 import { formatRecordFile, RECORD_FILE } from '../model/record-file.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { volumesOf } from '../observe/stored-record.js';
-import { removeVolumeAccess, withVolumeAccess, type MemberFolders } from '../observe/volume-access.js';
+import { volumesOf } from '../observe/files/stored-record.js';
+import { removeVolumeAccess, withVolumeAccess, type MemberFolders } from '../observe/files/volume-access.js';
 
 /**
  * Includes the volumes of members that have left, whose old record would count if no others were left. Returns whether

@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { removeAfterAccess } from '../observe/volume-access.js';
+import { removeAfterAccess } from '../observe/files/volume-access.js';
 import { placementOf } from '../placement/placement-of.js';
 
 export function chooseVolumes(observed: ObservedEnsemble, ids: readonly number[] | undefined) {

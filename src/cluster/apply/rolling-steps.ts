@@ -4,17 +4,17 @@ import { messageOf, ZkdError } from '../../errors.js';
 import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { quorumOf } from '../model/members.js';
-import { isVoter } from '../observe/member-view.js';
-import { proveMembers } from '../observe/prove.js';
-import { judge } from '../observe/readiness.js';
+import { isVoter } from '../health/member-view.js';
+import { proveMembers } from '../health/checks/prove.js';
+import { judge } from '../health/readiness.js';
 import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
 import { mayCopyDisputedData } from '../plan/dispute-guard.js';
 import { takenAway } from './apply.js';
 import type { RollingSteps } from './roll.js';
-import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
+import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { observe } from '../observe/observe.js';
 import { notReady } from './up-failure.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { membersOf } from '../observe/addresses.js';
 
 export interface RollingStepsRequest {

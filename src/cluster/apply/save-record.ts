@@ -13,7 +13,7 @@ import {
   type EnsembleRecord,
 } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { volumesOf } from '../observe/stored-record.js';
+import { volumesOf } from '../observe/files/stored-record.js';
 import { placementOf } from '../placement/placement-of.js';
 import { anotherIsChanging } from './name-reservation.js';
 import { writeRecordFiles } from './record-files.js';

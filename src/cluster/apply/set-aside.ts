@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { withCleanup } from '../../runtime/rollback.js';
 import { filesName, OLD_FILES_LABEL, TEMPORARY_LABEL, volumeName } from '../model/names.js';
-import { removeFilesContainer } from '../observe/volume-access.js';
+import { removeFilesContainer } from '../observe/files/volume-access.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { formatRemoval, type Removal } from '../plan/plan-removal.js';
 import type { UpContext } from '../plan/up-request.js';

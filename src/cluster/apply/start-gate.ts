@@ -1,10 +1,10 @@
 /** Holds late starters back until a quorum of the other members has shown that its leader can be trusted. */
 import { Lazy } from '../../runtime/async/lazy.js';
 import { nameMembers } from '../model/members.js';
-import { awaitReady, type AwaitResult } from '../observe/await-ready.js';
-import { findLateStarters } from '../observe/late-starters.js';
+import { awaitReady, type AwaitResult } from '../health/await-ready.js';
+import { findLateStarters } from '../health/checks/late-starters.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { judge } from '../observe/readiness.js';
+import { judge } from '../health/readiness.js';
 import { membersOf, reachFrom } from '../observe/addresses.js';
 import { mayCopyDisputedData, syncingMembers } from '../plan/dispute-guard.js';
 import type { OperationPlan } from '../plan/operations.js';

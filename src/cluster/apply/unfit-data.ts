@@ -3,7 +3,7 @@ import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { withRollback, type Rollback } from '../../runtime/rollback.js';
-import { awaitReady } from '../observe/await-ready.js';
+import { awaitReady } from '../health/await-ready.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { requireSources } from '../plan/plan-rebuild.js';
 import type { Preparation } from '../plan/preparation.js';

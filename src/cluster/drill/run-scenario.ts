@@ -10,7 +10,7 @@ import { hitMembers } from '../faults/hit-members.js';
 import type { FaultContext } from '../faults/targets.js';
 import { quorumOf } from '../model/members.js';
 import type { LocalEnsemble } from '../observe/faults.js';
-import { readStatus } from '../observe/status.js';
+import { readStatus } from '../health/status/status.js';
 import { Application, type MemberQuery } from './application.js';
 import { CommandTest } from './command-test.js';
 import { longestGap, notRun, type Scenario, type ScenarioResult } from './scenarios.js';

@@ -11,7 +11,7 @@ import {
   type ServerProbe,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
-import { isServing } from '../observe/health.js';
+import { isServing } from '../observe/servers/probe-member.js';
 
 const ROOT = '/zkd-drill';
 const EVERY_MS = 100;

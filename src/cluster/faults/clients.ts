@@ -1,7 +1,7 @@
 /** The sessions that are connected to the members. */
 import { parseConnections, type ClientConnection } from '../../sessions/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 

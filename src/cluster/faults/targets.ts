@@ -2,12 +2,12 @@
 import { ZkdError } from '../../errors.js';
 import type { FaultTarget } from '../model/fault.js';
 import { quorumOf } from '../model/members.js';
-import { viewAfterElection } from '../observe/await-election.js';
+import { viewAfterElection } from '../health/await-election.js';
 import { checkMembers } from '../observe/find-member.js';
-import { findLeader } from '../observe/leader.js';
-import { hasRoundTrip, isVoter } from '../observe/member-view.js';
+import { findLeader } from '../health/leader.js';
+import { hasRoundTrip, isVoter } from '../health/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { refuseBlind } from '../observe/addresses.js';
 import { readClients } from './clients.js';
 import { cmd } from '../../runtime/text/suggestion.js';

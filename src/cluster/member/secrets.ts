@@ -6,7 +6,7 @@ import { Lazy } from '../../runtime/async/lazy.js';
 import type { Keys } from '../model/keys.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../model/rotation.js';
-import { findKeys } from '../observe/keys.js';
+import { findKeys } from '../observe/security/keys.js';
 import { superCredential } from './zoo-cfg.js';
 
 export const CREDENTIAL_FILE = '/conf/zkd-super';

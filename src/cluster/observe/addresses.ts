@@ -2,7 +2,7 @@
 import type { Engine, EngineEndpoint } from '../../engine/index.js';
 import type { Address } from '../../zookeeper/index.js';
 import { speaksTls } from '../model/security.js';
-import { keysOf } from './keys.js';
+import { keysOf } from './security/keys.js';
 import type { ObservedEnsemble, ObservedMember } from './observe.js';
 import { hostOf, portOf, publishedBy, reachOf, unreachable, type Reach, type Vantage } from './reach.js';
 import { portsInUse, readRecord, type EnsembleRecord } from '../model/record.js';

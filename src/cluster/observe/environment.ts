@@ -12,7 +12,7 @@ import { speaksTls } from '../model/security.js';
 import { describeAddresses, externalAddress, reachFrom, recordInUse } from './addresses.js';
 import { wantedMembers, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { demandKeys } from './keys.js';
+import { demandKeys } from './security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from './observe.js';
 import { findPortHolder, waysToRun } from './port-holder.js';
 import { unreachable } from './reach.js';

@@ -10,7 +10,7 @@ import { memberIds, type Role } from '../model/members.js';
 import { LABEL } from '../model/names.js';
 import type { Vantage } from './reach.js';
 import { isKnownSchema, latestRecord, readRecord, type EnsembleRecord, portsInUse } from '../model/record.js';
-import { findNewestRecord, type LabelledEnsemble } from './stored-record.js';
+import { findNewestRecord, type LabelledEnsemble } from './files/stored-record.js';
 
 export interface ClusterSummary {
   readonly name: string;

@@ -36,7 +36,7 @@ import {
 } from '../model/record.js';
 import { isOfSwarmMember, refuseLocked, refuseWorker } from './hidden-ensemble.js';
 import { mayHaveOpenJmx } from './open-jmx.js';
-import { findNewestRecord, type NewestRecord } from './stored-record.js';
+import { findNewestRecord, type NewestRecord } from './files/stored-record.js';
 
 /** The current state of a member's container. */
 export interface ObservedMember {

@@ -5,7 +5,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { ZOOKEEPER_UID } from '../member/files.js';
 import { DATA_KINDS, filesName, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { removeFilesContainer } from '../observe/volume-access.js';
+import { removeFilesContainer } from '../observe/files/volume-access.js';
 
 /** The container ends by itself after this time, if zkd is killed. */
 const LIFETIME_SECONDS = 3600;

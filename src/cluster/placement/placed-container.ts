@@ -12,7 +12,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../model/rotation.js';
 import { isTlsOnly } from '../model/security.js';
 import { digestAlgorithm } from '../model/server-settings.js';
-import { DATA_ELSEWHERE_EXIT } from '../observe/container-problems.js';
+import { DATA_ELSEWHERE_EXIT } from '../health/problems/container-problems.js';
 import { formatSettings, serverSettings, superDigest } from '../member/zoo-cfg.js';
 import { isNeverStarted, volumeKey } from '../observe/observe.js';
 import type { SpecRequest } from './placement.js';

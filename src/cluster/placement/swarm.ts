@@ -7,7 +7,7 @@ import { formatKeys, keysSecretName } from '../model/keys.js';
 import { firstPort } from '../model/members.js';
 import { volumeName } from '../model/names.js';
 import { keyStateOf } from '../model/rotation.js';
-import { findKeys } from '../observe/keys.js';
+import { findKeys } from '../observe/security/keys.js';
 import { imageForHosts, placeEnsemble, placeFurther, settingsOnSwarm } from './place-members.js';
 import { placedContainer, SECRET_PATH } from './placed-container.js';
 import type { Placement } from './placement.js';

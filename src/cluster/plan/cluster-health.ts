@@ -1,12 +1,12 @@
 /** Determines which members are healthy and which one leads, in order to plan a roll. */
-import { awaitReady, type AwaitOptions } from '../observe/await-ready.js';
+import { awaitReady, type AwaitOptions } from '../health/await-ready.js';
 import type { Engine } from '../../engine/index.js';
-import { findLateStarters } from '../observe/late-starters.js';
+import { findLateStarters } from '../health/checks/late-starters.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { ClusterHealth } from './plan-roll.js';
-import { judge, type ReadinessResult } from '../observe/readiness.js';
-import { isElecting, viewAfterElection } from '../observe/await-election.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { judge, type ReadinessResult } from '../health/readiness.js';
+import { isElecting, viewAfterElection } from '../health/await-election.js';
+import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 
 /**

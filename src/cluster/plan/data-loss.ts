@@ -4,9 +4,9 @@ import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatHex } from '../../zookeeper/index.js';
 import { nameMembers, quorumOf, type WantedMember } from '../model/members.js';
 import { committedZxid, type Progress } from '../model/progress.js';
-import type { Unsaved } from '../observe/check-progress.js';
-import { NONE_EMPTIED, type Emptied, type EmptiedMember } from '../observe/emptied.js';
-import { describeLoss, describeProgress, lossCures, suggestBackup } from '../observe/progress-problems.js';
+import type { Unsaved } from '../health/checks/check-progress.js';
+import { NONE_EMPTIED, type Emptied, type EmptiedMember } from '../health/checks/emptied.js';
+import { describeLoss, describeProgress, lossCures, suggestBackup } from '../health/problems/progress-problems.js';
 
 export interface DataFindings {
   readonly emptied?: Emptied;

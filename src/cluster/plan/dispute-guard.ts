@@ -4,12 +4,12 @@
  */
 import { ZkdError } from '../../errors.js';
 import { nameMembers, quorumOf } from '../model/members.js';
-import { viewAfterElection } from '../observe/await-election.js';
-import { curesFor } from '../observe/cures.js';
-import { isVoter, type MemberView } from '../observe/member-view.js';
+import { viewAfterElection } from '../health/await-election.js';
+import { curesFor } from '../health/fixes/cures.js';
+import { isVoter, type MemberView } from '../health/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { judge } from '../observe/readiness.js';
-import { PROBE_TIMEOUT_MS, type EnsembleView } from '../observe/view.js';
+import { judge } from '../health/readiness.js';
+import { PROBE_TIMEOUT_MS, type EnsembleView } from '../health/view.js';
 import type { Operation } from './operations.js';
 import type { UpContext } from './up-request.js';
 

@@ -15,7 +15,7 @@ import { DEFAULT_SETTINGS, checkSettings, withGiven, type Settings } from '../mo
 import { settingWarning } from '../model/server-settings.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { UpContext, UpRequest } from './up-request.js';
-import { type EnsembleView } from '../observe/view.js';
+import { type EnsembleView } from '../health/view.js';
 import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
 
 /**

@@ -3,7 +3,7 @@ import { nameMembers, quorumOf, type WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { unreachableMembers } from '../observe/trust.js';
+import { unreachableMembers } from '../observe/security/trust.js';
 import { membersOf, recordInUse } from '../observe/addresses.js';
 import type { Operation, OperationPlan } from './operations.js';
 import { describeOutage, restartOperations, type ClusterHealth } from './plan-roll.js';

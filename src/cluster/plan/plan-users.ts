@@ -2,9 +2,15 @@
 import type { WantedMember } from '../model/members.js';
 import { speaksTls, type Security, type User } from '../model/security.js';
 import { settingWarning } from '../model/server-settings.js';
-import type { MemberView } from '../observe/member-view.js';
+import type { MemberView } from '../health/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { findCertificate, missingUsers, removedIds, unreachableMembers, type MemberTrust } from '../observe/trust.js';
+import {
+  findCertificate,
+  missingUsers,
+  removedIds,
+  unreachableMembers,
+  type MemberTrust,
+} from '../observe/security/trust.js';
 import type { Operation } from './operations.js';
 
 /** How the users of one member have to change. */

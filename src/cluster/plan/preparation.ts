@@ -6,7 +6,7 @@
 import { nameCut, type Cut } from '../model/fault.js';
 import { nameMembers } from '../model/members.js';
 import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
-import type { ProgressCheck, Unsaved } from '../observe/check-progress.js';
+import type { ProgressCheck, Unsaved } from '../health/checks/check-progress.js';
 import { activeCut } from '../observe/faults.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 import { planRebuild, type Rebuild } from './plan-rebuild.js';

@@ -1,9 +1,9 @@
 /** Collects the input for a change of the members: which the servers count on, and places for new ones. */
 import { membershipOf, type MemberEntry, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { findLeader } from '../observe/leader.js';
+import { findLeader } from '../health/leader.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { placementOf } from '../placement/placement-of.js';
 import { refuseConflicts } from './plan-guards.js';
 import { replaceMemberOn } from './replace-host.js';

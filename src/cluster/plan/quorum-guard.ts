@@ -5,8 +5,8 @@
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { nameMembers, quorumOf } from '../model/members.js';
-import { hasTimedOut, isVoter, type MemberView } from '../observe/member-view.js';
-import { judge } from '../observe/readiness.js';
+import { hasTimedOut, isVoter, type MemberView } from '../health/member-view.js';
+import { judge } from '../health/readiness.js';
 
 export interface QuorumRisk {
   readonly name: string;

@@ -1,11 +1,11 @@
 /** Finds members whose files were emptied in part or in whole. Checks that the other members can pass their data on. */
 import { quorumOf } from '../model/members.js';
 import type { Progress } from '../model/progress.js';
-import { checkProgress, type ProgressCheck } from '../observe/check-progress.js';
-import { lostVoters } from '../observe/examine.js';
-import { findEmptied, hasQuorum } from '../observe/member-files.js';
+import { checkProgress, type ProgressCheck } from '../health/checks/check-progress.js';
+import { lostVoters } from '../health/checks/examine.js';
+import { findEmptied, hasQuorum } from '../health/checks/member-files.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers } from '../observe/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { membersOf } from '../observe/addresses.js';
 import { chooseSetAside, refuseDataLoss, refuseEarlierLoss } from './data-loss.js';
 import type { UpContext } from './up-request.js';

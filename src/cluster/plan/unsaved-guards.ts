@@ -3,8 +3,8 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { nameMembers } from '../model/members.js';
-import { checkProgress } from '../observe/check-progress.js';
-import type { EnsembleView } from '../observe/view.js';
+import { checkProgress } from '../health/checks/check-progress.js';
+import type { EnsembleView } from '../health/view.js';
 import type { Preparation } from './preparation.js';
 import type { UpPlan } from './stages.js';
 

@@ -7,7 +7,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { issueKeys, issueMember, issueUser } from '../../../src/cluster/member/certificates.js';
 import { TLS_FILE, type Identity } from '../../../src/cluster/model/keys.js';
 import { DAY_MS } from '../../../src/cluster/model/security.js';
-import { demandKeys } from '../../../src/cluster/observe/keys.js';
+import { demandKeys } from '../../../src/cluster/observe/security/keys.js';
 import { observe } from '../../../src/cluster/observe/observe.js';
 import { readTlsFiles } from '../../../src/connection/tls-files.js';
 import { pemBlocks } from '../../../src/runtime/text/pem.js';

@@ -1,8 +1,8 @@
 /** What a zkd of another version made, by the layout its labels name: nothing of it is touched. */
 import { describe, expect, it } from 'vitest';
 import { readEnvironment } from '../../../../src/cluster/observe/environment.js';
-import { listMembers } from '../../../../src/cluster/observe/list-members.js';
-import { readStatus } from '../../../../src/cluster/observe/status.js';
+import { listMembers } from '../../../../src/cluster/health/status/list-members.js';
+import { readStatus } from '../../../../src/cluster/health/status/status.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';

@@ -9,7 +9,7 @@ import { TLS_FILE } from '../../../../src/cluster/model/keys.js';
 import { RECORD_FILE } from '../../../../src/cluster/model/record-file.js';
 import type { EnsembleRecord } from '../../../../src/cluster/model/record.js';
 import { observe } from '../../../../src/cluster/observe/observe.js';
-import { withVolumeAccess } from '../../../../src/cluster/observe/volume-access.js';
+import { withVolumeAccess } from '../../../../src/cluster/observe/files/volume-access.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { interceptEngine, isLook } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';

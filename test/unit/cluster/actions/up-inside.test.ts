@@ -1,10 +1,10 @@
 /** `up`, `status` and lists where zkd itself runs in a container of the engine. */
 import { describe, expect, it } from 'vitest';
 import { listClusters } from '../../../../src/cluster/observe/list.js';
-import { listMembers } from '../../../../src/cluster/observe/list-members.js';
+import { listMembers } from '../../../../src/cluster/health/status/list-members.js';
 import { choosePorts } from '../../../../src/cluster/placement/port-choice.js';
 import { DEFAULT_SETTINGS } from '../../../../src/cluster/model/settings.js';
-import { readStatus } from '../../../../src/cluster/observe/status.js';
+import { readStatus } from '../../../../src/cluster/health/status/status.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { listClusters, listMemberStates } from '../../../../src/cluster/observe/list.js';
-import { listMembers } from '../../../../src/cluster/observe/list-members.js';
+import { listMembers } from '../../../../src/cluster/health/status/list-members.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createWorld } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { groupByEnsemble, type Write } from '../../../../src/cluster/observe/verify-ensemble.js';
+import { groupByEnsemble, type Write } from '../../../../src/cluster/observe/servers/verify-ensemble.js';
 
 const session = { id: 1n, password: Buffer.alloc(0) };
 

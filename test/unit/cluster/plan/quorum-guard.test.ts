@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { MemberHealth } from '../../../../src/cluster/observe/health.js';
+import type { MemberHealth } from '../../../../src/cluster/observe/servers/probe-member.js';
 import { quorumOf } from '../../../../src/cluster/model/members.js';
 import { findQuorumLoss } from '../../../../src/cluster/plan/quorum-guard.js';
-import type { MemberView } from '../../../../src/cluster/observe/member-view.js';
+import type { MemberView } from '../../../../src/cluster/health/member-view.js';
 import type { Silence } from '../../../../src/reasons.js';
 import { observedMember } from '../../../support/worlds/observed-ensemble.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';

@@ -1,0 +1,50 @@
+/** Reads the members' state when a command has to check the quorum. */
+import type { Engine } from '../../engine/index.js';
+import { retryUntil } from '../../runtime/async/retry-until.js';
+import type { StepObserver } from '../../runtime/step-observer.js';
+import { quorumOf } from '../model/members.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { proveMembers } from './checks/prove.js';
+import type { MemberView } from './member-view.js';
+import { viewMembers, type EnsembleView, type ViewOptions } from './view.js';
+
+/** Longer than an election in a healthy ensemble takes. */
+const PATIENCE_MS = 10_000;
+const INTERVAL_MS = 100;
+const STEP = 'wait until the election is over';
+
+/**
+ * Returns the members' proven state as soon as no election is running, but after ten seconds at the latest. During an
+ * election no member serves clients, so a healthy ensemble would look as if it had no quorum to lose.
+ */
+export async function viewAfterElection(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  { observer, ...probe }: ViewOptions & { readonly observer: StepObserver },
+): Promise<EnsembleView> {
+  const first = await viewMembers(engine, observed, probe);
+  if (!isElecting(first.members)) return proveMembers(engine, first, probe);
+  observer.start(STEP);
+  let last = first;
+  const look = async (): Promise<true | undefined> => {
+    last = await viewMembers(engine, observed, probe);
+    return isElecting(last.members) ? undefined : true;
+  };
+  const { signal } = probe;
+  const isOver = await retryUntil(look, {
+    timeoutMs: PATIENCE_MS,
+    intervalMs: INTERVAL_MS,
+    ...(signal ? { signal } : {}),
+  });
+  observer.end(STEP, isOver ? 'done' : 'failed');
+  return proveMembers(engine, last, probe);
+}
+
+/** Whether enough voting members answer for a quorum, but have not formed one yet. */
+export function isElecting(members: readonly MemberView[]): boolean {
+  const voters = members.filter(({ health }) => health.role === 'participant');
+  const answering = voters.filter(({ health }) => health.silence === null || health.silence === 'not-serving');
+  const serving = answering.filter(({ health }) => health.status?.mode);
+  const needed = quorumOf(voters.length);
+  return serving.length < needed && answering.length >= needed;
+}

@@ -1,0 +1,97 @@
+/** Chooses the member from which a backup is copied. */
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import type { StepObserver } from '../../runtime/step-observer.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { type ServerProbe } from '../../zookeeper/index.js';
+import type { Hosts } from '../model/members.js';
+import type { EnsembleRecord } from '../model/record.js';
+import { viewAfterElection } from './await-election.js';
+import { hasTimedOut } from './member-view.js';
+import { noSuchEnsemble, observe } from '../observe/observe.js';
+import { judge, type MemberCause } from './readiness.js';
+import { PROBE_TIMEOUT_MS } from './view.js';
+import { membersOf, refuseBlind } from '../observe/addresses.js';
+
+export interface BackupMember {
+  readonly id: number;
+  readonly containerId: string;
+  readonly record: EnsembleRecord;
+  /** The version of ZooKeeper it runs. */
+  readonly version: string | null;
+  /** Its last transaction. All that was acknowledged before the search is at or before it. */
+  readonly zxid: bigint;
+  /** It has the majority's data, but has logged transactions with the digests of a leader that had other data. */
+  readonly hasDisputedDigests: boolean;
+}
+
+export interface BackupMemberOptions {
+  readonly probe: ServerProbe;
+  readonly observer: StepObserver;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Returns the members that have every acknowledged write, the leader last, because it has more to do. Rejects with
+ * `not-found` if the ensemble does not exist, and with `zookeeper-unavailable` if no member is proven to have them.
+ */
+export async function findBackupMembers(
+  engine: Engine,
+  name: string,
+  { probe: ask, observer, signal }: BackupMemberOptions,
+): Promise<[BackupMember, ...BackupMember[]]> {
+  const observed = await observe(engine, name);
+  const { record } = observed;
+  if (!record) throw noSuchEnsemble(name);
+  refuseBlind(engine, observed);
+  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
+  const here = record.hosts && (await engine.swarm.listHosts()).find(({ isHere }) => isHere);
+  const isWithinReach = ({ id }: { readonly id: number }): boolean =>
+    !record.hosts || record.hosts[id]?.id === here?.id;
+  if (!membersOf(observed).some(isWithinReach)) throw notHere(name, record.hosts);
+  const { members } = await viewAfterElection(engine, observed, { ...probe, observer });
+  const { verdicts, leader, causes, dispute } = judge(members, { level: 'same-data' });
+  const inSync = verdicts.filter((verdict) => verdict.inSync);
+  const fit = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
+  const [first, ...others] = members
+    .filter((member) => fit.includes(member.id) && isWithinReach(member))
+    .flatMap(({ id, observed: there, health: { status, mismatches } }): BackupMember[] => {
+      if (!there || status?.zxid == null) return [];
+      const { version, zxid } = status;
+      return [{ id, containerId: there.container.id, record, version, zxid, hasDisputedDigests: Boolean(mismatches) }];
+    })
+    .sort((a, b) => Number(a.id === leader) - Number(b.id === leader));
+  if (!first && inSync.length === 0 && members.some(hasTimedOut)) throw timedOut(name, causes);
+  if (!first) throw noneIsFit(name, inSync.length > 0, causes);
+  return [first, ...others];
+}
+
+/** Files of a member on a swarm can be read on its own host only. */
+const notHere = (name: string, hosts: Hosts = {}): ZkdError => {
+  const names = Object.values(hosts).map((host) => host.name);
+  return new ZkdError('refused', `No member of ensemble "${name}" is on the host of this engine`, {
+    suggestions: [`Give the engine of one of these hosts with --docker-host: ${names.join(', ')}`],
+    details: { cluster: name, hosts: names },
+  });
+};
+
+function noneIsFit(name: string, hasQuorum: boolean, causes: readonly MemberCause[]): ZkdError {
+  const what = hasQuorum
+    ? `No member of ensemble "${name}" that can be copied is known to have all data`
+    : `Ensemble "${name}" has no quorum, so no member is known to have all data`;
+  return unavailable(name, what, causes);
+}
+
+function timedOut(name: string, causes: readonly MemberCause[]): ZkdError {
+  const what = `Ensemble "${name}" does not answer in time, so no member is known to have all data`;
+  const error = unavailable(name, what, causes);
+  return error.suggesting(['If the members are only busy, raise --timeout, up to 20s', ...error.suggestions]);
+}
+
+function unavailable(name: string, what: string, causes: readonly MemberCause[]): ZkdError {
+  const lines = causes.map(({ member, cause }) => `  member ${member}: ${cause}`);
+  return new ZkdError('zookeeper-unavailable', [what, ...lines].join('\n'), {
+    suggestions: [cmd`zkd cluster status ${name}`],
+    details: { cluster: name },
+  });
+}

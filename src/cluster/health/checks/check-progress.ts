@@ -1,0 +1,173 @@
+/** Compares the running members with the record of the ensemble's progress, and keeps that record up to date. */
+import type { Engine } from '../../../engine/index.js';
+import { unlessAborted } from '../../../runtime/process/interruption.js';
+import { epochOf, formatHex } from '../../../zookeeper/index.js';
+import { isTransaction } from '../../model/data-names.js';
+import { isStandalone, quorumOf } from '../../model/members.js';
+import {
+  committedZxid,
+  emptyProgress,
+  formatProgress,
+  isMinorUpdate,
+  isNewerProgress,
+  isSuperseded,
+  latestProgress,
+  PROGRESS_FILE,
+  type Loss,
+  type MemberProgress,
+  type Progress,
+} from '../../model/progress.js';
+import { readLaterStarts } from '../../observe/files/later-starts.js';
+import { isVoter, type MemberView } from '../member-view.js';
+import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from '../../observe/files/running-files.js';
+import type { EnsembleView } from '../view.js';
+
+/** A member whose data is complete in the memory of its server only. */
+export interface Unsaved {
+  readonly id: number;
+  readonly leads: boolean;
+  readonly missing: readonly string[];
+}
+
+export interface ProgressCheck {
+  readonly unsaved: readonly Unsaved[];
+  /** The record as it is now; it has the `loss`, if there is one. Undefined if zkd can keep none. */
+  readonly progress: Progress | undefined;
+  /** The record that all these containers have already, if they have the same. */
+  readonly stored?: Progress | undefined;
+  /** The containers whose files were listed. They get the record. */
+  readonly containers: readonly string[];
+}
+
+interface RunningMember {
+  readonly view: MemberView;
+  readonly container: string;
+  readonly files: RunningFiles;
+}
+
+interface CheckedMember extends RunningMember {
+  readonly recorded: MemberProgress | undefined;
+  readonly loss: Loss | undefined;
+  /** See `MemberProgress.hasGap`. Its data differs from that of the others, which the health check shows. */
+  readonly hasGap: boolean;
+}
+
+const NOTHING: ProgressCheck = { unsaved: [], progress: undefined, containers: [] };
+const ENGINE_TIMEOUT_MS = 10_000;
+const SERVING_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
+
+/** No command fails or hangs because of the record. */
+const ifPossible = <T>(work: Promise<T>): Promise<T | undefined> =>
+  unlessAborted(work, AbortSignal.timeout(ENGINE_TIMEOUT_MS)).catch(() => undefined);
+
+const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
+  SERVING_MODES.includes(status?.mode) ? (status?.zxid ?? undefined) : undefined;
+
+/** Changes nothing. `forgets`: the user has accepted a loss, so the record starts again from the present data. */
+export async function checkProgress(
+  engine: Engine,
+  { observed, members }: EnsembleView,
+  { forgets = false } = {},
+): Promise<ProgressCheck> {
+  const { record, restore } = observed;
+  if (!record) return NOTHING;
+  const running = (await Promise.all(members.map((view) => listMember(engine, view)))).flat();
+  if (running.length === 0) return NOTHING;
+  const copies = running.map(({ files }) => files.progress);
+  const stored = latestProgress(copies, record) ?? emptyProgress(record.ensemble, 0);
+  const isReplaced = members.some((view) => isSuperseded(stored, epochOf(zxidOf(view) ?? 0n)));
+  const known = forgets || restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
+  const checked = await Promise.all(running.map((member) => checkStarts(engine, member, known, isStandalone(record))));
+  const progress = advance(known, checked, findLoss(checked, members));
+  const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
+  const isKept = !record.hosts && !copies.some(isNewerProgress);
+  return {
+    unsaved,
+    progress: isKept ? progress : undefined,
+    stored: new Set(copies).size === 1 ? stored : undefined,
+    containers: running.map(({ container }) => container),
+  };
+}
+
+/** Writes the record to all running members. Never rejects. */
+export async function saveProgress(engine: Engine, { progress, containers }: ProgressCheck = NOTHING): Promise<void> {
+  if (!progress) return;
+  const file = { path: PROGRESS_FILE, content: formatProgress(progress), mode: 0o644, uid: 0, gid: 0 };
+  await Promise.all(containers.map((container) => ifPossible(engine.writeFiles(container, [file]))));
+}
+
+/** Like {@link saveProgress}, for commands that change nothing else: a write takes as long as all their queries. */
+export async function refreshProgress(engine: Engine, check: ProgressCheck = NOTHING): Promise<void> {
+  const { stored, progress } = check;
+  if (!stored || !progress || !isMinorUpdate(stored, progress)) await saveProgress(engine, check);
+}
+
+async function listMember(engine: Engine, view: MemberView): Promise<RunningMember[]> {
+  const container = view.observed?.container;
+  if (container?.state !== 'running' || container.trouble !== undefined || view.change) return [];
+  const files = await ifPossible(listRunningFiles(engine, container.id));
+  return files ? [{ view, container: container.id, files }] : [];
+}
+
+/** Finds out whether a server has started with less data since the record was written, and what became of that. */
+async function checkStarts(
+  engine: Engine,
+  member: RunningMember,
+  known: Progress,
+  isAlone: boolean,
+): Promise<CheckedMember> {
+  const { view, container, files } = member;
+  const recorded = known.members[view.id];
+  const committed = committedZxid(known);
+  if (committed === 0n || recorded?.process === files.process)
+    return { ...member, recorded, loss: undefined, hasGap: recorded?.hasGap === true };
+  const starts = (await ifPossible(readLaterStarts(engine, container, known.recordedAt))) ?? [];
+  const hasGap = starts.at(-1)?.hasMismatch === true && missingFiles(files, recorded).length > 0;
+  const short = starts.filter((start) => start.zxid < committed);
+  // A leader has all committed transactions, unless they were lost.
+  const led = short.find(({ role }) => isAlone || role === 'leading');
+  const leads = isAlone || view.health.status?.mode === 'leader';
+  const isBehind = leads && (zxidOf(view) ?? committed) < committed;
+  const zxid = led ? formatHex(led.zxid < 0n ? 0n : led.zxid) : null;
+  const loss = led || isBehind ? { member: view.id, zxid } : undefined;
+  // What it has got from a leader may be in other files than before.
+  const hasCaughtUp = short.some(({ role }) => role === 'following');
+  return { ...member, recorded: hasCaughtUp ? undefined : recorded, loss, hasGap };
+}
+
+/** A minority with a gap can be rebuilt from the others. A quorum with one would pass for the right data. */
+function findLoss(checked: readonly CheckedMember[], members: readonly MemberView[]): Loss | undefined {
+  const withGap = checked.filter(({ view, hasGap }) => hasGap && isVoter(view));
+  const [first] = withGap.length >= quorumOf(members.filter(isVoter).length) ? withGap : [];
+  return checked.find(({ loss }) => loss)?.loss ?? (first && { member: first.view.id, zxid: null });
+}
+
+function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: boolean): Unsaved[] {
+  if (hasGap) return [];
+  // A new leader may write its newest snapshot again, under the same name.
+  const hasServed = recorded?.process === files.process && !files.isWritingSnapshot;
+  const hasData = zxidOf(view) !== undefined || hasServed || files.deletedLogs.length > 0;
+  const missing = hasData ? missingFiles(files, isLost ? undefined : recorded) : [];
+  return missing.length > 0 ? [{ id: view.id, leads: view.health.status?.mode === 'leader', missing }] : [];
+}
+
+/** Returns the next revision of the record. It does not advance past a loss. Pure. */
+function advance(known: Progress, checked: readonly CheckedMember[], found: Loss | undefined): Progress {
+  const revision = known.revision + 1;
+  const loss = known.loss ?? found;
+  if (loss) return { ...known, revision, loss };
+  const serving = checked.flatMap((member) => {
+    const zxid = zxidOf(member.view);
+    return zxid !== undefined && isTransaction(zxid) ? [{ ...member, zxid }] : [];
+  });
+  // The slowest voter's, so that all have the same and have had time to log it.
+  const [slowest] = serving.filter(({ view }) => isVoter(view)).sort((a, b) => Number(a.zxid - b.zxid));
+  if (!slowest) return { ...known, revision };
+  const entries = serving.map(({ view, files, recorded, zxid, hasGap }): [number, MemberProgress] => {
+    const reached = zxid < slowest.zxid ? zxid : slowest.zxid;
+    const needed = neededFiles(files, recorded, reached);
+    return [view.id, { zxid: formatHex(reached), ...needed, process: files.process, ...(hasGap && { hasGap }) }];
+  });
+  const members = { ...known.members, ...Object.fromEntries(entries) };
+  return { ...known, revision, recordedAt: slowest.files.listedAt, members };
+}

@@ -1,0 +1,86 @@
+/**
+ * Reads the digests that members had at the same zxid. Unlike the counts of mismatches, these compare followers with
+ * each other, and unlike the numbers of znodes, they also do so while clients write.
+ */
+import { hasCode } from '../../../errors.js';
+import type { Address } from '../../../zookeeper/index.js';
+import { probeMember } from '../../observe/servers/probe-member.js';
+import { findLeader } from '../leader.js';
+import type { Digest, MemberView } from '../member-view.js';
+import type { ViewOptions } from '../view.js';
+import { writeInTurns } from '../../observe/servers/write-in-turns.js';
+
+/** A server remembers its digest at each zxid that is a multiple of this. */
+const DIGEST_INTERVAL = 128n;
+
+/** Parses the answer to the four-letter word `hash`, the oldest digest first. */
+export function parseDigests(text: string): Digest[] {
+  const lines = text.matchAll(/^([\da-f]+): (-?\d+)$/gm);
+  return Array.from(lines, ([, zxid, value = '']) => ({ zxid: BigInt(`0x${zxid}`), value }));
+}
+
+/**
+ * Adds their digests to the members that differ from the leader, if there are several and all allow the word `hash`.
+ * Takes them from `earlier` views if nothing was written since.
+ */
+export async function withDigests(
+  members: readonly MemberView[],
+  reach: (member: MemberView) => Promise<Address | undefined>,
+  earlier: readonly MemberView[] | undefined,
+  options: ViewOptions,
+): Promise<readonly MemberView[]> {
+  const mismatching = members.filter(({ isMismatching }) => isMismatching);
+  const leader = findLeader(members);
+  if (mismatching.length < 2 || !leader) return members;
+  const before = mismatching.map((member) => earlier?.find(({ id }) => id === member.id));
+  const isUnchanged = mismatching.every(({ health }, index) => before[index]?.health.mismatches === health.mismatches);
+  const read = async (): Promise<Digest[] | undefined> => {
+    const addresses = await Promise.all([leader, ...mismatching].map(reach));
+    return addresses.every((address) => address !== undefined) ? readAtNextZxid(leader, addresses, options) : undefined;
+  };
+  const digests = isUnchanged ? before.map((member) => member?.digest) : await read();
+  return members.map((member) => {
+    const digest = digests?.[mismatching.indexOf(member)];
+    return digest ? { ...member, digest } : member;
+  });
+}
+
+/** Returns a digest for each follower. An old digest does not count, because a member may have lost data since. */
+async function readAtNextZxid(
+  leader: MemberView,
+  [leaderAddress, ...followers]: readonly Address[],
+  options: ViewOptions,
+): Promise<Digest[] | undefined> {
+  if (!leaderAddress || !(await readHistories(followers, options))) return undefined;
+  const since = leader.health.status?.zxid ?? 0n;
+  await writeUntil((since / DIGEST_INTERVAL + 1n) * DIGEST_INTERVAL, leader, leaderAddress, options);
+  // A write through a member succeeds only after that member has applied all earlier ones.
+  await writeInTurns(followers, (address) => options.probe.roundTrip(address, options));
+  const histories = (await readHistories(followers, options)) ?? [];
+  const at = (zxid: bigint): Digest[] => histories.flatMap((history) => history.filter((one) => one.zxid === zxid));
+  const common = histories[0]?.findLast(({ zxid }) => zxid > since && at(zxid).length === followers.length);
+  return common && at(common.zxid);
+}
+
+/** Writes empty transactions until the leader has reached the zxid, or makes no progress. */
+async function writeUntil(zxid: bigint, { health }: MemberView, address: Address, options: ViewOptions): Promise<void> {
+  let reached = 0n;
+  while (reached < zxid) {
+    const { outcome } = await options.probe.roundTrip(address, options);
+    const { status } = await probeMember({ id: health.id, role: health.role, address }, options, []);
+    if (outcome !== 'done' || !status?.zxid || status.zxid <= reached) return;
+    reached = status.zxid;
+  }
+}
+
+/** Returns undefined if a server does not answer, or does not allow the word. */
+async function readHistories(addresses: readonly Address[], options: ViewOptions): Promise<Digest[][] | undefined> {
+  const read = async (address: Address): Promise<Digest[]> =>
+    parseDigests(await options.probe(address, 'hash', options));
+  try {
+    return await Promise.all(addresses.map(read));
+  } catch (error) {
+    if (hasCode(error, 'zookeeper-unavailable')) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,114 @@
+/** Decides which voting members have less data in their files than they are known to have had. */
+import { epochOf } from '../../../zookeeper/index.js';
+import { quorumOf, wantedMembers } from '../../model/members.js';
+import { INITIALIZE } from '../../model/names.js';
+import {
+  isSuperseded,
+  latestProgress,
+  PROGRESS_FILE,
+  type MemberProgress,
+  type Progress,
+} from '../../model/progress.js';
+import type { EnsembleRecord } from '../../model/record.js';
+import type { StoredFiles } from '../../observe/files/stored-files.js';
+
+export interface VoterFiles {
+  readonly id: number;
+  readonly files: StoredFiles;
+  /** A server that begins without data has neither its mark nor a snapshot for a moment. */
+  readonly isStarting?: boolean;
+}
+
+export interface EmptiedMember {
+  readonly id: number;
+  /** How far its files reach; undefined without a snapshot. */
+  readonly zxid: bigint | undefined;
+  /** Its logs continue after a gap, so a server cannot use them. */
+  readonly hasGap: boolean;
+}
+
+export interface Emptied {
+  readonly members: readonly EmptiedMember[];
+  /** The record that they were compared with. */
+  readonly progress: Progress | undefined;
+}
+
+export const NONE_EMPTIED: Emptied = { members: [], progress: undefined };
+
+interface Examined extends VoterFiles {
+  readonly recorded: MemberProgress | undefined;
+  readonly state: 'complete' | 'incomplete' | 'no-snapshot' | 'no-log';
+}
+
+export async function examineVoters(voters: readonly VoterFiles[], record: EnsembleRecord): Promise<Emptied> {
+  const read = await Promise.all(
+    voters.map(async (voter) => {
+      const [copy = '', epoch] = await Promise.all([voter.files.read(PROGRESS_FILE), voter.files.epoch()]);
+      return { voter, copy, epoch };
+    }),
+  );
+  const stored = latestProgress(
+    read.map(({ copy }) => copy),
+    record,
+  );
+  const progress = stored && !read.some(({ epoch }) => isSuperseded(stored, epoch)) ? stored : undefined;
+  const examined = await Promise.all(read.map(({ voter, epoch }) => examine(voter, epoch, progress)));
+  const quorum = quorumOf(wantedMembers(record).filter(({ role }) => role === 'participant').length);
+  const found = await Promise.all(
+    examined.map(async (voter): Promise<EmptiedMember[]> => {
+      if (!(await isEmptied(voter, examined, quorum))) return [];
+      if (voter.state === 'no-snapshot') return [{ id: voter.id, zxid: undefined, hasGap: false }];
+      const { snapshot, zxid, hasGap } = await voter.files.data();
+      return [{ id: voter.id, zxid: snapshot === undefined ? undefined : zxid, hasGap }];
+    }),
+  );
+  return { members: found.flat().sort((a, b) => a.id - b.id), progress };
+}
+
+async function examine(voter: VoterFiles, epoch: number, progress: Progress | undefined): Promise<Examined> {
+  const { id, files } = voter;
+  const recorded = progress?.members[id];
+  const is = (state: Examined['state']): Examined => ({ ...voter, recorded, state });
+  if (progress && recorded && !(await files.reaches(recorded))) {
+    // A restored member has its epoch in its log before it has it in its epoch file.
+    const isRestored = isSuperseded(progress, epochOf((await files.data()).zxid));
+    return is(isRestored ? 'complete' : 'incomplete');
+  }
+  if (!recorded && !(await files.hasSnapshot())) return is('no-snapshot');
+  if (!recorded?.logs.length && !(await files.hasLog())) return is('no-log');
+  // A snapshot that is newer than the record covers it, but not what was written afterwards.
+  if (recorded && (await files.missesLastLog(recorded.logs.at(-1)))) return is('incomplete');
+  const hasUnrecordedEpoch = epoch > epochOf(BigInt(recorded?.zxid ?? 0));
+  return is(hasUnrecordedEpoch && (await files.missesEpoch(epoch)) ? 'incomplete' : 'complete');
+}
+
+async function isEmptied(voter: Examined, all: readonly Examined[], quorum: number): Promise<boolean> {
+  const { files, isStarting = false } = voter;
+  switch (voter.state) {
+    case 'complete':
+      return false;
+    case 'incomplete':
+      return !(await wasOnlyBehind(voter, all, quorum));
+    case 'no-snapshot': {
+      const wasWritten = all.some(({ state }) => state === 'complete' || state === 'incomplete');
+      return wasWritten || !(isStarting || (await files.has(INITIALIZE))) || (await files.hasLog());
+    }
+    // No member has a log before the first write, nor has one that has just received a snapshot.
+    case 'no-log':
+      return files.hasRemovedLog();
+  }
+}
+
+/** A follower can apply a transaction before it has logged it. That is harmless if a quorum has logged it. */
+async function wasOnlyBehind(
+  { files, recorded }: Examined,
+  all: readonly Examined[],
+  quorum: number,
+): Promise<boolean> {
+  if (!recorded) return false;
+  const zxid = BigInt(recorded.zxid);
+  const holders = all.filter((other) => other.state === 'complete' && BigInt(other.recorded?.zxid ?? 0) >= zxid);
+  const data = await files.data();
+  const hasLastLog = data.newestLog !== undefined && data.newestLog === recorded.logs.at(-1);
+  return holders.length >= quorum && hasLastLog && data.snapshot !== undefined && !data.hasGap && data.zxid < zxid;
+}

@@ -1,0 +1,32 @@
+/**
+ * Finds the members that have received the whole tree from a leader since all members last had the same data. Such a
+ * member agrees with that leader whether it is right or not, so it is no independent vote.
+ */
+import type { Engine } from '../../../engine/index.js';
+import { readProgress } from './late-starters.js';
+import type { MemberView } from '../member-view.js';
+import type { EnsembleView } from '../view.js';
+
+const SNAPSHOT_SYNC = /Getting a snapshot from leader (0x[\da-f]+)/;
+
+export async function markFreshCopies(engine: Engine, view: EnsembleView): Promise<EnsembleView> {
+  const { record } = view.observed;
+  const progress = record && (await readProgress(engine, record));
+  const agreedZxid = BigInt(progress?.agreedZxid ?? 0);
+  const mark = async (member: MemberView): Promise<MemberView> => {
+    const copiedZxid = member.observed && (await findLastCopy(engine, member.observed.container.id));
+    return copiedZxid !== undefined && copiedZxid >= agreedZxid ? { ...member, isFreshCopy: true } : member;
+  };
+  return { ...view, members: await Promise.all(view.members.map(mark)) };
+}
+
+/** Returns the zxid of the last snapshot that the server has received, as far as its log can be read. */
+async function findLastCopy(engine: Engine, container: string): Promise<bigint | undefined> {
+  let zxid: string | undefined;
+  try {
+    for await (const { line } of engine.logs(container)) zxid = SNAPSHOT_SYNC.exec(line)?.[1] ?? zxid;
+  } catch {
+    // Some logging drivers cannot be read.
+  }
+  return zxid === undefined ? undefined : BigInt(zxid);
+}

@@ -1,0 +1,57 @@
+/**
+ * Finds the members that have to wait when an ensemble without a quorum starts. zkd can compare only running members,
+ * so a quorum of the others starts first, and shows whether its leader can be trusted.
+ */
+import type { Engine } from '../../../engine/index.js';
+import { containerName } from '../../model/names.js';
+import { quorumOf, wantedMembers } from '../../model/members.js';
+import { committedZxid, latestProgress, PROGRESS_FILE, type Progress } from '../../model/progress.js';
+import type { EnsembleRecord } from '../../model/record.js';
+import type { ObservedEnsemble } from '../../observe/observe.js';
+
+/** Reads the record of the progress from the members' containers. Undefined if none has it, as on a swarm. */
+export async function readProgress(engine: Engine, record: EnsembleRecord): Promise<Progress | undefined> {
+  if (record.hosts) return undefined;
+  const read = (id: number): Promise<Buffer | undefined> =>
+    engine.readFile(containerName(record.cluster, id), PROGRESS_FILE).catch(() => undefined);
+  const copies = await Promise.all(wantedMembers(record).map(({ id }) => read(id)));
+  return latestProgress(
+    copies.filter((copy) => copy !== undefined),
+    record,
+  );
+}
+
+/** `starting`: the members that a command starts. Empty if a quorum runs, because that can be compared at once. */
+export async function findLateStarters(
+  engine: Engine,
+  { record, members, restore }: ObservedEnsemble,
+  starting: readonly number[],
+): Promise<number[]> {
+  if (!record || restore) return [];
+  const voters = wantedMembers(record).flatMap(({ id, role }) => (role === 'participant' ? [id] : []));
+  const running = voters.filter((id) => members.get(id)?.container.state === 'running');
+  const stopped = starting.filter((id) => members.get(id)?.container.state !== 'running');
+  const quorum = quorumOf(voters.length);
+  if (running.length >= quorum || running.length + stopped.length <= quorum) return [];
+  const progress = await readProgress(engine, record);
+  return progress ? chooseLate(progress, stopped, voters, quorum - running.length) : [];
+}
+
+/**
+ * Members that had fallen behind are likely to get a snapshot, and suspects must not be elected. But `needed` voters
+ * have to start for a quorum: the trusted ones with the most recent data. Pure.
+ */
+export function chooseLate(
+  progress: Progress,
+  stopped: readonly number[],
+  voters: readonly number[],
+  needed: number,
+): number[] {
+  const zxidOf = (id: number): bigint => BigInt(progress.members[id]?.zxid ?? 0);
+  const isSuspect = (id: number): boolean => progress.suspects?.includes(id) ?? false;
+  const first = stopped
+    .filter((id) => voters.includes(id))
+    .sort((a, b) => Number(isSuspect(a)) - Number(isSuspect(b)) || Number(zxidOf(b) - zxidOf(a)))
+    .slice(0, needed);
+  return stopped.filter((id) => !first.includes(id) && (isSuspect(id) || zxidOf(id) < committedZxid(progress)));
+}

@@ -1,0 +1,78 @@
+/** Finds voting members whose volumes exist, but have lost all or some of the files of their data. */
+import type { Engine } from '../../../engine/index.js';
+import { hasReason } from '../../../errors.js';
+import { quorumOf } from '../../model/members.js';
+import { DATA_KINDS, filesName, TEMPORARY_LABEL, VOLUME_KINDS, volumeName } from '../../model/names.js';
+import { checkProgress } from './check-progress.js';
+import { examineVoters, NONE_EMPTIED, type Emptied, type VoterFiles } from './emptied.js';
+import { isVoter, type MemberView } from '../member-view.js';
+import { isNeverStarted, volumeKey, type ObservedEnsemble } from '../../observe/observe.js';
+import { StoredFiles } from '../../observe/files/stored-files.js';
+import type { EnsembleView } from '../view.js';
+import { removeFilesContainer } from '../../observe/files/volume-access.js';
+
+const votersOf = ({ members }: EnsembleView): MemberView[] =>
+  members.filter((member) => isVoter(member) && !member.change);
+
+export function hasQuorum(view: EnsembleView): boolean {
+  const voters = votersOf(view);
+  return voters.filter(({ health }) => health.status?.mode).length >= quorumOf(voters.length);
+}
+
+/**
+ * Looks only if no quorum serves: one that does passes its data on. Volumes without a container are read through a
+ * temporary one, if `mayCreate` allows that. On a swarm the files are on other hosts.
+ */
+export async function findEmptied(engine: Engine, view: EnsembleView, mayCreate: boolean): Promise<Emptied> {
+  const { observed } = view;
+  const { record } = observed;
+  const voters = votersOf(view);
+  if (hasQuorum(view) || !record || record.hosts || observed.restore || isNeverStarted(observed)) return NONE_EMPTIED;
+  // A server that has the data in its memory can still pass it on.
+  const { unsaved } = await checkProgress(engine, view);
+  const own = voters.flatMap(({ id, observed: there, health }): VoterFiles[] => {
+    if (!there || unsaved.some((member) => member.id === id)) return [];
+    const isStarting = there.container.state === 'running' && health.silence !== 'not-serving';
+    return [{ id, files: new StoredFiles(engine, there.container.id, ''), isStarting }];
+  });
+  const bare = voters
+    .map(({ id }) => id)
+    .filter((id) => mayCreate && !observed.members.has(id) && hasVolumes(observed, id));
+  try {
+    if (bare.length === 0) return await examineVoters(own, record);
+    const container = await createReader(engine, observed, bare);
+    const read = bare.map((id) => ({ id, files: new StoredFiles(engine, container, `/member-${id}`) }));
+    try {
+      return await examineVoters([...own, ...read], record);
+    } finally {
+      await engine.removeContainer(container, { anonymousVolumes: true });
+    }
+  } catch (error) {
+    // Another zkd is at work, or the image has to be pulled first. Servers without data still do not vote.
+    if (hasReason(error, 'no-such-container', 'name-taken', 'no-such-image')) return NONE_EMPTIED;
+    throw error;
+  }
+}
+
+export const hasVolumes = ({ volumes }: ObservedEnsemble, id: number): boolean =>
+  DATA_KINDS.every((kind) => volumes.has(volumeKey(id, kind)));
+
+async function createReader(
+  engine: Engine,
+  { name, record, volumes }: ObservedEnsemble,
+  ids: readonly number[],
+): Promise<string> {
+  await removeFilesContainer(engine, name);
+  return engine.createContainer({
+    name: filesName(name),
+    image: record?.image.id ?? '',
+    network: 'none',
+    labels: { [TEMPORARY_LABEL]: name },
+    mounts: ids.flatMap((id) =>
+      VOLUME_KINDS.filter((kind) => volumes.has(volumeKey(id, kind))).map((kind) => ({
+        volume: volumeName(name, id, kind),
+        target: `/member-${id}/${kind}`,
+      })),
+    ),
+  });
+}

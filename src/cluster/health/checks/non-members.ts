@@ -1,0 +1,144 @@
+/**
+ * Finds servers that follow the leader without being members, such as a removed member whose host has come back.
+ * ZooKeeper sends them all data, and accepts the writes of their clients.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Engine } from '../../../engine/index.js';
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { wantedMember } from '../../model/members.js';
+import { probeMember } from '../../observe/servers/probe-member.js';
+import { identifyLearners, type Learner } from '../../observe/servers/identify-learners.js';
+import { findLeader } from '../leader.js';
+import { countUnlisted, isObserverLine, type LearnerCounts } from '../../observe/servers/learners.js';
+import type { MemberView } from '../member-view.js';
+import { observe, type ObservedEnsemble } from '../../observe/observe.js';
+import { viewMembers, type EnsembleView, type ViewOptions } from '../view.js';
+import { addressOf } from '../../observe/addresses.js';
+
+export interface NonMembers {
+  readonly count: number;
+  /** Those that could be identified. */
+  readonly learners?: readonly Learner[] | undefined;
+}
+
+/** The counts are not read atomically, and include a member twice while its old connection is being closed. */
+const CONFIRM_AFTER_MS = 1000;
+
+type ServerList = ReadonlyMap<number, string>;
+
+/** Returns whether the counts cannot be added up: a deposed leader still counts its former followers. */
+export const hasSeveralLeaders = (members: readonly MemberView[]): boolean =>
+  members.filter(({ health }) => health.status?.mode === 'leader').length > 1;
+
+/** Returns the number of learners beyond the list that `readCounts` still shows after a pause. */
+export async function confirmUnlisted(
+  counts: readonly (LearnerCounts | undefined)[],
+  servers: ServerList,
+  readCounts: () => Promise<readonly (LearnerCounts | undefined)[]>,
+): Promise<number> {
+  const first = countUnlisted(counts, servers);
+  if (first === 0) return 0;
+  await sleep(CONFIRM_AFTER_MS);
+  return Math.min(first, countUnlisted(await readCounts(), servers));
+}
+
+/**
+ * Finds the non-members of an ensemble of zkd. Sends no query unless the counts in `view` show one. A watch passes its
+ * `earlier` result, which stays valid as long as the count does.
+ */
+export async function findNonMembers(
+  engine: Engine,
+  view: EnsembleView,
+  probe: ViewOptions,
+  earlier?: NonMembers,
+): Promise<NonMembers | undefined> {
+  const leader = findLeader(view.members);
+  const servers = leader?.health.servers;
+  if (!leader || !servers || hasSeveralLeaders(view.members)) return undefined;
+  const counts = view.members.map(({ health }) => health.learners);
+  const suspected = countUnlisted(counts, servers) - countChanging(view.members, servers);
+  if (suspected <= 0) return undefined;
+  if (suspected === earlier?.count) return earlier;
+
+  const unlisted = await confirmUnlisted(counts, servers, () => readCountsAgain(engine, view, probe));
+  if (unlisted === 0) return undefined;
+  // Another zkd may have begun to add or remove a member since the containers were listed.
+  const later = await viewMembers(engine, await observe(engine, view.observed.name), probe);
+  const laterLeader = findLeader(later.members);
+  if (laterLeader?.id !== leader.id || laterLeader.health.serversVersion !== leader.health.serversVersion)
+    return undefined;
+  const members = [...view.members, ...later.members];
+  const count = unlisted - countChanging(members, servers);
+  if (count <= 0) return undefined;
+  return { count, learners: await identify(engine, later, leader, count) };
+}
+
+/**
+ * Counts the running members that may follow without a vote: those that are not in the list yet or any more, and new
+ * observers, which start as followers.
+ */
+function countChanging(members: readonly MemberView[], servers: ServerList): number {
+  const isChanging = ({ id, change }: MemberView): boolean => {
+    const line = servers.get(id);
+    return line === undefined || (change !== undefined && isObserverLine(line));
+  };
+  const running = members.filter(({ observed }) => observed?.container.state === 'running');
+  return new Set(running.filter(isChanging).map(({ id }) => id)).size;
+}
+
+function readCountsAgain(
+  engine: Engine,
+  { observed, members }: EnsembleView,
+  probe: ViewOptions,
+): Promise<(LearnerCounts | undefined)[]> {
+  const { record } = observed;
+  const readCounts = async ({ health }: MemberView): Promise<LearnerCounts | undefined> => {
+    const address = record && health.learners && (await addressOf(engine, observed, wantedMember(record, health)));
+    return address && (await probeMember({ id: health.id, role: health.role, address }, probe, ['mntr'])).learners;
+  };
+  return Promise.all(members.map(readCounts));
+}
+
+async function identify(
+  engine: Engine,
+  { observed, members }: EnsembleView,
+  leader: MemberView,
+  count: number,
+): Promise<Learner[]> {
+  if (!leader.observed) return [];
+  return identifyLearners(engine, {
+    leader: leader.observed.container.id,
+    count,
+    memberIds: members.map(({ id }) => id),
+    // A swarm does not report the addresses of the members.
+    memberContainers: observed.hosts ? undefined : members.flatMap((member) => member.observed?.container.name ?? []),
+  });
+}
+
+/** Describes the finding with its evidence. */
+export function describeNonMembers({ count, learners = [] }: NonMembers): string {
+  const finding =
+    count === 1
+      ? 'a server that is not a member follows the leader, so it gets all data and can forward writes'
+      : `${count} servers that are not members follow the leader, so they get all data and can forward writes`;
+  return learners.length > 0 ? `${finding} (${learners.map(describeLearner).join('; ')})` : finding;
+}
+
+function describeLearner({ id, address, container }: Learner): string {
+  const known = Object.entries({ id, address, container }).filter(([, value]) => value !== undefined);
+  return known.map(([label, value]) => `${label} ${value}`).join(', ');
+}
+
+/** The advice for servers that zkd did not make. It cannot know whether somebody is adding a server to them. */
+export const STOP_UNLESS_JOINING =
+  'Unless it is being added, stop it. The leader\'s log has its id, in a line with "not in the current config"';
+
+/** Suggests how to end it. A plain ensemble cannot reject a server, so that server has to be stopped. */
+export function suggestLockOut({ count, learners = [] }: NonMembers, { name, record }: ObservedEnsemble): Suggestion {
+  const them = count === 1 ? 'it' : 'them';
+  if (record?.security) return advice`To lock ${them} out: ${cmd`zkd cluster up ${name} --rotate-keys`}`;
+  const containers = learners.flatMap(({ container }) => container ?? []);
+  if (containers.length === count) return advice`To stop ${them}: ${cmd`docker stop ${containers}`}`;
+  const where = record?.hosts ? `Look for containers called zkd-${name}-ID on former hosts, and stop` : 'Stop';
+  return `${where} ${them}: an ensemble without --secure accepts every server that reaches it`;
+}

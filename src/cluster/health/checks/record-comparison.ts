@@ -1,0 +1,32 @@
+/** Keeps the result of comparing the members in the record of the ensemble's progress, for later commands. */
+import type { Engine } from '../../../engine/index.js';
+import type { ProgressCheck } from './check-progress.js';
+import { describeCluster, type Member } from '../status/describe.js';
+import { probeMember } from '../../observe/servers/probe-member.js';
+import type { MemberView } from '../member-view.js';
+import { proveMembers } from './prove.js';
+import type { EnsembleView, ViewOptions } from '../view.js';
+import { addressOf, membersOf } from '../../observe/addresses.js';
+
+/** Returns the record with the zxid at which all voters agree, or with the members that differ from a majority. */
+export function withComparison<Check extends ProgressCheck>(check: Check, members: readonly Member[] = []): Check {
+  const { progress } = check;
+  if (!progress) return check;
+  const suspects = members.filter(({ sameData }) => sameData === false).map(({ id }) => id);
+  if (suspects.length > 0) return { ...check, progress: { ...progress, suspects } };
+  const voters = members.filter(({ role }) => role === 'participant');
+  const agreedZxid = voters.every(({ sameData }) => sameData) ? voters[0]?.zxid : undefined;
+  return agreedZxid ? { ...check, progress: { ...progress, agreedZxid, suspects: undefined } } : check;
+}
+
+/** Compares the members, but only if one has ever counted a mismatch: that costs a write through each. */
+export async function compareIfMismatched(engine: Engine, view: EnsembleView, probe: ViewOptions): Promise<Member[]> {
+  const { observed } = view;
+  const hasMismatch = async ({ id, health }: MemberView): Promise<boolean> => {
+    const member = membersOf(observed).find((one) => one.id === id);
+    const address = member && health.status?.mode === 'follower' && (await addressOf(engine, observed, member));
+    return address ? Boolean((await probeMember({ ...member, address }, probe, ['mntr'])).mismatches) : false;
+  };
+  if (!(await Promise.all(view.members.map(hasMismatch))).includes(true)) return [];
+  return [...describeCluster(await proveMembers(engine, view, probe), engine.endpoint, []).members];
+}

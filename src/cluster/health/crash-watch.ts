@@ -1,0 +1,26 @@
+/**
+ * Distinguishes a continuing crash loop from one whose cause may be fixed. This is necessary because engines count
+ * restarts since the last explicit start.
+ */
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { isCrashLoop } from './problems/container-problems.js';
+import type { MemberView } from './member-view.js';
+
+/**
+ * Returns a function that tells, at every check, whether a member keeps crashing: it is in a crash loop and has
+ * restarted again since the first check. Failures from before the wait do not count, because their cause may be fixed;
+ * for example, the disk may have space again.
+ */
+export function watchCrashes({ members }: Pick<ObservedEnsemble, 'members'>): (member: MemberView) => boolean {
+  const before = new Map(
+    [...members].flatMap(([id, { details }]) => (details ? [[id, details.restarts] as const] : [])),
+  );
+  return (member) => {
+    const restarts = member.observed?.details?.restarts;
+    if (restarts === undefined) return false;
+    // An explicit start resets the engine's count.
+    const first = Math.min(before.get(member.id) ?? restarts, restarts);
+    before.set(member.id, first);
+    return isCrashLoop(member) && restarts > first;
+  };
+}

@@ -1,0 +1,68 @@
+/** Evaluates external servers, and returns their status document. Pure. */
+import type { Connection } from '../../../connection/index.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import { formatServer } from '../../../zookeeper/index.js';
+import { describeServer, type Member } from '../status/describe.js';
+import { findIdentityCause, type EnsembleIdentity, type ExternalMember } from './external-identity.js';
+import { findLeader } from '../leader.js';
+import { hasRoundTrip } from '../member-view.js';
+import { judge, type MemberVerdict } from '../readiness.js';
+import type { StatusResult } from '../status/status.js';
+
+/** The result for a member that was not compared with the others. */
+function evaluateAlone({ server, view }: ExternalMember): MemberVerdict {
+  const commits = hasRoundTrip(view);
+  const inSync = server.isBalanced && commits;
+  return { id: view.id, serves: commits || null, inSync, sameData: null, problem: undefined };
+}
+
+/** `ensemble`: those of all members whose answers can be compared. */
+export function describeExternal(
+  connection: Connection,
+  all: readonly ExternalMember[],
+  ensemble: readonly ExternalMember[],
+  identity: EnsembleIdentity,
+): StatusResult {
+  const views = ensemble.map(({ view }) => view);
+  const { verdicts } = judge(views);
+  const leader = findLeader(views);
+  const members = all.map((member): Member => {
+    const { id, health } = member.view;
+    const evaluation = verdicts.find((one) => one.id === id);
+    return {
+      id,
+      container: '',
+      containerId: null,
+      role: health.role,
+      state: health.silence === null || health.silence === 'not-serving' ? 'running' : 'unknown',
+      restarts: -1,
+      address: member.server.name,
+      internalAddress: member.server.name,
+      ...describeServer(health, evaluation && leader?.health, evaluation ?? evaluateAlone(member)),
+      ...(health.status?.isReadOnly && { mode: 'read-only' }),
+      ...(member.server.isBalanced && { isBalancer: true }),
+      error: findIdentityCause(member, identity) ?? evaluation?.problem?.cause ?? null,
+    };
+  });
+  const causes = members.flatMap(({ id, error }) => (error === null ? [] : [{ member: id, cause: error }]));
+  const listing = leader ?? [...views, ...all.map(({ view }) => view)].find(({ health }) => health.servers);
+  const roles = listing?.health.servers?.values() ?? members.map(({ role }) => role);
+  const connect = connection.servers.map(formatServer).join();
+  return {
+    cluster: {
+      name: connect,
+      size: [...roles].filter((role) => role === 'participant').length,
+      image: '',
+      network: '',
+      connect,
+      internalConnect: connect,
+      security: connection.addresses[0]?.tls ? null : 'plain',
+      leader: leader?.id ?? null,
+      epoch: leader?.health.epoch ?? null,
+      members,
+    },
+    healthy: causes.length === 0,
+    causes,
+    suggestions: causes.length === 0 ? [] : [cmd`zkd doctor`],
+  };
+}

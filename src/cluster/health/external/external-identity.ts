@@ -1,0 +1,86 @@
+/** Checks whether external servers, and those behind a balancer, are one ensemble. */
+import type { DistinctServer } from '../../../connection/index.js';
+import type { RoundTrip } from '../../../zookeeper/index.js';
+import { hasRoundTrip, type MemberView } from '../member-view.js';
+import { checkWriteOrder, groupByEnsemble, type Write } from '../../observe/servers/verify-ensemble.js';
+
+export interface ExternalMember {
+  readonly server: DistinctServer;
+  readonly view: MemberView;
+}
+
+/** All servers are given by their names. */
+export interface EnsembleIdentity {
+  /** The servers that commit writes, by ensemble, the largest first. Undefined if they could not be compared. */
+  readonly ensembles: readonly (readonly string[])[] | undefined;
+  /** Balancers whose servers are not one ensemble. */
+  readonly mixed: readonly string[];
+  /** Balancers through which only some writes succeed. */
+  readonly unreliable: readonly string[];
+}
+
+/** Enough to reach each of a few servers that a balancer picks at random. */
+const BALANCER_WRITES = 8;
+/** A comparison takes four writes for each server. With writes this slow, it is not worth the wait. */
+const SLOW_WRITE_MS = 1000;
+
+/**
+ * Tries again if a server behind the balancer closes the connection, as one without a quorum does. A server that is
+ * down may cause a timeout, so one timeout is tolerated too.
+ */
+export async function writeThroughAny(balancer: DistinctServer, write: Write): Promise<RoundTrip> {
+  let timeouts = 0;
+  for (let count = 1; ; count += 1) {
+    const trip = await write(balancer);
+    if (trip.outcome === 'silent') timeouts += 1;
+    if (trip.outcome === 'done' || timeouts > 1 || count === BALANCER_WRITES) return trip;
+  }
+}
+
+const isSlow = ({ view: { roundTrip } }: ExternalMember): boolean =>
+  roundTrip?.outcome === 'done' && (roundTrip.writeMs ?? 0) > SLOW_WRITE_MS;
+
+export async function verifyIdentity(members: readonly ExternalMember[], write: Write): Promise<EnsembleIdentity> {
+  const committing = members.filter(({ view }) => hasRoundTrip(view));
+  const mixed: string[] = [];
+  const unreliable: string[] = [];
+  const needsWrites = committing.length > 1 || committing.some(({ server }) => server.isBalanced);
+  if (needsWrites && committing.every(isSlow)) return { ensembles: undefined, mixed, unreliable };
+  let isComparable = true;
+  for (const { server } of committing.filter((member) => member.server.isBalanced)) {
+    const series = Array.from({ length: BALANCER_WRITES }, () => server);
+    const order = server.states.includes('standalone') ? 'unordered' : await checkWriteOrder(series, write);
+    if (order === 'unordered') mixed.push(server.name);
+    if (order === 'failed') unreliable.push(server.name);
+    if (order === 'unknown') isComparable = false;
+  }
+  const compared = committing.filter(({ server }) => ![...mixed, ...unreliable].includes(server.name));
+  // ClickHouse Keeper, which reports no version of ZooKeeper, need not give an empty transaction a zxid.
+  const hasOtherProduct = compared.some(({ view }) => view.health.status?.version === null);
+  if (!isComparable || (hasOtherProduct && compared.length > 1)) return { ensembles: undefined, mixed, unreliable };
+  const servers = compared.map(({ server }) => server);
+  return { ensembles: await groupByEnsemble(servers, write), mixed, unreliable };
+}
+
+export const isConclusive = ({ ensembles, unreliable }: EnsembleIdentity): boolean =>
+  ensembles !== undefined && unreliable.length === 0;
+
+/** Whether a server belongs to another ensemble than most. */
+export const isOutsider = ({ name }: DistinctServer, { ensembles = [] }: EnsembleIdentity): boolean =>
+  ensembles.slice(1).some((names) => names.includes(name));
+
+/** Returns what is wrong with a server, if the comparison with the other members cannot show it. */
+export function findIdentityCause({ server, view }: ExternalMember, identity: EnsembleIdentity): string | undefined {
+  if (view.health.status?.isReadOnly) return 'it is in read-only mode: it is part of no quorum, and rejects writes';
+  if (isOutsider(server, identity)) {
+    return view.health.status?.mode === 'standalone'
+      ? 'it runs standalone, not as a member of the ensemble'
+      : `it belongs to another ensemble than ${identity.ensembles?.[0]?.join(', ')}`;
+  }
+  if (!server.isBalanced) return undefined;
+  if (identity.mixed.includes(server.name)) return 'the servers behind this address are not one ensemble';
+  if (server.states.includes('read-only')) return 'a server behind this address is in read-only mode: it has no quorum';
+  if (server.states.includes('not-serving')) return 'a server behind this address is part of no quorum';
+  const isFailing = !hasRoundTrip(view) || identity.unreliable.includes(server.name);
+  return isFailing ? 'a write through a server behind this address does not succeed' : undefined;
+}

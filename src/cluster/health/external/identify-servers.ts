@@ -1,0 +1,122 @@
+/** Finds out which members external servers are: their ids, and the members that they list. */
+import type { Connection, DistinctServer } from '../../../connection/index.js';
+import { pause } from '../../../runtime/async/pause.js';
+import { WorkPool } from '../../../runtime/async/work-pool.js';
+import { parseServerConfiguration, type Address } from '../../../zookeeper/index.js';
+import { notAsked, probeMember, type MemberHealth, type ProbeOptions } from '../../observe/servers/probe-member.js';
+import { WRITE_FACTOR } from '../checks/prove.js';
+
+export interface ProbedServer {
+  readonly server: DistinctServer;
+  readonly health: MemberHealth;
+}
+
+export interface IdentifiedServer extends ProbedServer {
+  readonly id: number;
+  /** It is a member, or may be one, but has not reported this id. */
+  readonly isGuess: boolean;
+}
+
+/** Time for all members to apply a reconfiguration. */
+const RECONFIGURATION_MS = 300;
+const AFTER_FAILURE_MS = 1000;
+
+/** `earlier`: servers of a previous check, for which no session is opened again. */
+export async function probeServers(
+  connection: Connection,
+  servers: readonly DistinctServer[],
+  options: ProbeOptions,
+  earlier: readonly ProbedServer[] = [],
+): Promise<ProbedServer[]> {
+  const readMembership = createSessionReader(connection, options);
+  const probe = async (server: DistinctServer): Promise<ProbedServer> => {
+    const target = { id: 0, role: 'participant', address: server.address } as const;
+    const health = await probeMember(target, { ...options, probe: connection.probe }, ['conf']);
+    const mayBeMember = server.isBalanced || (health.status?.mode && health.status.mode !== 'standalone');
+    const before = earlier.find((one) => one.server.name === server.name)?.health;
+    const known = health.servers || !mayBeMember ? health : (before ?? (await readMembership(server.address)));
+    const membership = { servers: known?.servers ?? null, serverId: known?.serverId ?? null };
+    // Behind a balancer, only the list of members is the same for whoever answers.
+    if (server.isBalanced)
+      return { server, health: { ...notAsked(0, 'participant'), silence: null, servers: membership.servers } };
+    return { server, health: { ...health, ...membership } };
+  };
+  const probed = await Promise.all(servers.map(probe));
+  const lists = probed.flatMap(({ health }) => (health.servers ? [...health.servers.keys()].sort().join() : []));
+  if (new Set(lists).size <= 1 || earlier.length > 0) return probed;
+  await pause(RECONFIGURATION_MS, options.signal ?? new AbortController().signal);
+  return Promise.all(servers.map(probe));
+}
+
+type Membership = Pick<MemberHealth, 'servers' | 'serverId'>;
+
+/** The sessions take turns. Without a leader each would use up its time limit, so that is short after a failure. */
+function createSessionReader(
+  connection: Connection,
+  options: ProbeOptions,
+): (address: Address) => Promise<Membership | undefined> {
+  const turns = new WorkPool(1);
+  let timeoutMs = options.timeoutMs * WRITE_FACTOR;
+  return (address) =>
+    turns.take(async () => {
+      const membership = await readBySession(connection, address, { ...options, timeoutMs });
+      if (!membership) timeoutMs = AFTER_FAILURE_MS;
+      return membership;
+    });
+}
+
+/** The first byte of a session's id is the id of the server that has opened it. */
+async function readBySession(
+  connection: Connection,
+  address: Address,
+  { timeoutMs, signal }: ProbeOptions,
+): Promise<Membership | undefined> {
+  return connection.visit(address, { timeoutMs, ...(signal && { signal }) }, async (session) => {
+    const config = await session.get('/zookeeper/config').catch(() => undefined);
+    const { servers } = parseServerConfiguration(config?.data.toString() ?? '');
+    const byte = Number(BigInt(session.id) >> 56n);
+    return {
+      servers: servers.size > 0 ? servers : null,
+      serverId: [...servers.keys()].find((id) => id % 256 === byte) ?? byte,
+    };
+  });
+}
+
+/** Returns the `server.N` lines that any of the servers lists. */
+export const listedBy = (servers: readonly ProbedServer[]): Map<number, string> =>
+  new Map(servers.flatMap(({ health }) => [...(health.servers ?? [])]));
+
+/** Returns the addresses of a name that do not answer, although no member is missing. */
+export function findUnusedAddresses(probed: readonly ProbedServer[]): ProbedServer[] {
+  const unused = probed.filter(
+    ({ server, health }) => server.mayBeUnused && !health.status && health.silence !== 'not-serving',
+  );
+  const others = probed.filter((one) => !unused.includes(one));
+  const isStandalone = others.some(({ health }) => health.status?.mode === 'standalone');
+  const size = isStandalone ? 1 : listedBy(others).size;
+  return size === 0 ? [] : unused.slice(Math.max(size - others.length, 0));
+}
+
+/** A server that does not report its id gets one that is left: that of its host's line, or else the lowest. */
+export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
+  const listed = listedBy(probed);
+  const reported = probed.map(({ health }) => health.serverId);
+  const taken = new Set(reported);
+  const identify = ({ server, health }: ProbedServer, index: number): IdentifiedServer => {
+    const { serverId } = health;
+    if (serverId !== null && reported.indexOf(serverId) === index)
+      return { server, health, id: serverId, isGuess: false };
+    const { host, port } = server.address;
+    const likeness = (line: string): number => Number(line.startsWith(`${host}:`)) + Number(line.endsWith(`:${port}`));
+    const [best] = [...listed]
+      .filter(([id]) => !taken.has(id))
+      .sort(([a, one], [b, other]) => likeness(other) - likeness(one) || a - b);
+    // Among the addresses of members, a balancer must not take the id of one that is missing.
+    const isExtra = server.isBalanced && probed.some((other) => !other.server.isBalanced);
+    let id = isExtra ? Math.max(probed.length - 1, ...listed.keys()) + 1 : (best?.[0] ?? 1);
+    while (taken.has(id)) id += 1;
+    taken.add(id);
+    return { server, health, id, isGuess: !server.isBalanced && health.status?.mode !== 'standalone' };
+  };
+  return probed.map(identify);
+}

@@ -1,0 +1,37 @@
+/** Suggests how to continue when no voting member has usable data. Pure. */
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { containerName, DATA_KINDS, volumeTarget } from '../../model/names.js';
+import { isUnloadable, lostMembers } from '../checks/examine.js';
+import { isVoter } from '../member-view.js';
+import { lossCures } from '../problems/progress-problems.js';
+import type { EnsembleView } from '../view.js';
+
+/** Leaves room for the suffix within the longest name of an ensemble. */
+const NAME_CHARACTERS_KEPT = 27;
+
+/** Suggests a rescue if an observer may still have the data, and a restore otherwise. */
+export function suggestLastResort(view: EnsembleView): Suggestion[] {
+  const lost = lostMembers(view);
+  const hasObserver = view.members.some((member) => !isVoter(member) && !member.change && !lost.includes(member.id));
+  if (hasObserver) return [cmd`zkd cluster rescue ${view.observed.name}`];
+  return view.members.some(isUnloadable) ? suggestRestore(view) : lossCures(view.observed.name);
+}
+
+/** Suggests a restore from a backup, or from the intact part of files that a server cannot load. */
+export function suggestRestore({ observed: { name, record }, members }: EnsembleView): Suggestion[] {
+  const fromBackup = cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`;
+  const damaged = members.find(isUnloadable);
+  // A member on a swarm has no container to read while it does not run.
+  if (!damaged || record?.hosts) return [fromBackup];
+  const container = containerName(name, damaged.id);
+  const places = DATA_KINDS.flatMap((kind) => ['--from-container', `${container}:${volumeTarget(kind)}`]);
+  // The damaged files are removed only after a second ensemble runs with what is left of them.
+  const copy = `${name.slice(0, NAME_CHARACTERS_KEPT)}-copy`;
+  const recover = cmd`zkd cluster restore ${copy} ${places} --size 1 --image ${record?.image.used ?? ''} --accept-data-loss`;
+  const putBack = cmd`zkd cluster restore ${name} --from-cluster ${copy} --replace --accept-data-loss`;
+  return [
+    fromBackup,
+    advice`Without a backup, load what is intact into a second ensemble: ${recover}`,
+    advice`Check its data, then: ${putBack}`,
+  ];
+}

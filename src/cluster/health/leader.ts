@@ -1,0 +1,26 @@
+/** Decides who leads. A leader that was paused or cut off still says so while the others have a new one. Pure. */
+import { quorumOf } from '../model/members.js';
+import { epochUnder } from '../observe/servers/probe-member.js';
+import { hasRoundTrip, isVoter, type MemberView } from './member-view.js';
+
+/** Of the members that say that they lead, the one with the highest epoch. */
+export function findClaimant(members: readonly MemberView[]): MemberView | undefined {
+  const modes = members.filter(({ change }) => !change).length > 1 ? ['leader'] : ['leader', 'standalone'];
+  const claiming = members.filter(({ health }) => modes.includes(health.status?.mode ?? ''));
+  return claiming.sort((a, b) => (b.health.epoch ?? 0) - (a.health.epoch ?? 0))[0];
+}
+
+/**
+ * That member, if a majority follows it. A write in its epoch proves this. Where none was tried, it is enough that no
+ * majority says otherwise.
+ */
+export function findLeader(members: readonly MemberView[]): MemberView | undefined {
+  const claimant = findClaimant(members);
+  if (!claimant) return undefined;
+  const { health: leading } = claimant;
+  const follows = ({ health }: MemberView): boolean => epochUnder(leading, health) === leading.epoch;
+  if (claimant.roundTrip) return members.filter(follows).some(hasRoundTrip) ? claimant : undefined;
+  const voters = members.filter((member) => isVoter(member) && !member.change);
+  const against = voters.filter(({ health }) => (health.epoch ?? 0) > (leading.epoch ?? 0));
+  return against.length < quorumOf(voters.length) ? claimant : undefined;
+}

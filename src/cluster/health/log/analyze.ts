@@ -1,0 +1,218 @@
+/** Applies the table of log patterns to the log of one server, and keeps what is still true. Pure. */
+import { Redactor } from '../../model/redact.js';
+import type { Cure } from '../fixes/cure.js';
+import {
+  EXCEPTION,
+  showsElection,
+  showsExit,
+  showsServing,
+  splitEntries,
+  splitRuns,
+  stateAtEnd,
+  type LogEntry,
+  type LogInput,
+  type ServerState,
+} from './entries.js';
+import { FATAL_PATTERNS } from './fatal-patterns.js';
+import { INCIDENT_PATTERNS } from './incident-patterns.js';
+import type { LogFix, LogKind, LogPattern, LogScope } from './pattern.js';
+import { PEER_PATTERNS } from './peer-patterns.js';
+import { findSeries, type Series } from './series.js';
+
+export const LOG_PATTERNS: readonly LogPattern[] = [...FATAL_PATTERNS, ...PEER_PATTERNS, ...INCIDENT_PATTERNS];
+
+export interface LogFinding {
+  readonly kind: LogKind;
+  readonly scope: LogScope;
+  /** Completes "member 1: ...". It quotes the log, without secrets. */
+  readonly cause: string;
+  readonly fix: LogFix;
+  readonly cure: Cure | undefined;
+  /** Whether this is why the server does not serve. */
+  readonly explainsOutage: boolean;
+  /** The id of the other member that it concerns. */
+  readonly peer: number | undefined;
+  /** How often it was logged in the period that counts. */
+  readonly count: number;
+  /** The age of its last line; undefined if the log has no times. */
+  readonly ageMs: number | undefined;
+  /** Whether the server was started again after its last line. */
+  readonly precedesLastStart: boolean;
+}
+
+export interface LogAnalysis {
+  /** Undefined if it was not given, and the log does not show it. */
+  readonly state: ServerState | undefined;
+  /** The reasons for an outage come first. */
+  readonly findings: readonly LogFinding[];
+}
+
+export interface AnalysisOptions {
+  /** The present, by the clock of the log. By default it is the time of the last line. */
+  readonly nowMs?: number | undefined;
+  /** By default it is read from the log. */
+  readonly state?: ServerState | undefined;
+}
+
+/** How long an incident is reported. */
+export const RECENT_LOG_MS = 600_000;
+/** A server without a quorum tries to reach its peers at least once a minute. */
+const RECENT_PEER_MS = 150_000;
+/** A server that serves fails to reach a peer for a moment whenever that peer restarts. */
+const LASTING_MS = 60_000;
+const MAX_FINDINGS_OF_KIND = 3;
+const MAX_QUOTE_LENGTH = 200;
+
+interface Log {
+  readonly lines: readonly LogInput[];
+  readonly entries: readonly LogEntry[];
+  readonly state: ServerState | undefined;
+  readonly nowMs: number;
+}
+
+export function analyzeLog(lines: readonly LogInput[], options: AnalysisOptions = {}): LogAnalysis {
+  const entries = splitEntries(lines);
+  const state = options.state ?? stateAtEnd(entries);
+  const nowMs = options.nowMs ?? entries.at(-1)?.timeMs ?? NaN;
+  const log = { lines, entries, state, nowMs };
+  const findings = [
+    ...findOutage(log).map((series) => describe(series, log, true)),
+    ...findIncidents(log).map((series) => describe(series, log, false)),
+  ];
+  return { state, findings: withoutRepetitions(findings) };
+}
+
+/** Returns the entries that are not older than `ms`. Without times, these are all. */
+const selectRecent = (entries: readonly LogEntry[], nowMs: number, ms = RECENT_LOG_MS): LogEntry[] =>
+  entries.filter(({ timeMs }) => !(nowMs - timeMs > ms));
+
+const selectSinceServing = (entries: readonly LogEntry[]): LogEntry[] =>
+  entries.slice(entries.findLastIndex(showsServing) + 1);
+
+/** Returns why the server does not serve: a fatal fault, or else faults with its peers, or else an exception. */
+function findOutage({ lines, entries, state, nowMs }: Log): Series[] {
+  if (state === 'serving') {
+    const persistent = FATAL_PATTERNS.filter(({ persistsInQuorum }) => persistsInQuorum);
+    return findFatal(splitRuns(entries).at(-1) ?? [], lines, persistent);
+  }
+  const sinceServing = selectSinceServing(entries);
+  const runs = selectFailedRuns(state === undefined ? selectRecent(sinceServing, nowMs) : sinceServing);
+  const [fatal] = runs.flatMap((run) => findFatal(run, lines));
+  if (fatal) return [fatal];
+  if (state === undefined) return [];
+  // An exception does not explain a server that was stopped or killed from outside.
+  if (state === 'stopped')
+    return runs
+      .filter((run) => run.some(showsExit))
+      .flatMap(findException)
+      .slice(0, 1);
+  const peers = findPeerFaults(runs[0] ?? [], nowMs);
+  return peers.length > 0 ? peers : runs.flatMap(findException).slice(0, 1);
+}
+
+/** Returns the recent faults that do not keep the server from serving. */
+function findIncidents({ entries, state, nowMs }: Log): Series[] {
+  const run = splitRuns(entries).at(-1) ?? [];
+  const incidents = findSeries(INCIDENT_PATTERNS, selectRecent(run, nowMs));
+  if (state === 'stopped' || state === 'not-serving') return incidents;
+  const isLasting = ({ first, last }: Series): boolean => last.entry.timeMs - first.entry.timeMs >= LASTING_MS;
+  // At level WARN, or in an excerpt, these faults are the only sign that the server has no quorum.
+  const peers = findPeerFaults(selectSinceServing(run), nowMs).filter(
+    (series) => state === undefined || isLasting(series),
+  );
+  const findSurvived = (when: LogPattern['whileServing'], some: readonly LogEntry[]): Series[] => {
+    const patterns = LOG_PATTERNS.filter(({ whileServing }) => whileServing === when);
+    return findSeries(patterns, selectRecent(some, nowMs));
+  };
+  return [...peers, ...findSurvived('any-run', entries), ...findSurvived('this-run', run), ...incidents];
+}
+
+/** Returns the last run, and the one before it if the last has only just started, as in a crash loop. */
+function selectFailedRuns(entries: readonly LogEntry[]): LogEntry[][] {
+  const [last = [], previous = []] = splitRuns(entries).reverse();
+  const isStarting = !last.some((entry) => showsExit(entry) || showsElection(entry));
+  return isStarting ? [last, previous] : [last];
+}
+
+function findFatal(run: readonly LogEntry[], lines: readonly LogInput[], patterns = FATAL_PATTERNS): Series[] {
+  const texts = lines.slice(run[0]?.lineIndex).map(({ line }) => line);
+  return findSeries(patterns, run, ({ requires }) => requires?.(texts) ?? true);
+}
+
+/** Leaves out peers whose vote has arrived since. */
+function findPeerFaults(run: readonly LogEntry[], nowMs: number): Series[] {
+  const entries = selectRecent(run, nowMs, RECENT_PEER_MS);
+  const isResolved = ({ last: { captures, entry } }: Series): boolean => {
+    if (captures['peer'] === undefined) return false;
+    const vote = new RegExp(
+      String.raw`Notification: .*(?:n\.sid:${captures['peer']},| ${captures['peer']} \(n\.sid\))`,
+    );
+    return entries.some(({ text, lineIndex }) => lineIndex > entry.lineIndex && vote.test(text));
+  };
+  return findSeries(PEER_PATTERNS, entries).filter((series) => !isResolved(series));
+}
+
+/** Healthy servers log these when a client, a probe or a peer goes away, or is not there yet. */
+const ROUTINE_EXCEPTION =
+  /EndOfStream|EOFException|Interrupted|CancelledKey|ClosedChannel|SocketException|ConnectException|SocketTimeout|UnknownHost|DecoderException|InitialMessage|ZooKeeperServer not running|ZK down|Len error|Connection reset|Broken pipe|Channel eof|shutdown (?:Follower|Leader|Observer)|Failed connect to|AdminServerException|: \S+ \(Permission denied/;
+
+const UNKNOWN_EXCEPTION: LogPattern = {
+  kind: 'exception',
+  scope: 'fatal',
+  regex: EXCEPTION,
+  cause: ({ exception }) => `the last exception in its log is "${exception}"`,
+  fix: () => ({ general: 'Read its log around that exception' }),
+};
+
+/** Returns the root cause of the last exception. One that ended the server takes precedence. */
+function findException(run: readonly LogEntry[]): Series[] {
+  const rootCause = ({ text }: LogEntry): string | undefined =>
+    text
+      .split('\n')
+      .map((line) => EXCEPTION.exec(line)?.[1])
+      .findLast(Boolean);
+  const thrown = run.filter(rootCause);
+  const entry = thrown.findLast(showsExit) ?? thrown.findLast(({ text }) => !ROUTINE_EXCEPTION.test(text));
+  if (!entry) return [];
+  const last = { pattern: UNKNOWN_EXCEPTION, captures: { exception: rootCause(entry) }, entry };
+  return [{ first: last, last, count: 1 }];
+}
+
+function describe(
+  { last: { pattern, captures, entry }, count }: Series,
+  { entries, nowMs }: Log,
+  explainsOutage: boolean,
+): LogFinding {
+  const quoted = Object.fromEntries(Object.entries(captures).map(([name, text]) => [name, text && quote(text)]));
+  const ageMs = Math.max(nowMs - entry.timeMs, 0);
+  return {
+    kind: pattern.kind,
+    scope: pattern.scope,
+    cause: pattern.cause(quoted),
+    fix: pattern.fix(quoted),
+    cure: pattern.cure?.(quoted),
+    explainsOutage,
+    peer: captures['peer'] === undefined ? undefined : Number(captures['peer']),
+    count,
+    ageMs: Number.isNaN(ageMs) ? undefined : ageMs,
+    precedesLastStart: entry.lineIndex < (splitRuns(entries).at(-1)?.[0]?.lineIndex ?? 0),
+  };
+}
+
+function quote(text: string): string {
+  const redacted = new Redactor([]).text(text);
+  return redacted.length > MAX_QUOTE_LENGTH ? `${redacted.slice(0, MAX_QUOTE_LENGTH)}...` : redacted;
+}
+
+/** Keeps one finding for each cause and each peer, and a few of each kind. */
+function withoutRepetitions(findings: readonly LogFinding[]): LogFinding[] {
+  const kept: LogFinding[] = [];
+  for (const finding of findings) {
+    const isRepeated = kept.some(
+      ({ cause, peer }) => cause === finding.cause || (peer !== undefined && peer === finding.peer),
+    );
+    const ofKind = kept.filter(({ kind }) => kind === finding.kind);
+    if (!isRepeated && ofKind.length < MAX_FINDINGS_OF_KIND) kept.push(finding);
+  }
+  return kept;
+}

@@ -1,0 +1,103 @@
+/**
+ * Decides which members have the data of the majority. Servers compare their digests with the leader's only, so under a
+ * leader with other data it is the good members that count mismatches. Pure.
+ */
+import { quorumOf } from '../../model/members.js';
+import { isVoter, type MemberView } from '../member-view.js';
+import { problem, type Problem } from './problem.js';
+
+export interface Agreement {
+  /** Null if it could not be compared, or if it is unknown who is right. */
+  readonly sameData: boolean | null;
+  readonly problem?: Problem;
+}
+
+/** Members that are in sync do not all have the same data. */
+export interface Dispute {
+  /** The ids of members with the same data, for each version of the data. The leader's group is the first. */
+  readonly groups: readonly (readonly number[])[];
+  /** The group that is a majority without counting fresh copies; empty if there is none. */
+  readonly trusted: readonly number[];
+}
+
+export interface Comparison {
+  readonly agreements: ReadonlyMap<MemberView, Agreement>;
+  readonly dispute: Dispute | undefined;
+}
+
+type Group = readonly [MemberView, ...MemberView[]];
+
+/** Undefined unless both were counted at the same zxid. */
+function hasSameCount(one: MemberView, other: MemberView): boolean | undefined {
+  const isComparable = one.znodes !== undefined && other.znodes !== undefined;
+  return isComparable && one.health.status?.zxid === other.health.status?.zxid
+    ? one.znodes === other.znodes
+    : undefined;
+}
+
+/** Undefined unless both have reported their digests at the same zxid. */
+function hasSameDigest({ digest: one }: MemberView, { digest: other }: MemberView): boolean | undefined {
+  return one && other && one.zxid === other.zxid ? one.value === other.value : undefined;
+}
+
+function agrees(member: MemberView, leader: MemberView): boolean | undefined {
+  if (member === leader) return true;
+  if (member.isMismatching) return false;
+  return hasSameDigest(member, leader) ?? hasSameCount(member, leader) ?? (member.isMismatching === false || undefined);
+}
+
+/** Without digests, two followers agree only if the same number of znodes sets them apart from the leader. */
+function agreeAgainst(leader: MemberView, one: MemberView, other: MemberView): boolean {
+  return hasSameDigest(one, other) ?? (hasSameCount(one, other) === true && hasSameCount(one, leader) === false);
+}
+
+/** Groups the members by their data. Those that cannot be compared with the leader are in no group. */
+function groupByData(leader: MemberView, inSync: readonly MemberView[]): [Group, ...Group[]] {
+  const against: [MemberView, ...MemberView[]][] = [];
+  for (const member of inSync.filter((one) => agrees(one, leader) === false)) {
+    const group = against.find(([first]) => agreeAgainst(leader, first, member));
+    if (group) group.push(member);
+    else against.push([member]);
+  }
+  return [[leader, ...inSync.filter((one) => one !== leader && agrees(one, leader))], ...against];
+}
+
+const difference = (member: MemberView, other: MemberView): string =>
+  hasSameCount(member, other) === false
+    ? `${member.znodes} znodes instead of ${other.znodes}`
+    : 'its digest differs after each write';
+
+const idsOf = (members: readonly MemberView[]): number[] => members.map(({ id }) => id).sort((a, b) => a - b);
+
+/** `inSync`: the members that follow the leader, and the leader. `voters`: how many the ensemble has. */
+export function compareData(leader: MemberView, inSync: readonly MemberView[], voters: number): Comparison {
+  const groups = groupByData(leader, inSync);
+  const [withLeader, ...others] = groups;
+  const against = others.flat();
+  const isMajority = (some: readonly MemberView[]): boolean =>
+    some.filter((one) => isVoter(one) && !one.isFreshCopy).length >= quorumOf(voters);
+  const trusted = groups.find(isMajority);
+  // Under another leader, those who differ now are compared with each other.
+  const needsOtherLeader = isMajority(against) && against.some(({ digest }) => !digest);
+
+  const agreementOf = (member: MemberView): Agreement => {
+    if (trusted?.includes(member)) return { sameData: true };
+    if (trusted && agrees(member, leader) !== undefined) {
+      const cause = `its data differs from that of the majority: ${difference(member, trusted[0])}`;
+      return { sameData: false, problem: problem(cause, 'rebuild') };
+    }
+    if (!against.includes(member)) return { sameData: null };
+    const found = `its data differs from the leader's, and zkd cannot tell who is right: ${difference(member, leader)}`;
+    const cause = `${found}${describeCopies([...withLeader, ...against])}`;
+    return { sameData: null, problem: problem(cause, needsOtherLeader ? 'other-leader' : 'choice') };
+  };
+  return {
+    agreements: new Map(inSync.map((member) => [member, agreementOf(member)])),
+    dispute: against.length > 0 ? { groups: groups.map(idsOf), trusted: idsOf(trusted ?? []) } : undefined,
+  };
+}
+
+function describeCopies(members: readonly MemberView[]): string {
+  const copies = members.filter((member) => isVoter(member) && member.isFreshCopy);
+  return copies.map(({ id }) => `; member ${id} has a fresh copy of a leader's data, so it does not count`).join('');
+}

@@ -1,0 +1,45 @@
+/** Describes what a check of the ensemble's progress has found, and the ways out. Pure. */
+import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
+import { formatHex } from '../../../zookeeper/index.js';
+import { committedZxid, type Loss, type Progress } from '../../model/progress.js';
+import type { ProgressCheck, Unsaved } from '../checks/check-progress.js';
+import type { MemberCause } from '../readiness.js';
+
+const UNSAVED = 'its files are incomplete';
+const LOST = 'its files were incomplete';
+
+/** Whether a member's cause says that data is only in memory, or was lost at a restart. */
+export const hasFileProblem = (cause: string): boolean => cause.startsWith(UNSAVED) || cause.startsWith(LOST);
+
+export const describeUnsaved = ({ missing }: Unsaved): string =>
+  `${UNSAVED}, so its data is only in memory (missing: ${missing.join(', ')})`;
+
+export const describeProgress = (progress: Progress): string =>
+  `the ensemble had committed ${formatHex(committedZxid(progress))} by ${progress.recordedAt}`;
+
+export function describeLoss({ zxid }: Loss, progress: Progress): string {
+  const isShort = zxid !== null && BigInt(zxid) < committedZxid(progress);
+  const found = isShort ? `data up to ${zxid}` : 'incomplete data';
+  return `${LOST} at a restart, so writes are lost: it has served ${found}, but ${describeProgress(progress)}`;
+}
+
+export function progressCauses({ progress, unsaved }: ProgressCheck): MemberCause[] {
+  const lost = progress?.loss ? [{ member: progress.loss.member, cause: describeLoss(progress.loss, progress) }] : [];
+  const others = unsaved.filter(({ id }) => id !== progress?.loss?.member);
+  return [...lost, ...others.map((member) => ({ member: member.id, cause: describeUnsaved(member) }))];
+}
+
+export const suggestBackup = (name: string): Suggestion =>
+  advice`If you have a backup: ${cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`}`;
+
+export const lossCures = (name: string): Suggestion[] => [
+  suggestBackup(name),
+  'To continue with the data that is left:',
+  cmd`zkd cluster up ${name} --accept-data-loss`,
+];
+
+/** They come before all other fixes, which may end a server. Undefined if nothing was found. */
+export function progressCures(name: string, { progress, unsaved }: ProgressCheck): Suggestion[] | undefined {
+  if (progress?.loss) return lossCures(name);
+  return unsaved.length > 0 ? [cmd`zkd cluster up ${name}`] : undefined;
+}

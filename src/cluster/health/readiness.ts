@@ -1,0 +1,89 @@
+/** The one judgement of an ensemble's health, from which all commands and guards take their answers. Pure. */
+import { crashProblem } from './problems/container-problems.js';
+import { compareData, type Dispute } from './problems/data-agreement.js';
+import { epochUnder, hasBadCertificate } from '../observe/servers/probe-member.js';
+import { findLeader } from './leader.js';
+import { hasRoundTrip, isAtLimit, isVoter, type MemberView } from './member-view.js';
+import type { Problem } from './problems/problem.js';
+import { syncProblem } from './problems/server-problems.js';
+
+export interface MemberCause {
+  readonly member: number;
+  readonly cause: string;
+}
+
+/** Null stands for "zkd cannot know". */
+export interface MemberVerdict {
+  readonly id: number;
+  /** It takes clients. */
+  readonly serves: boolean | null;
+  /** A write through it has just been committed by the leader. */
+  readonly inSync: boolean | null;
+  /** It has the data that a majority has. */
+  readonly sameData: boolean | null;
+  readonly problem: Problem | undefined;
+}
+
+export interface ReadinessResult {
+  readonly ready: boolean;
+  readonly causes: readonly MemberCause[];
+  readonly leader: number | null;
+  readonly dispute: Dispute | undefined;
+  readonly verdicts: readonly MemberVerdict[];
+}
+
+export interface Demand {
+  /** What the members have to be; each includes the ones before. Repairs ask for less, so that they are not blocked. */
+  readonly level?: 'in-sync' | 'same-data' | 'stable';
+  /** Only these members count for `ready` and `causes`; all if absent. */
+  readonly only?: readonly number[] | undefined;
+}
+
+export function judge(members: readonly MemberView[], { level = 'stable', only }: Demand = {}): ReadinessResult {
+  const leader = findLeader(members);
+  const inSync = members.filter((member) => isInSync(member, leader, members));
+  const voters = members.filter((member) => isVoter(member) && !member.change).length;
+  const comparison = leader && compareData(leader, inSync, voters);
+  const verdicts = members.map((member): MemberVerdict => {
+    const isProven = inSync.includes(member);
+    const data = comparison?.agreements.get(member) ?? { sameData: null };
+    const serves = servesClients(member);
+    const isUnknown = serves !== false && (!member.roundTrip || isAtLimit(member));
+    const problem =
+      syncProblem(member, members) ??
+      (level === 'in-sync' ? undefined : data.problem) ??
+      (level === 'stable' ? crashProblem(member) : undefined);
+    return { id: member.id, serves, inSync: isProven || (isUnknown ? null : false), sameData: data.sameData, problem };
+  });
+  const causes = verdicts.flatMap(({ id, problem }) =>
+    problem && (only?.includes(id) ?? true) ? [{ member: id, cause: problem.cause }] : [],
+  );
+  return {
+    ready: causes.length === 0 && members.length > 0,
+    causes,
+    leader: leader?.id ?? null,
+    dispute: comparison?.dispute,
+    verdicts,
+  };
+}
+
+function isInSync(member: MemberView, leader: MemberView | undefined, all: readonly MemberView[]): boolean {
+  const { health } = member;
+  if (!hasRoundTrip(member) || servesClients(member) === false) return false;
+  if (member === leader) return true;
+  if (health.status?.mode === 'leader' || (health.status?.mode === 'standalone' && all.length > 1)) return false;
+  // The write proves that there is a leader, also if that one or this member hides its status.
+  return !leader || health.epoch === null || epochUnder(leader.health, health) === leader.health.epoch;
+}
+
+/** A running server that zkd cannot ask may serve others. */
+function servesClients(member: MemberView): boolean | null {
+  const { health, observed, isAttached, outOfReach, otherNetworks = [] } = member;
+  if (health.status) return health.status.mode !== null;
+  if (member.foreign) return health.silence === 'not-serving' ? false : null;
+  if (observed?.container.state !== 'running' || !isAttached || health.silence === 'not-serving') return false;
+  if (hasBadCertificate(health)) return false;
+  if (hasRoundTrip(member)) return true;
+  const isClosed = health.silence === 'closed' || health.silence === 'port-closed';
+  return !isClosed || isAtLimit(member) || outOfReach !== null || otherNetworks.length > 0 ? null : false;
+}

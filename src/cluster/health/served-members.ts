@@ -1,0 +1,51 @@
+/**
+ * Corrects an ensemble's record by the list of servers that its leader uses. They differ after
+ * `docker volume prune`, which up to Docker 22 removes the volume with the record of a change of size, and after a
+ * `reconfig` by hand.
+ */
+import type { Engine } from '../../engine/index.js';
+import { membershipOf, wantedMember, type MemberEntry } from '../model/members.js';
+import { findLeader } from './leader.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { viewMembers, type ViewOptions } from './view.js';
+
+/**
+ * Members without a container that the servers do not list have left. Servers that are listed, and that the record does
+ * not know, have to leave. Without a leader nothing is corrected.
+ */
+export async function correctMembers(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  probe: ViewOptions,
+): Promise<ObservedEnsemble> {
+  const { record, members: containers } = observed;
+  if (!record || record.hosts) return observed;
+  const { members, joining, leaving, nextId } = membershipOf(record);
+  const isGone = ({ id }: MemberEntry): boolean => !containers.has(id);
+  if (!record.membership && !members.some(isGone)) return observed;
+  const view = await viewMembers(engine, observed, probe);
+  const listed = findLeader(view.members)?.health.servers;
+  if (!listed) return observed;
+  const known = new Set([...members, ...joining, ...leaving].map(({ id }) => id));
+  const strays = [...listed]
+    .map(([id, line]) => ({ entry: entryOf(id, line), host: line.split(':')[0] }))
+    .filter(({ entry, host }) => !known.has(entry.id) && host === wantedMember(record, entry).container)
+    .map(({ entry }) => entry);
+  const left = members.filter((member) => isGone(member) && !listed.has(member.id));
+  if (strays.length + left.length === 0) return observed;
+  const staying = members.filter((member) => !left.includes(member));
+  const count = (role: MemberEntry['role']): number => staying.filter((member) => member.role === role).length;
+  const membership = {
+    members: staying,
+    joining,
+    leaving: [...leaving, ...left, ...strays],
+    nextId: Math.max(nextId, ...strays.map(({ id }) => id + 1)),
+  };
+  const settings = { ...record.settings, size: count('participant'), observers: count('observer') };
+  return { ...observed, record: { ...record, settings, membership } };
+}
+
+const entryOf = (id: number, line: string): MemberEntry => ({
+  id,
+  role: line.includes(':observer') ? 'observer' : 'participant',
+});

@@ -1,0 +1,162 @@
+/** Creates the `Cluster` and `Member` documents that commands print, from the observed state. Pure. */
+import type { EngineEndpoint } from '../../../engine/index.js';
+import { formatHex } from '../../../zookeeper/index.js';
+import { epochUnder, lagBehind, type MemberHealth } from '../../observe/servers/probe-member.js';
+import type { Role } from '../../model/members.js';
+import { containerName } from '../../model/names.js';
+import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
+import type { EnsembleRecord } from '../../model/record.js';
+import { findLeader } from '../leader.js';
+import type { MemberView } from '../member-view.js';
+import { judge, type MemberCause, type MemberVerdict } from '../readiness.js';
+import type { Vantage } from '../../observe/reach.js';
+import { securityOf, type SecurityState } from './security.js';
+import type { EnsembleView } from '../view.js';
+import {
+  recordInUse,
+  recordOfMember,
+  externalAddress,
+  internalAddress,
+  describeAddresses,
+  type ClusterAddresses,
+} from '../../observe/addresses.js';
+
+export interface Member {
+  readonly id: number;
+  /** Empty for servers that are known by their addresses only, like `image` and `network`. `restarts` is -1 then. */
+  readonly container: string;
+  readonly containerId: string | null;
+  readonly role: Role;
+  /**
+   * State as the engine reports it; `gone` if there is no container, and `unavailable` if the container should run on a
+   * host of a swarm, but does not seem to.
+   */
+  readonly state: string;
+  readonly restarts: number;
+  readonly mode: string | null;
+  readonly version: string | null;
+  readonly zxid: string | null;
+  readonly epoch: number | null;
+  /** Number of transactions behind the leader; null if the epochs differ or there is no leader. */
+  readonly lag: number | null;
+  readonly address: string;
+  readonly internalAddress: string;
+  readonly connections: number | null;
+  readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
+  readonly outstanding: number | null;
+  /** These three are null if zkd has not checked, or cannot know. */
+  readonly serves: boolean | null;
+  readonly inSync: boolean | null;
+  readonly sameData: boolean | null;
+  readonly error: string | null;
+  /** The address is a load balancer, and no member. Its `id` only connects it with its cause. */
+  readonly isBalancer?: true;
+}
+
+export interface Cluster extends ClusterAddresses {
+  readonly security: SecurityState | null;
+  readonly leader: number | null;
+  readonly epoch: number | null;
+  readonly members: readonly Member[];
+}
+
+interface Described extends Vantage {
+  readonly record: EnsembleRecord;
+}
+
+/** The managers of a swarm may have lost a host whose server still answers. */
+function stateOf(observed: ObservedMember | undefined, health: MemberHealth | undefined): string {
+  if (!observed) return 'gone';
+  const { state, trouble } = observed.container;
+  const answers = health !== undefined && health.silence === null;
+  return state === 'running' && trouble !== undefined && !answers ? 'unavailable' : state;
+}
+
+function describeMember(
+  id: number,
+  role: Role,
+  observed: ObservedMember | undefined,
+  { record, ...vantage }: Described,
+  health: MemberHealth | undefined,
+  leader: MemberHealth | undefined,
+  error: string | null,
+  verdict?: MemberVerdict,
+): Member {
+  const own = recordOfMember(record, observed);
+  return {
+    id,
+    container: containerName(record.cluster, id),
+    containerId: observed?.container.id ?? null,
+    role,
+    state: stateOf(observed, health),
+    restarts: observed?.details?.restarts ?? 0,
+    address: externalAddress(vantage, own, id),
+    internalAddress: internalAddress(own, id),
+    ...describeServer(health, leader, verdict),
+    error,
+  };
+}
+
+/** What a server has said, and what was proven of it. */
+export function describeServer(
+  health: MemberHealth | undefined,
+  leader: MemberHealth | undefined,
+  verdict: MemberVerdict | undefined,
+) {
+  const status = health?.status ?? null;
+  const zxid = status?.zxid ?? null;
+  return {
+    mode: status?.mode ?? null,
+    version: status?.version ?? null,
+    zxid: zxid === null ? null : formatHex(zxid),
+    epoch: health ? epochUnder(leader, health) : null,
+    lag: health ? lagBehind(leader, health) : null,
+    // Without the one that has asked.
+    connections: status?.connections ? status.connections - 1 : (status?.connections ?? null),
+    latencyMs: status?.latencyMs ?? null,
+    outstanding: status?.outstanding ?? null,
+    serves: verdict?.serves ?? null,
+    inSync: verdict?.inSync ?? null,
+    sameData: verdict?.sameData ?? null,
+  };
+}
+
+/** Describes the members' containers, for `ps`. Includes containers of members that are not in the record. */
+export function describeContainers(observed: ObservedEnsemble, endpoint: EngineEndpoint): Member[] {
+  const { ownContainer } = observed;
+  const record = recordInUse(observed);
+  if (!record) return [];
+  return [...observed.members.values()].map((member) =>
+    describeMember(member.id, member.role, member, { record, endpoint, ownContainer }, undefined, undefined, null),
+  );
+}
+
+/** Describes the whole ensemble. `causes` become the members' `error`. */
+export function describeCluster(
+  { observed, members }: EnsembleView,
+  endpoint: EngineEndpoint,
+  causes: readonly MemberCause[],
+): Cluster {
+  const record = recordInUse(observed);
+  if (!record) throw new TypeError(`Ensemble "${observed.name}" has no record to describe`);
+  const leader = findLeader(members);
+  const { verdicts } = judge(members);
+  const describe = ({ id, health, observed: there }: MemberView): Member =>
+    describeMember(
+      id,
+      health.role,
+      there,
+      { record, endpoint, ownContainer: observed.ownContainer },
+      health,
+      leader?.health,
+      causes.find(({ member }) => member === id)?.cause ?? null,
+      verdicts.find((verdict) => verdict.id === id),
+    );
+  return {
+    ...describeAddresses(observed, endpoint),
+    security: securityOf({ observed, members }),
+    leader: leader?.id ?? null,
+    epoch: leader?.health.epoch ?? null,
+    members: members.map(describe),
+  };
+}

@@ -1,0 +1,143 @@
+/**
+ * `status`: queries each member over its client port and reports the state of the quorum, with one cause per unhealthy
+ * member.
+ */
+import type { Engine } from '../../../engine/index.js';
+import type { ServerProbe } from '../../../zookeeper/index.js';
+import type { Cut } from '../../model/fault.js';
+import { checkProgress, refreshProgress, type ProgressCheck } from '../checks/check-progress.js';
+import { describeCluster, type Cluster } from './describe.js';
+import { activeCut } from '../../observe/faults.js';
+import { findNonMembers, describeNonMembers, suggestLockOut, type NonMembers } from '../checks/non-members.js';
+import { noSuchEnsemble, observe } from '../../observe/observe.js';
+import { openJmxWarnings } from '../../observe/open-jmx.js';
+import { curesFor } from '../fixes/cures.js';
+import { explainTrouble } from '../checks/examine.js';
+import { progressCauses, progressCures } from '../problems/progress-problems.js';
+import { proveMembers } from '../checks/prove.js';
+import { judge, type MemberCause } from '../readiness.js';
+import { withComparison } from '../checks/record-comparison.js';
+import { securityWarnings } from './security.js';
+import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../view.js';
+import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
+
+/** `Text` is `string` once the suggestions are rendered. */
+export interface StatusResult<Text = Suggestion> {
+  readonly cluster: Cluster;
+  readonly healthy: boolean;
+  readonly causes: readonly MemberCause[];
+  /** Commands that cure the causes. */
+  readonly suggestions: readonly Text[];
+  /** What needs attention although it is no fault of a member, and what was not checked. */
+  readonly warnings?: readonly Text[];
+  /** A fault of the network that is in force. */
+  readonly fault?: Cut;
+}
+
+/** Returns the status with its suggestions and warnings as text. */
+export function withRenderedSuggestions(
+  { warnings, ...status }: StatusResult,
+  render: (suggestions: readonly Suggestion[]) => string[],
+): StatusResult<string> {
+  return { ...status, suggestions: render(status.suggestions), ...(warnings && { warnings: render(warnings) }) };
+}
+
+/** No other command can start the members then. */
+const UNFINISHED = 'a restore from a backup is not finished; if it was killed, run the same command again';
+
+/** Reads the status once. Rejects with `not-found` if the ensemble does not exist. */
+export const readStatus = async (engine: Engine, name: string, ask: ServerProbe): Promise<StatusResult> =>
+  (await checkStatus(engine, name, ask)).status;
+
+export interface StatusCheck {
+  readonly status: StatusResult;
+  readonly view: Pick<EnsembleView, 'members'> & {
+    readonly files?: FilesCheck;
+    readonly nonMembers?: NonMembers | undefined;
+  };
+  /** For an ensemble of zkd: the warnings about its ports, keys and users. */
+  readonly security?: readonly Advice[];
+  /** For an ensemble of zkd that has non-members: what to do about them. */
+  readonly lockOut?: Suggestion | undefined;
+}
+
+interface FilesCheck extends ProgressCheck {
+  readonly checkedAt: number;
+}
+
+/** How often a watch looks at the members' files. That takes a process in each container. */
+const FILES_EVERY_MS = 30_000;
+
+async function checkFiles(engine: Engine, view: EnsembleView, earlier: FilesCheck | undefined): Promise<FilesCheck> {
+  if (earlier && performance.now() - earlier.checkedAt < FILES_EVERY_MS) return earlier;
+  return { ...(await checkProgress(engine, view)), checkedAt: performance.now() };
+}
+
+/** The same, with what it is based on. With `after`, nothing is written through members that were proven then. */
+export async function checkStatus(
+  engine: Engine,
+  name: string,
+  ask: ServerProbe,
+  after?: StatusCheck['view'],
+): Promise<StatusCheck> {
+  const observed = await observe(engine, name, { details: true, readsVolumes: !after });
+  if (!observed.record) throw noSuchEnsemble(name);
+  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, after };
+  const queried = await viewMembers(engine, observed, probe);
+  const [proven, files] = await Promise.all([
+    proveMembers(engine, queried, probe),
+    checkFiles(engine, queried, after?.files),
+  ]);
+  const view = await explainTrouble(engine, proven);
+  const readiness = judge(view.members);
+  // While members differ, it is not known whose memory is worth saving.
+  const findings = readiness.dispute ? { ...files, unsaved: [] } : files;
+  const ofFiles = progressCauses(findings);
+  const isUnfinished = observed.restore !== undefined && !observed.restore.isFilled;
+  const fault = activeCut(observed);
+  const causes = withFault(mergeCauses(ofFiles, readiness.causes), fault).map((found) =>
+    isUnfinished ? { ...found, cause: `${found.cause}: ${UNFINISHED}` } : found,
+  );
+  const cluster = describeCluster(view, engine.endpoint, causes);
+  if (files !== after?.files) await refreshProgress(engine, withComparison(files, cluster.members));
+  const [nonMembers, ofSecureEnsemble] = await Promise.all([
+    findNonMembers(engine, view, probe, after?.nonMembers),
+    securityWarnings(engine, view),
+  ]);
+  const security = [...openJmxWarnings(observed.record, [...observed.members.values()]), ...ofSecureEnsemble];
+  const lockOut = nonMembers && suggestLockOut(nonMembers, observed);
+  const warnings = [
+    ...(nonMembers && lockOut ? [advice`${describeNonMembers(nonMembers)}. ${lockOut}`] : []),
+    ...security,
+  ];
+  return {
+    view: { ...view, files, nonMembers },
+    security,
+    lockOut,
+    status: {
+      cluster,
+      healthy: readiness.ready && !fault && ofFiles.length === 0,
+      causes,
+      suggestions: (fault ? undefined : progressCures(name, findings)) ?? curesFor(view, readiness),
+      ...(fault && { fault }),
+      ...((observed.record.security || warnings.length > 0) && { warnings }),
+    },
+  };
+}
+
+/** A member has one cause, which names all that is wrong with it. */
+function mergeCauses(first: readonly MemberCause[], second: readonly MemberCause[]): readonly MemberCause[] {
+  const causes = new Map(first.map(({ member, cause }) => [member, cause]));
+  for (const { member, cause } of second)
+    causes.set(member, causes.has(member) ? `${causes.get(member)}; ${cause}` : cause);
+  return Array.from(causes, ([member, cause]) => ({ member, cause }));
+}
+
+function withFault(causes: readonly MemberCause[], fault: Cut | undefined): readonly MemberCause[] {
+  if (!fault) return causes;
+  const cause = `${fault.kind === 'isolate' ? 'isolated' : 'cut off from clients'} by the fault "${fault.kind}" until ${fault.until}`;
+  return [
+    ...fault.members.map((member) => ({ member, cause })),
+    ...causes.filter(({ member }) => !fault.members.includes(member)),
+  ];
+}

@@ -1,0 +1,116 @@
+/**
+ * `status --watch`: reads the status repeatedly and reports changes. Continues if the engine is temporarily
+ * unavailable.
+ */
+import { hasReason, ZkdError } from '../../../errors.js';
+import { unlessAborted } from '../../../runtime/process/interruption.js';
+import { formatDurationMs } from '../../../runtime/text/quantities.js';
+import { systemClock, type Clock } from '../../../runtime/async/retry-until.js';
+import { type StatusCheck, type StatusResult } from './status.js';
+
+/** The result of one check. */
+export type StatusUpdate =
+  | {
+      readonly kind: 'status';
+      readonly status: StatusResult;
+      /** True for the first status, and if anything other than counters has changed. */
+      readonly isNew: boolean;
+    }
+  /** The engine no longer answers; reported once. */
+  | { readonly kind: 'lost'; readonly error: ZkdError }
+  /** The engine answers again; the status follows. */
+  | { readonly kind: 'back' };
+
+export interface WatchOptions {
+  /** Time between the end of one check and the start of the next. */
+  readonly intervalMs: number;
+  /** Ends the watch; it rejects with the signal's reason. */
+  readonly signal: AbortSignal;
+  /** Ends the watch without an error, because nobody reads the output any more. */
+  readonly until: AbortSignal;
+  /** A check that takes longer means that the engine is unavailable; the default is 30 seconds. */
+  readonly lookTimeoutMs?: number;
+  readonly clock?: Clock;
+}
+
+const LOOK_TIMEOUT_MS = 30_000;
+
+/**
+ * Yields an update after each check. Ends when `until` aborts. Rejects with the reason of `signal`, with `not-found`
+ * when nothing is left of the ensemble, and with the error of the first check if that fails. Kept data volumes count as
+ * an existing ensemble, because `up` can use them again.
+ */
+export async function* watchStatus(
+  checkOnce: (after?: StatusCheck['view']) => Promise<StatusCheck>,
+  options: WatchOptions,
+): AsyncGenerator<StatusUpdate, void, undefined> {
+  const { intervalMs, signal, until, lookTimeoutMs = LOOK_TIMEOUT_MS, clock = systemClock } = options;
+  const ended = AbortSignal.any([signal, until]);
+  let last: string | undefined;
+  let isLost = false;
+  let check: StatusCheck | undefined;
+  // Writes prove the first state and each other one. In between, nothing is written.
+  const look = async (): Promise<StatusCheck> => {
+    const again = check && (await checkOnce(check.view));
+    return again && JSON.stringify(withoutCounters(again.status)) === last ? again : checkOnce();
+  };
+  try {
+    for (;;) {
+      try {
+        check = await inTime(look(), lookTimeoutMs, ended);
+        const { status } = check;
+        if (isLost) yield { kind: 'back' };
+        isLost = false;
+        const seen = JSON.stringify(withoutCounters(status));
+        yield { kind: 'status', status, isNew: seen !== last };
+        last = seen;
+      } catch (error) {
+        if (last === undefined || !isPassing(error)) throw error;
+        if (!isLost) yield { kind: 'lost', error };
+        isLost = true;
+      }
+      await clock.sleep(intervalMs, ended);
+    }
+  } catch (error) {
+    if (until.aborted && !signal.aborted) return;
+    throw error;
+  }
+}
+
+/**
+ * Adds a timeout to a check. It fails like an unavailable engine, because an engine that hangs would block the watch
+ * without any message.
+ */
+async function inTime<T>(look: Promise<T>, timeoutMs: number, ended: AbortSignal): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  const tooLong = new Promise<never>((_, reject) => {
+    const words = `The engine has not answered for ${formatDurationMs(timeoutMs)}`;
+    timer = setTimeout(
+      () => reject(new ZkdError('engine-unavailable', words, { details: { reason: 'unreachable' } })),
+      timeoutMs,
+    );
+  });
+  try {
+    return await unlessAborted(Promise.race([look, tooLong]), ended);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Fields that change constantly in a busy ensemble and do not count as a change. */
+const COUNTERS: readonly string[] = ['zxid', 'lag', 'connections', 'latencyMs', 'outstanding'];
+
+const withoutCounters = (status: StatusResult): object => ({
+  ...status,
+  cluster: {
+    ...status.cluster,
+    members: status.cluster.members.map((member) =>
+      Object.fromEntries(Object.entries(member).filter(([key]) => !COUNTERS.includes(key))),
+    ),
+  },
+});
+
+/** Whether the error is temporary. An engine that is shutting down may report errors of its own. */
+function isPassing(error: unknown): error is ZkdError {
+  return error instanceof ZkdError && (error.code === 'engine-unavailable' || hasReason(error, 'other'));
+}

@@ -1,0 +1,141 @@
+/**
+ * Examines the files of a member that does not serve. An engine lists a folder only by sending all its content, with
+ * 64 MB for each log. So a folder is read only if the files that the record names do not settle the question.
+ */
+import { posix } from 'node:path';
+import type { Engine } from '../../../engine/index.js';
+import { epochOf } from '../../../zookeeper/index.js';
+import { filesOfKind, isGap, LOG_FOLDER, SNAPSHOT_FOLDER, zxidOfFile } from '../../model/data-names.js';
+import type { MemberProgress } from '../../model/progress.js';
+import { includesZxid, readRuns, type Run } from './log-runs.js';
+
+/** What a server would load from its files. */
+export interface StoredData {
+  /** Undefined if there is no snapshot. */
+  readonly snapshot: bigint | undefined;
+  readonly newestLog: string | undefined;
+  /** The transactions after the snapshot, up to the first gap. */
+  readonly runs: readonly Run[];
+  readonly hasGap: boolean;
+  /** The last of them. */
+  readonly zxid: bigint;
+}
+
+export class StoredFiles {
+  #data: Promise<StoredData> | undefined;
+
+  /** The member's folders are below `root` in the container. */
+  constructor(
+    private readonly engine: Engine,
+    readonly container: string,
+    private readonly root: string,
+  ) {}
+
+  read(path: string): Promise<Buffer | undefined> {
+    return this.engine.readFile(this.container, `${this.root}${path}`);
+  }
+
+  async has(path: string): Promise<boolean> {
+    return (await this.engine.findFile(this.container, `${this.root}${path}`)) !== undefined;
+  }
+
+  hasSnapshot(): Promise<boolean> {
+    return this.engine.hasFile(this.container, `${this.root}${SNAPSHOT_FOLDER}`, 'snapshot.');
+  }
+
+  hasLog(): Promise<boolean> {
+    return this.engine.hasFile(this.container, `${this.root}${LOG_FOLDER}`, 'log.');
+  }
+
+  /** The epoch of its last leader; 0 for a standalone server. */
+  async epoch(): Promise<number> {
+    return Number((await this.read(`${SNAPSHOT_FOLDER}/currentEpoch`))?.toString()) || 0;
+  }
+
+  /** Reads both folders, once. */
+  data(): Promise<StoredData> {
+    return (this.#data ??= this.#readData());
+  }
+
+  /** Whether the files have everything up to the recorded transaction. */
+  async reaches(recorded: MemberProgress): Promise<boolean> {
+    if (await this.#hasRecordedFiles(recorded)) return true;
+    const { snapshot, runs } = await this.data();
+    if (snapshot === undefined) return false;
+    // A higher zxid proves nothing: it may be from a start without these transactions.
+    const known = [BigInt(recorded.zxid), ...[recorded.snapshot, ...recorded.logs].map(zxidOfFile)];
+    return known.every((zxid) => zxid <= snapshot || includesZxid(runs, zxid));
+  }
+
+  /**
+   * Whether the folder of the logs has changed after the last snapshot and election, and after the last write to
+   * `newestLog`. A server changes it only when it creates a log, and before it removes snapshots.
+   */
+  async hasRemovedLog(newestLog?: string): Promise<boolean> {
+    const paths = [LOG_FOLDER, SNAPSHOT_FOLDER, ...(newestLog === undefined ? [] : [`${LOG_FOLDER}/${newestLog}`])];
+    const [changedAt, ...others] = await Promise.all(
+      paths.map((path) => this.engine.findChangeTime(this.container, `${this.root}${path}`)),
+    );
+    return changedAt === undefined || others.every((time) => time !== undefined && changedAt > time);
+  }
+
+  /** Whether the log of the last epoch is gone. An epoch in which nothing was written has none either. */
+  async missesEpoch(epoch: number): Promise<boolean> {
+    const first = (BigInt(epoch) << 32n) + 1n;
+    if ((await this.has(`${LOG_FOLDER}/log.${first.toString(16)}`)) || !(await this.hasRemovedLog())) return false;
+    const { zxid, newestLog, hasGap } = await this.data();
+    return !hasGap && epochOf(zxid) < epoch && (await this.hasRemovedLog(newestLog));
+  }
+
+  /** Whether the log after the newest snapshot is gone. Reads no folder if `recordedLog` is the newest. */
+  async missesLastLog(recordedLog: string | undefined): Promise<boolean> {
+    const isRecordedThere = recordedLog !== undefined && (await this.has(`${LOG_FOLDER}/${recordedLog}`));
+    if (!(await this.hasRemovedLog(isRecordedThere ? recordedLog : undefined))) return false;
+    const { runs, newestLog, hasGap } = await this.data();
+    return runs.length === 0 && !hasGap && (await this.hasRemovedLog(newestLog));
+  }
+
+  async #hasRecordedFiles({ zxid, snapshot, logs }: MemberProgress): Promise<boolean> {
+    if (snapshot === null) return false;
+    const paths = logs.map((name) => `${LOG_FOLDER}/${name}`);
+    const last = paths.pop();
+    const found = await Promise.all([
+      ...[`${SNAPSHOT_FOLDER}/${snapshot}`, ...paths].map((path) => this.has(path)),
+      last === undefined ? zxidOfFile(snapshot) >= BigInt(zxid) : this.#logIncludes(last, BigInt(zxid)),
+    ]);
+    return found.every(Boolean);
+  }
+
+  /** An older copy of a log has the same name and size. */
+  async #logIncludes(path: string, zxid: bigint): Promise<boolean> {
+    for await (const { content } of this.engine.streamFiles(this.container, `${this.root}${path}`))
+      return includesZxid(await readRuns(content, zxid), zxid);
+    return false;
+  }
+
+  async #readData(): Promise<StoredData> {
+    const names: string[] = [];
+    const logged: Run[] = [];
+    for (const folder of [SNAPSHOT_FOLDER, LOG_FOLDER])
+      for await (const { path, content } of this.engine.streamFiles(this.container, `${this.root}${folder}`)) {
+        const name = posix.basename(path);
+        names.push(name);
+        if (filesOfKind('log', [name]).length > 0) logged.push(...(await readRuns(content)));
+      }
+    const newest = filesOfKind('snapshot', names).at(-1);
+    const snapshot = newest === undefined ? undefined : zxidOfFile(newest);
+    return { snapshot, newestLog: filesOfKind('log', names).at(-1), ...followRuns(snapshot ?? 0n, logged) };
+  }
+}
+
+function followRuns(snapshot: bigint, logged: readonly Run[]): Pick<StoredData, 'runs' | 'hasGap' | 'zxid'> {
+  const runs: Run[] = [];
+  let zxid = snapshot;
+  for (const run of logged.toSorted((a, b) => Number(a.first - b.first))) {
+    if (run.last <= zxid) continue;
+    if (isGap(zxid, run.first)) return { runs, hasGap: true, zxid };
+    runs.push(run);
+    zxid = run.last;
+  }
+  return { runs, hasGap: false, zxid };
+}

@@ -1,0 +1,154 @@
+/**
+ * Finds the newest record in the members' data volumes after a prune has removed the settings volume. A swarm keeps
+ * its records in configs, which no prune removes.
+ */
+import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { parseKeys, TLS_FILE } from '../../model/keys.js';
+import { memberIds } from '../../model/members.js';
+import { LABEL } from '../../model/names.js';
+import { parseRecordFile, RECORD_FILE, revisionOf } from '../../model/record-file.js';
+import { checkSchema, latestRecord, SETTINGS_VOLUME, type EnsembleRecord } from '../../model/record.js';
+import { FIRST_GENERATION, withKeyGeneration } from '../../model/rotation.js';
+import { rootOfMember, withVolumeAccess, type MemberFolders } from './volume-access.js';
+
+/** What the engine lists of an ensemble. */
+export interface LabelledEnsemble {
+  /** The newest record in any labels. */
+  readonly record: EnsembleRecord;
+  /** The members' containers. */
+  readonly containers: readonly ContainerSummary[];
+  /** May include the volumes of others. */
+  readonly volumes: readonly VolumeSummary[];
+}
+
+export interface NewestRecord {
+  readonly record: EnsembleRecord;
+  /**
+   * - `keys`: the record is that of a plain ensemble, but a member has keys.
+   * - `no-image`: the volumes cannot be read, because the engine has no image for a container.
+   */
+  readonly recordProblem?: 'keys' | 'no-image' | undefined;
+  /** With the problem `keys`: their newest generation. */
+  readonly keyGeneration?: number | undefined;
+}
+
+/**
+ * Reads files only if the labels may be outdated. Without any container, that takes a temporary one, which
+ * `readsVolumes` allows. Rejects with `refused` if a newer zkd has written a file.
+ */
+export async function findNewestRecord(
+  engine: Engine,
+  ensemble: LabelledEnsemble,
+  { readsVolumes = false } = {},
+): Promise<NewestRecord> {
+  const { record, containers } = ensemble;
+  if (!mayBeOutdated(ensemble)) return { record };
+  if (containers.length === 0) return readsVolumes ? readFromVolumes(engine, ensemble) : { record };
+  const members = containers.map(({ id }): MemberFolders => ({ container: id, root: '' }));
+  return { record: await readFromMembers(engine, record, members) };
+}
+
+function mayBeOutdated({ record, containers, volumes }: LabelledEnsemble): boolean {
+  if (record.hosts) return false;
+  const saved = volumesOf(record, volumes, [SETTINGS_VOLUME]);
+  if (saved.some((volume) => revisionOf(volume) >= record.revision)) return false;
+  if (record.security || record.revision > 1) return true;
+  // The first change of a plain ensemble has no effect before it has replaced, added or removed a container.
+  const present = new Set(containers.map(({ labels }) => Number(labels[LABEL.member])));
+  return memberIds(record).some((id) => !present.has(id));
+}
+
+/** Returns the ensemble's volumes of these kinds. */
+export const volumesOf = (
+  { ensemble }: EnsembleRecord,
+  volumes: readonly VolumeSummary[],
+  kinds: readonly string[],
+): VolumeSummary[] =>
+  volumes.filter(({ labels }) => labels[LABEL.ensemble] === ensemble && kinds.includes(labels[LABEL.volume] ?? ''));
+
+async function readFromVolumes(engine: Engine, { record, volumes }: LabelledEnsemble): Promise<NewestRecord> {
+  const mounted = volumesOf(record, volumes, ['conf', 'data']);
+  if (mounted.length === 0) return { record };
+  const found = await withVolumeAccess(engine, record, mounted, async (members): Promise<NewestRecord> => {
+    const stored = await readFromMembers(engine, record, members);
+    const newest = stored === record ? await withoutRemovedUsers(engine, record, members) : stored;
+    const keyGeneration = await readKeyGeneration(engine, members);
+    await requireContainer(engine, record, members);
+    if (keyGeneration === undefined) return { record: newest };
+    if (!newest.security) return { record: newest, recordProblem: 'keys', keyGeneration };
+    return { record: withKeyGeneration(newest, keyGeneration) };
+  });
+  return found ?? { record, recordProblem: 'no-image' };
+}
+
+/** Earlier releases wrote no record file, so the labels of a volume may name a user whom members no longer trust. */
+async function withoutRemovedUsers(
+  engine: Engine,
+  record: EnsembleRecord,
+  members: readonly MemberFolders[],
+): Promise<EnsembleRecord> {
+  const { security } = record;
+  if (!security || security.users.length === 0) return record;
+  const current = members.filter(({ root }) => memberIds(record).some((id) => root === rootOfMember(id)));
+  const files = await Promise.all(
+    current.map(({ container, root }) => engine.readFile(container, `${root}${TLS_FILE.users}`)),
+  );
+  const users = security.users.filter(({ issuer }) => files.every((file) => file?.includes(issuer) ?? true));
+  if (users.length === security.users.length) return record;
+  return { ...record, security: { ...security, users }, revision: record.revision + 1 };
+}
+
+/** Returns the newest generation of the members' keys; undefined if no member has any. */
+async function readKeyGeneration(engine: Engine, members: readonly MemberFolders[]): Promise<number | undefined> {
+  const files = await Promise.all(
+    members.map(({ container, root }) => engine.readFile(container, `${root}${TLS_FILE.keys}`)),
+  );
+  const generations = files.flatMap((file) =>
+    file ? [parseKeys(file.toString())?.generation ?? FIRST_GENERATION] : [],
+  );
+  return generations.length > 0 ? Math.max(...generations) : undefined;
+}
+
+/** Files also seem to be missing if another zkd, or a prune, has removed the temporary container. */
+async function requireContainer(
+  engine: Engine,
+  { cluster }: EnsembleRecord,
+  [first]: readonly MemberFolders[],
+): Promise<void> {
+  if (first && (await engine.findContainer(first.container))) return;
+  throw new ZkdError('conflict', `The container that read the settings of ensemble "${cluster}" was removed`, {
+    suggestions: ['Run the same command again'],
+    details: { cluster, reason: 'claimed' },
+  });
+}
+
+async function readFromMembers(
+  engine: Engine,
+  labelled: EnsembleRecord,
+  members: readonly MemberFolders[],
+): Promise<EnsembleRecord> {
+  const texts = await Promise.all(members.map((member) => readRecordFile(engine, member)));
+  const copies = texts.map((text) => parseRecordFile(text ?? '', labelled)).filter((labels) => labels !== undefined);
+  for (const labels of copies) checkSchema(labels);
+  const stored = latestRecord(copies);
+  return stored && stored.revision > labelled.revision ? stored : labelled;
+}
+
+async function readRecordFile(engine: Engine, { container, root }: MemberFolders): Promise<string | undefined> {
+  const path = `${root}${RECORD_FILE}`;
+  try {
+    // An ensemble that was never changed has no such file, and this is much faster than an attempt to read it.
+    if (!(await engine.findFile(container, path))) return undefined;
+    return (await engine.readFile(container, path))?.toString('utf8');
+  } catch (error) {
+    if (hasReason(error, 'no-such-container') || (await isBeingRemoved(engine, container))) return undefined;
+    throw error;
+  }
+}
+
+/** The engine gives no access to the files of such a container. */
+async function isBeingRemoved(engine: Engine, id: string): Promise<boolean> {
+  const container = await engine.findContainer(id);
+  return container === undefined || container.state === 'removing' || container.state === 'dead';
+}

@@ -1,0 +1,90 @@
+/** Reaches the files in volumes that no member's container uses, through a container that is never started. */
+import { randomBytes } from 'node:crypto';
+import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
+import { hasReason } from '../../../errors.js';
+import { retryUntil } from '../../../runtime/async/retry-until.js';
+import { withCleanup } from '../../../runtime/rollback.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL, filesName } from '../../model/names.js';
+import type { EnsembleRecord } from '../../model/record.js';
+
+/** A member's folders, such as /data, are below `root` in the container. */
+export interface MemberFolders {
+  readonly container: string;
+  readonly root: string;
+}
+
+const ACCESS_WAIT = { timeoutMs: 10_000, intervalMs: 50 };
+
+const namePrefix = (cluster: string): string => `zkd-${cluster}.volumes-`;
+export const rootOfMember = (id: number): string => `/member-${id}`;
+const rootOf = ({ labels }: VolumeSummary): string => rootOfMember(Number(labels[LABEL.member]));
+
+/** Calls `work` with the folders of each member. Returns undefined instead if the engine has no image. */
+export async function withVolumeAccess<T>(
+  engine: Engine,
+  record: EnsembleRecord,
+  volumes: readonly VolumeSummary[],
+  work: (members: readonly MemberFolders[]) => Promise<T>,
+): Promise<T | undefined> {
+  // Any image will do. That of an outdated record may have been pruned.
+  const image = (await engine.findImage(record.image.id)) ?? (await engine.listImages({}))[0];
+  if (!image) return undefined;
+  const name = `${namePrefix(record.cluster)}${randomBytes(4).toString('hex')}`;
+  const container = await engine.createContainer({
+    name,
+    image: image.id,
+    command: ['true'],
+    network: 'none',
+    labels: { [TEMPORARY_LABEL]: record.cluster },
+    mounts: volumes.map((volume) => ({
+      volume: volume.name,
+      target: `${rootOf(volume)}/${volume.labels[LABEL.volume]}`,
+      // The engine creates a volume again that was removed just now. With its labels, zkd can still remove it.
+      labels: { ...volume.labels, [RECREATED_LABEL]: name },
+      noCopy: true,
+    })),
+  });
+  const members = Array.from(new Set(volumes.map(rootOf)), (root): MemberFolders => ({ container, root }));
+  return withCleanup(() => work(members), {
+    description: `remove container ${name}`,
+    run: async () => {
+      await engine.removeContainer(name, { anonymousVolumes: true });
+      const recreated = await engine.listVolumes({ labels: { [RECREATED_LABEL]: name } });
+      // If a member has started to use one meanwhile, it stays.
+      await Promise.allSettled(recreated.map((volume) => removeAfterAccess(engine, record.cluster, volume.name)));
+    },
+    suggestions: [cmd`docker rm --volumes ${name}`],
+  });
+}
+
+/** Removes the containers that a killed zkd has left. They keep volumes from being removed. */
+export async function removeVolumeAccess(engine: Engine, cluster: string): Promise<void> {
+  const left = await listAccessContainers(engine, cluster);
+  await Promise.all(left.map(({ id }) => engine.removeContainer(id, { anonymousVolumes: true })));
+}
+
+/** Removes a volume. If another zkd is reading it, such as `status --watch`, this waits for that first. */
+export async function removeAfterAccess(engine: Engine, cluster: string, volume: string): Promise<void> {
+  try {
+    await engine.removeVolume(volume);
+  } catch (error) {
+    if (!hasReason(error, 'volume-in-use')) throw error;
+    const hasEnded = async (): Promise<true | undefined> =>
+      (await listAccessContainers(engine, cluster)).length === 0 ? true : undefined;
+    await retryUntil(hasEnded, ACCESS_WAIT);
+    await engine.removeVolume(volume);
+  }
+}
+
+async function listAccessContainers(engine: Engine, cluster: string): Promise<ContainerSummary[]> {
+  const temporary = await engine.listContainers({ [TEMPORARY_LABEL]: cluster });
+  return temporary.filter(({ name }) => name.startsWith(namePrefix(cluster)));
+}
+
+/** Removes the containers for files that a killed zkd has left. They keep volumes from being removed. */
+export async function removeFilesContainer(engine: Engine, name: string): Promise<void> {
+  const [left] = await Promise.all([engine.findContainer(filesName(name)), removeVolumeAccess(engine, name)]);
+  if (left?.labels[TEMPORARY_LABEL] === name)
+    await engine.removeContainer(left.id, { force: true, anonymousVolumes: true });
+}

@@ -1,0 +1,95 @@
+/** Reads the keys of a secure ensemble through the engine: those who may use the engine are its administrators. */
+import type { Engine } from '../../../engine/index.js';
+import { hasReason, ZkdError } from '../../../errors.js';
+import { cmd } from '../../../runtime/text/suggestion.js';
+import type { TlsOptions } from '../../../zookeeper/index.js';
+import { keysSecretName, parseKeys, TLS_FILE, trustedAuthority, type Keys } from '../../model/keys.js';
+import { VOLUME_KINDS, volumeTarget } from '../../model/names.js';
+import type { EnsembleRecord } from '../../model/record.js';
+import { FIRST_GENERATION, keyStateOf } from '../../model/rotation.js';
+import type { ObservedEnsemble } from '../observe.js';
+
+/**
+ * Reads the keys from the first of these containers that has them, or else from the swarm. They are those of the
+ * record, or newer ones if the record is out of date.
+ */
+export async function findKeys(
+  engine: Engine,
+  record: EnsembleRecord,
+  containers: readonly string[],
+): Promise<Keys | undefined> {
+  const { generation } = keyStateOf(record.security);
+  const paths = generation > FIRST_GENERATION ? [TLS_FILE.keys, TLS_FILE.nextKeys] : [TLS_FILE.keys];
+  for (const id of containers) {
+    for (const path of paths) {
+      const keys = await readKeys(engine, id, path);
+      if (keys && keys.generation >= generation) return keys;
+    }
+  }
+  if (!record.hosts) return undefined;
+  return parseKeys(await readSwarmSecret(engine, record, keysSecretName(record, generation)));
+}
+
+/** Reads a secret in a short job with the ensemble's image. */
+export function readSwarmSecret(engine: Engine, record: EnsembleRecord, name: string): Promise<string | undefined> {
+  const job = {
+    image: record.image.everywhere ?? record.image.id,
+    folders: [...VOLUME_KINDS.map(volumeTarget), '/logs'],
+  };
+  return engine.swarm.readSecret(name, job);
+}
+
+async function readKeys(engine: Engine, container: string, path: string): Promise<Keys | undefined> {
+  try {
+    return parseKeys((await engine.readFile(container, path))?.toString());
+  } catch (error) {
+    if (hasReason(error, 'no-such-container', 'on-another-host', 'not-running')) return undefined;
+    throw error;
+  }
+}
+
+interface OwnKeys extends Keys {
+  /** How zkd connects. */
+  readonly tls: TlsOptions;
+}
+
+/** By engine, and by the ensemble's random id and the state of its keys. Reading them takes longer than a probe. */
+const known = new WeakMap<Engine, Map<string, Promise<OwnKeys | undefined>>>();
+
+/** Undefined for a plain ensemble, and if no member has them. */
+export async function keysOf(engine: Engine, { record, members }: ObservedEnsemble): Promise<OwnKeys | undefined> {
+  if (!record?.security) return undefined;
+  const all = known.get(engine) ?? new Map<string, Promise<OwnKeys | undefined>>();
+  // Those of a container that was never started may still be replaced.
+  const started = [...members.values()].flatMap(({ container }) =>
+    container.state === 'created' ? [] : [container.id],
+  );
+  const { generation, trusted } = keyStateOf(record.security);
+  const key = `${record.ensemble}/${generation}/${trusted}`;
+  const reading = all.get(key) ?? findKeys(engine, record, started).then((keys) => keys && withTls(keys, record));
+  known.set(engine, all.set(key, reading));
+  if (!(await reading.catch(() => undefined))) all.delete(key);
+  return reading;
+}
+
+/**
+ * Every member's certificate has the name `localhost`, whatever address zkd dials, and the authority signs no other
+ * server. During a rotation, members may still have a certificate of the previous CA.
+ */
+function withTls(keys: Keys, { security }: EnsembleRecord): OwnKeys {
+  const authorities = [...new Set([keys.authority.certificate, trustedAuthority(keys, security)])].join('');
+  const ca = Buffer.from(authorities);
+  const cert = Buffer.from(keys.client.certificate);
+  const key = Buffer.from(keys.client.key);
+  return { ...keys, tls: { ca, cert, key, serverName: 'localhost' } };
+}
+
+export async function demandKeys(engine: Engine, observed: ObservedEnsemble): Promise<OwnKeys> {
+  const keys = await keysOf(engine, observed);
+  const { name } = observed;
+  if (keys) return keys;
+  throw new ZkdError('zookeeper-unavailable', `No container of ensemble "${name}" has its keys`, {
+    suggestions: [cmd`zkd cluster up ${name}`],
+    details: { cluster: name },
+  });
+}

@@ -1,0 +1,55 @@
+/** Compares the users in the record of a secure ensemble with those that its members let in. Pure. */
+import { compare } from '../../../runtime/compare.js';
+import { newestOf } from '../../model/renewal.js';
+import { isExpired, type Security, type User } from '../../model/security.js';
+import type { ObservedEnsemble } from '../observe.js';
+import { findCertificate, removedIds, unreachableMembers, type MemberTrust } from './trust.js';
+
+/** One certificate of a user, and what the members do with it. */
+export interface UserState {
+  /** Null for a certificate that only the members' files know. */
+  readonly name: string | null;
+  readonly id: string;
+  readonly expiresAt: string | null;
+  /**
+   * `adding` and `removing`: the change has not reached `pendingMembers`. `unknown`: the certificate was removed, but
+   * `unknownMembers` may still accept it. `renewing`: the members accept it, but its key is not delivered yet.
+   */
+  readonly state: 'active' | 'expired' | 'adding' | 'renewing' | 'removing' | 'unknown';
+  /** The `--out` folder of an unfinished renewal. */
+  readonly pendingIn?: string;
+  readonly pendingMembers: readonly number[];
+  /** The members on lost hosts. */
+  readonly unknownMembers: readonly number[];
+}
+
+export const isRemoval = ({ state }: UserState): boolean => state === 'removing' || state === 'unknown';
+
+export const isInRecord = (user: UserState): user is UserState & User => !isRemoval(user);
+
+function stateOfAccepted(user: User, pendingIn: string | undefined): UserState['state'] {
+  if (isExpired(user)) return 'expired';
+  return pendingIn === undefined ? 'active' : 'renewing';
+}
+
+/** Returns the record's certificates and the removed ones that may still get in, sorted by name, the newest last. */
+export function userStates(observed: ObservedEnsemble, security: Security, trust: readonly MemberTrust[]): UserState[] {
+  const unknownMembers = unreachableMembers(observed);
+  const known = trust.filter(({ id }) => !unknownMembers.includes(id));
+  const present = security.users.map((user): UserState => {
+    const { name, id, expiresAt } = user;
+    const pendingMembers = known.filter(({ loaded }) => !loaded.includes(id)).map((member) => member.id);
+    const pendingIn = user === newestOf(security.users, name) ? user.pendingIn : undefined;
+    const state = pendingMembers.length > 0 ? 'adding' : stateOfAccepted(user, pendingIn);
+    return { name, id, expiresAt, state, pendingMembers, unknownMembers, ...(pendingIn && { pendingIn }) };
+  });
+  const stillListed = trust.flatMap((member) => removedIds(security, member));
+  const unconfirmed = unknownMembers.length > 0 ? (security.removed ?? []).map(({ id }) => id) : [];
+  const removed = [...new Set([...unconfirmed, ...stillListed])].map((id): UserState => {
+    const { name = null, expiresAt = null } = findCertificate(observed, id) ?? {};
+    const pendingMembers = known.filter(({ listed }) => listed.includes(id)).map((member) => member.id);
+    const state = pendingMembers.length > 0 ? 'removing' : 'unknown';
+    return { name, id, expiresAt, state, pendingMembers, unknownMembers };
+  });
+  return [...removed, ...present].sort((a, b) => compare(a.name ?? '', b.name ?? ''));
+}

@@ -1,0 +1,88 @@
+/**
+ * Finds out from a leader's container who follows it. `mntr` has only counts, and members have no AdminServer. Failures
+ * to read are ignored: the warning then has less detail.
+ */
+import type { ContainerSummary, Engine } from '../../../engine/index.js';
+import { QUORUM_PORT } from '../../model/members.js';
+
+/** What is known of a server that follows the leader. */
+export interface Learner {
+  readonly id?: number | undefined;
+  readonly address?: string | undefined;
+  /** The name of the container that has this address. */
+  readonly container?: string | undefined;
+}
+
+export interface LearnerSearch {
+  /** The id or name of the leader's container. */
+  readonly leader: string;
+  /** How many unlisted learners the leader counts. */
+  readonly count: number;
+  readonly memberIds: readonly number[];
+  /** The names of the members' containers, if all are on this engine. Only then can the sockets be used. */
+  readonly memberContainers?: readonly string[] | undefined;
+}
+
+/** Returns the learners that are not members. Uses the leader's log, and its sockets if the log has too few. */
+export async function identifyLearners(engine: Engine, search: LearnerSearch): Promise<Learner[]> {
+  const { leader, count, memberIds, memberContainers } = search;
+  const [logged, containers] = await Promise.all([
+    readUnlistedLearners(engine, leader).catch(() => []),
+    listNeighbours(engine, leader).catch(() => new Map<string, string>()),
+  ]);
+  const withContainer = (learner: Learner): Learner => ({
+    ...learner,
+    container: containers.get(learner.address ?? ''),
+  });
+  const fromLog = logged.filter(({ id }) => memberIds.every((member) => member !== id)).map(withContainer);
+  const located = fromLog.filter(({ address }) => address !== undefined);
+  if (located.length >= count || !memberContainers) return fromLog;
+  const addresses = await readPeerAddresses(engine, leader).catch(() => []);
+  return addresses
+    .map((address) => located.find((learner) => learner.address === address) ?? withContainer({ address }))
+    .filter(({ container }) => container === undefined || !memberContainers.includes(container));
+}
+
+/** Returns the names of the containers on the same networks, by their addresses. */
+async function listNeighbours(engine: Engine, container: string): Promise<Map<string, string>> {
+  const containers = await engine.listContainers({});
+  const own = containers.find(({ id, name }) => id === container || name === container);
+  const addressesOf = ({ networks }: ContainerSummary): string[] =>
+    networks
+      .filter((network) => network.address !== '' && own?.networks.some(({ name }) => name === network.name))
+      .map(({ address }) => address);
+  return new Map(containers.flatMap((other) => addressesOf(other).map((address) => [address, other.name] as const)));
+}
+
+const LOG_LINES_READ = 20_000;
+const NEW_LEADERSHIP = 'LEADING - LEADER ELECTION TOOK';
+const UNLISTED_LEARNER = /Follower sid: (\d+) not in the current config/;
+const END_OF_CONNECTION = '* GOODBYE ';
+/** The name of a connection's thread has the learner's address and port. A log format may leave it out. */
+const THREAD = /LearnerHandler-[\w.-]*\/([\d.]+):\d+/;
+
+/** Returns the learners that were not in the leader's list when they connected, and have not disconnected since. */
+async function readUnlistedLearners(engine: Engine, leader: string): Promise<Learner[]> {
+  const byThread = new Map<string, Learner>();
+  for await (const { line } of engine.logs(leader, { tail: LOG_LINES_READ })) {
+    const [thread, address] = THREAD.exec(line) ?? [];
+    const id = UNLISTED_LEARNER.exec(line)?.[1];
+    if (id !== undefined) byThread.set(thread ?? id, { id: Number(id), address });
+    else if (thread !== undefined && line.includes(END_OF_CONNECTION)) byThread.delete(thread);
+    else if (line.includes(NEW_LEADERSHIP)) byThread.clear();
+  }
+  return [...byThread.values()];
+}
+
+/** The local port and the remote address of an established connection. Java's IPv4 sockets are mapped to IPv6. */
+const CONNECTION = /^\s*\d+: \w+:(\w{4}) (?:0{16}FFFF0000)?(\w{8}):\w{4} 01 /gm;
+
+/** Returns the IPv4 addresses that are connected to the leader's port for followers. */
+async function readPeerAddresses(engine: Engine, leader: string): Promise<string[]> {
+  const { stdout } = await engine.exec(leader, { command: ['cat', '/proc/net/tcp', '/proc/net/tcp6'] });
+  const addresses = [...stdout.toString().matchAll(CONNECTION)]
+    .filter(([, localPort = '']) => Number.parseInt(localPort, 16) === QUORUM_PORT)
+    // The kernel prints an address in the byte order of the CPU.
+    .map(([, , hex = '']) => Buffer.from(hex, 'hex').reverse().join('.'));
+  return [...new Set(addresses)].sort();
+}

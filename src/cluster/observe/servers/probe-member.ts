@@ -1,0 +1,191 @@
+/**
+ * Queries the members' state over their client ports, without using the container's health check. Does not evaluate it.
+ */
+import { ZkdError } from '../../../errors.js';
+import type { Silence } from '../../../reasons.js';
+import {
+  epochOf,
+  parseMonitor,
+  parseServerConfiguration,
+  parseServerStatus,
+  tlsProblemOf,
+  type Address,
+  type FourLetterProbe,
+  type ServerStatus,
+} from '../../../zookeeper/index.js';
+import type { Role } from '../../model/members.js';
+import { readLearnerCounts, type LearnerCounts } from './learners.js';
+
+export interface ProbeTarget {
+  readonly id: number;
+  readonly role: Role;
+  readonly address: Address;
+}
+
+export interface MemberHealth {
+  readonly id: number;
+  readonly role: Role;
+  /** Null if the server has reported its status. */
+  readonly silence: Silence | null;
+  /** Why TLS fails, if that is known. Completes "it ...". */
+  readonly tlsProblem?: string | undefined;
+  readonly status: ServerStatus | null;
+  readonly epoch: number | null;
+  /** The `server.N=` lines the server uses; null if unknown. */
+  readonly servers: ReadonlyMap<number, string> | null;
+  /** The version of these lines, in hex; null if unknown. */
+  readonly serversVersion: string | null;
+  /** The id the server reports for itself; null for a standalone server or if unknown. */
+  readonly serverId: number | null;
+  /** On a leader: number of followers in sync with it. */
+  readonly syncedFollowers: number | null;
+  /** Set if it is a leader, or serves observers. */
+  readonly learners?: LearnerCounts | undefined;
+  /** How often its data had another digest than the leader's, since its start; null if it does not tell. */
+  readonly mismatches: number | null;
+  /** The end of the certificate that it has shown; ISO-8601. */
+  readonly expiresAt?: string;
+  /** It says that it accepts clients without TLS, although it was asked with TLS. */
+  readonly hasPlainPort?: true;
+}
+
+export interface ProbeOptions {
+  readonly probe: FourLetterProbe;
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+}
+
+const SILENCES: readonly string[] = [
+  'port-closed',
+  'closed',
+  'silent',
+  'not-serving',
+  'not-whitelisted',
+  'certificate-expired',
+  'tls-failed',
+];
+
+/** Converts the error of a failed query to the state of the server. Rethrows errors that do not come from ZooKeeper. */
+function silenceOf(error: unknown): Silence {
+  const reason = error instanceof ZkdError ? error.details.reason : undefined;
+  if (typeof reason === 'string' && SILENCES.includes(reason)) return reason as Silence;
+  throw error;
+}
+
+/** Sends `srvr` and the further words to one member. */
+export async function probeMember(
+  { id, role, address }: ProbeTarget,
+  { probe, timeoutMs, signal }: ProbeOptions,
+  words: readonly ('mntr' | 'conf')[] = ['mntr', 'conf'],
+): Promise<MemberHealth> {
+  // A handshake takes a busy server longer than the answer.
+  const options = { timeoutMs: address.tls ? 2 * timeoutMs : timeoutMs, ...(signal ? { signal } : {}) };
+  const optional = async (word: (typeof words)[number]): Promise<string> => {
+    if (!words.includes(word)) return '';
+    try {
+      return await probe(address, word, options);
+    } catch (error) {
+      silenceOf(error);
+      return '';
+    }
+  };
+  const shown: { expiresAt?: string } = {};
+  const answer = await probe(address, 'srvr', {
+    ...options,
+    onCertificate: (end) => (shown.expiresAt = end.toISOString()),
+  }).then(
+    (text) => ({ silence: null, status: parseServerStatus(text) }),
+    (error: unknown) => ({ silence: silenceOf(error), status: null, tlsProblem: tlsProblemOf(error) }),
+  );
+  // One at a time, because each connection counts: in the answer to `srvr`, and against `maxClientCnxns`.
+  const monitorText = answer.silence === 'silent' ? '' : await optional('mntr');
+  const configurationText = answer.silence === 'silent' ? '' : await optional('conf');
+  const configuration = configurationText === '' ? null : parseServerConfiguration(configurationText);
+  const monitor = parseMonitor(monitorText);
+  const numberOf = (key: string): number | null => (monitor.has(key) ? Number(monitor.get(key)) : null);
+  const zxid = answer.status?.zxid ?? null;
+  return {
+    id,
+    role,
+    ...answer,
+    ...shown,
+    ...(address.tls && configuration?.hasPlainPort && { hasPlainPort: true }),
+    epoch: zxid === null ? null : epochOf(zxid),
+    servers: configuration && configuration.servers.size > 0 ? configuration.servers : null,
+    serversVersion: configuration?.version ?? null,
+    serverId: configuration && configuration.servers.size > 0 ? configuration.serverId : null,
+    syncedFollowers: numberOf('zk_synced_followers'),
+    learners: readLearnerCounts(monitor),
+    mismatches: numberOf('zk_digest_mismatches_count'),
+  };
+}
+
+/**
+ * Whether a server answers, with or without a quorum; false without an address. A server opens its client port just
+ * before it takes part in elections.
+ */
+export async function isAnswering(
+  address: Address | undefined,
+  { probe, timeoutMs, signal }: ProbeOptions,
+): Promise<boolean> {
+  if (!address) return false;
+  try {
+    await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) });
+    return true;
+  } catch (error) {
+    return ['not-serving', 'not-whitelisted'].includes(silenceOf(error));
+  }
+}
+
+/** Whether a server is part of a quorum, determined with a single query; false without an address. */
+export async function isServing(
+  address: Address | undefined,
+  { probe, timeoutMs, signal }: ProbeOptions,
+): Promise<boolean> {
+  if (!address) return false;
+  try {
+    return parseServerStatus(await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) })).mode !== null;
+  } catch (error) {
+    silenceOf(error);
+    return false;
+  }
+}
+
+/**
+ * Whether the leader has not committed anything in its epoch yet. A follower in sync then still has a zxid of an older
+ * epoch.
+ */
+const isFreshLeader = (leader: MemberHealth | undefined): boolean =>
+  ((leader?.status?.zxid ?? 1n) & 0xffffffffn) === 0n;
+
+/** The epoch of a member, derived from zxids. */
+export function epochUnder(leader: MemberHealth | undefined, health: MemberHealth): number | null {
+  if (leader && health.status?.mode && isFreshLeader(leader)) return leader.epoch;
+  return health.epoch;
+}
+
+/** Number of transactions a member is behind the leader; null if unknown. */
+export function lagBehind(leader: MemberHealth | undefined, health: MemberHealth): number | null {
+  const own = health.status?.zxid ?? null;
+  const leading = leader?.status?.zxid ?? null;
+  if (own === null || leading === null) return null;
+  if (health.epoch !== leader?.epoch) return isFreshLeader(leader) ? 0 : null;
+  return own >= leading ? 0 : Number(leading - own);
+}
+
+/** The health of a member that was not queried, because its container is not running or zkd cannot reach it. */
+export const notAsked = (id: number, role: Role): MemberHealth => ({
+  id,
+  role,
+  silence: 'port-closed',
+  status: null,
+  epoch: null,
+  servers: null,
+  serversVersion: null,
+  serverId: null,
+  syncedFollowers: null,
+  mismatches: null,
+});
+
+export const hasBadCertificate = ({ silence }: MemberHealth): boolean =>
+  silence === 'certificate-expired' || silence === 'tls-failed';

@@ -1,0 +1,413 @@
+import { describe, expect, it } from 'vitest';
+import {
+  epochUnder,
+  lagBehind,
+  notAsked,
+  type MemberHealth,
+} from '../../../../src/cluster/observe/servers/probe-member.js';
+import { analyzeLog } from '../../../../src/cluster/health/log/analyze.js';
+import { readSample } from '../../../support/logs/samples.js';
+import { isCrashLoop, tellingLog } from '../../../../src/cluster/health/problems/container-problems.js';
+import type { MemberView } from '../../../../src/cluster/health/member-view.js';
+import { judge } from '../../../../src/cluster/health/readiness.js';
+import type { ContainerDetails } from '../../../../src/engine/index.js';
+import { observedMember } from '../../../support/worlds/observed-ensemble.js';
+import { sampleMembers, sampleRecord } from '../../../support/worlds/sample-ensemble.js';
+
+const RECORD = sampleRecord({ size: 3, observers: 1 });
+const SERVERS = new Map(
+  sampleMembers(RECORD).map(({ id, role, container, port }) => [
+    id,
+    `${container}:2888:3888:${role};${container}:${port}`,
+  ]),
+);
+const zxidOf = (epoch: number, counter: number): bigint => (BigInt(epoch) << 32n) + BigInt(counter);
+
+interface Differing {
+  readonly health?: Partial<MemberHealth>;
+  readonly mode?: 'leader' | 'follower' | 'observer' | 'standalone' | null;
+  readonly zxid?: bigint;
+  readonly container?: Partial<ContainerDetails>;
+  readonly view?: Partial<MemberView>;
+}
+
+/** A member of a healthy ensemble, led by 3, in epoch 2 after 5 transactions, but for what is said. */
+function member(id: number, { health, mode, zxid = zxidOf(2, 5), container, view }: Differing = {}): MemberView {
+  const role = id === 4 ? 'observer' : 'participant';
+  const usual = id === 3 ? 'leader' : id === 4 ? 'observer' : 'follower';
+  return {
+    id,
+    isAttached: true,
+    outOfReach: null,
+    observed: observedMember(RECORD, id, container),
+    health: {
+      id,
+      role,
+      silence: null,
+      status: {
+        version: '3.9.3',
+        mode: mode === undefined ? usual : mode,
+        zxid,
+        nodeCount: 5,
+        connections: 1,
+        outstanding: 0,
+        latencyMs: null,
+      },
+      epoch: Number(zxid >> 32n),
+      servers: SERVERS,
+      serversVersion: null,
+      serverId: id,
+      syncedFollowers: usual === 'leader' ? 2 : null,
+      mismatches: 0,
+      ...health,
+    },
+    ...(!health?.silence &&
+      mode !== null && { roundTrip: { outcome: 'done', session: { id: 1n, password: Buffer.alloc(0) } } }),
+    ...view,
+  };
+}
+
+const silent = (silence: NonNullable<MemberHealth['silence']>) => ({
+  silence,
+  status: null,
+  epoch: null,
+  servers: null,
+  serverId: null,
+});
+const CUT_OFF = { roundTrip: { outcome: 'silent' } } as const;
+const ensemble = (differing: Readonly<Record<number, Differing>> = {}): MemberView[] =>
+  [1, 2, 3, 4].map((id) => member(id, differing[id]));
+const causesOf = (differing: Readonly<Record<number, Differing>>) =>
+  Object.fromEntries(judge(ensemble(differing)).causes.map(({ member: id, cause }) => [id, cause]));
+
+describe('an ensemble is ready', () => {
+  it('when one leads and all others follow in sync in one epoch', () =>
+    expect(judge(ensemble())).toMatchObject({ ready: true, causes: [] }));
+
+  it('when the leader is fresh: its followers’ zxids still show the epoch before', () => {
+    const before = { zxid: zxidOf(1, 9) };
+    expect(judge(ensemble({ 1: before, 2: { zxid: 0n }, 3: { zxid: zxidOf(2, 0) }, 4: before })).ready).toBe(true);
+  });
+
+  it('when the one member runs standalone', () => {
+    expect(judge([member(1, { mode: 'standalone', health: { servers: null, serverId: null } })]).ready).toBe(true);
+  });
+
+  it('never when there is nobody', () => expect(judge([]).ready).toBe(false));
+
+  it('also where servers do not say what they are configured with', () => {
+    const silentOnConf = { health: { servers: null, serverId: null } };
+    expect(judge(ensemble({ 1: silentOnConf, 2: silentOnConf, 3: silentOnConf })).ready).toBe(true);
+  });
+});
+
+describe('it is not, and the engine knows why', () => {
+  const young = { restarts: 3, startedAt: new Date().toISOString() };
+  it.each<[string, Partial<ContainerDetails>, string | RegExp]>([
+    ['exited', { state: 'exited', exitCode: 1 }, 'not running: exited with code 1'],
+    ['killed', { state: 'exited', exitCode: 137 }, 'not running: exited with code 137 (killed)'],
+    ['dead', { state: 'dead', exitCode: null }, 'not running'],
+    ['out of memory', { state: 'exited', exitCode: 137, outOfMemory: true }, /^out of memory: the engine ended it/],
+    ['created', { state: 'created', exitCode: null }, 'never started'],
+    ['paused', { state: 'paused' }, 'paused'],
+    ['a crash loop', { state: 'restarting', exitCode: 2, ...young }, 'crash loop: restarted 3 times, last exit code 2'],
+    [
+      'on another host than its data',
+      { state: 'restarting', exitCode: 79, ...young },
+      /79: the data of member \d are not/,
+    ],
+    ['a crash loop between two crashes', { ...young }, 'crash loop: restarted 3 times'],
+    ['restarting once', { state: 'restarting', restarts: 1, exitCode: 3 }, /code 3/],
+  ])('%s', (_, container, cause) => {
+    const differing = { container, health: silent('port-closed') };
+    expect(causesOf({ 1: differing })).toEqual({
+      1: typeof cause === 'string' ? cause : (expect.stringMatching(cause) as string),
+    });
+  });
+
+  it('the container is gone', () => {
+    expect(causesOf({ 2: { health: notAsked(2, 'participant'), view: { observed: undefined } } })).toEqual({
+      2: 'its container is gone',
+    });
+  });
+
+  it('the container is cut off', () => {
+    expect(causesOf({ 1: { view: { isAttached: false }, health: silent('port-closed') } })[1]).toMatch(
+      /^its container is cut off/,
+    );
+  });
+});
+
+describe('a crash loop', () => {
+  it('is explained by the last crash while the server is starting again', () => {
+    const evidence = { logTail: ['Server environment'], lastCrash: ['No space left on device'], myid: '1' };
+    const looping = {
+      container: { restarts: 2, startedAt: new Date().toISOString() },
+      health: silent('not-serving'),
+      view: { evidence },
+    };
+    expect(causesOf({ 1: looping })[1]).toBe(
+      'crash loop: restarted 2 times: there is no space left on its data volume',
+    );
+    expect(tellingLog(member(1, looping))).toEqual(evidence.lastCrash);
+  });
+
+  it('is none where the server serves, or has run for long, or restarted once', () => {
+    const old = new Date(Date.now() - 3_600_000).toISOString();
+    const now = new Date().toISOString();
+    expect(isCrashLoop(member(1, { container: { restarts: 9, startedAt: now } }))).toBe(false);
+    expect(isCrashLoop(member(1, { container: { restarts: 9, startedAt: old }, health: silent('not-serving') }))).toBe(
+      false,
+    );
+    expect(isCrashLoop(member(1, { container: { restarts: 1, startedAt: now }, health: silent('port-closed') }))).toBe(
+      false,
+    );
+    expect(isCrashLoop(member(1, { container: { restarts: 2, startedAt: now }, health: silent('port-closed') }))).toBe(
+      true,
+    );
+  });
+});
+
+describe('it is not, and the servers tell why', () => {
+  it.each([
+    ['port-closed', 'its client port is closed'],
+    ['closed', 'its client port is closed'],
+    ['silent', 'it does not answer on its client port (timeout)'],
+    ['not-serving', 'looking for the leader (member 3 leads)'],
+  ] as const)('%s', (silence, cause) => expect(causesOf({ 1: { health: silent(silence) } })).toEqual({ 1: cause }));
+
+  it('the words are not whitelisted', () => {
+    expect(causesOf({ 1: { health: silent('not-whitelisted') } })[1]).toContain('4lw.commands.whitelist');
+  });
+
+  it('nobody leads yet although enough run', () => {
+    const electing = { health: silent('not-serving') };
+    expect(causesOf({ 1: electing, 2: electing, 3: electing, 4: electing })).toEqual(
+      Object.fromEntries([1, 2, 3, 4].map((id) => [id, 'looking for a leader: the election is not over'])),
+    );
+  });
+
+  it('too few run: no quorum, and observers do not help', () => {
+    const stopped = { container: { state: 'exited', exitCode: 143 }, health: notAsked(1, 'participant') } as const;
+    const electing = { health: silent('not-serving') };
+    const causes = causesOf({ 1: stopped, 2: stopped, 3: electing, 4: electing });
+    expect(causes[3]).toBe('no quorum: 1 of 3 voting members run, 2 are needed');
+    expect(causes[4]).toBe(causes[3]);
+  });
+
+  it('a deposed leader still says that it leads', () => {
+    const deposed = { 1: { mode: 'leader', zxid: zxidOf(1, 9), view: CUT_OFF } } as const;
+    expect(causesOf(deposed)).toEqual({ 1: 'it says that it leads, but member 3 leads in epoch 2' });
+    expect(judge(ensemble(deposed)).leader).toBe(3);
+  });
+
+  it('all report their roles, but no write succeeds', () => {
+    const cutOff = { view: CUT_OFF };
+    const result = judge(ensemble({ 1: cutOff, 2: cutOff, 3: cutOff, 4: cutOff }));
+    expect(result).toMatchObject({ ready: false, leader: null });
+    expect(result.verdicts[2]).toMatchObject({ serves: true, inSync: false, sameData: null });
+    expect(result.causes[2]?.cause).toBe('it reports mode leader, but a write through it does not succeed (timeout)');
+  });
+
+  it('somebody follows, but nobody leads', () => {
+    expect(causesOf({ 1: { view: CUT_OFF }, 3: { mode: 'follower' } })).toMatchObject({
+      1: 'it follows, but no member leads',
+      4: 'it observes, but its leader does not answer',
+    });
+  });
+
+  it('a follower is not in sync with the leader', () => {
+    expect(causesOf({ 3: { health: { syncedFollowers: 1 } } })).toEqual({
+      3: 'leads, but only 1 of 2 followers are in sync',
+    });
+  });
+
+  it('a follower is in another epoch', () => {
+    expect(causesOf({ 2: { zxid: zxidOf(1, 900) } })).toEqual({ 2: 'in epoch 1, the leader is in epoch 2' });
+  });
+
+  it('a voter observes, an observer follows', () => {
+    expect(causesOf({ 1: { mode: 'observer' } })[1]).toBe('it is an observer, not a follower');
+    expect(causesOf({ 4: { mode: 'follower' } })[4]).toBe('it is a follower, not an observer');
+  });
+
+  it('a member runs standalone', () => {
+    expect(causesOf({ 1: { mode: 'standalone', health: { servers: null } } })[1]).toMatch(/^it runs standalone/);
+  });
+
+  it('a member has another id', () => {
+    expect(causesOf({ 2: { health: { serverId: 9 } } })).toEqual({ 2: 'wrong myid: it identifies itself as member 9' });
+  });
+
+  it('a member does not know of others, or of itself, or differently', () => {
+    const without = (...ids: number[]) => ({
+      health: { servers: new Map([...SERVERS].filter(([id]) => !ids.includes(id))) },
+    });
+    expect(causesOf({ 1: without(4) })).toEqual({ 1: 'its configuration does not list member 4' });
+    expect(causesOf({ 1: without(2, 4) })).toEqual({ 1: 'its configuration does not list members 2, 4' });
+    expect(causesOf({ 1: without(1) })[1]).toMatch(/not in the peer list of its own/);
+    const moved = new Map([...SERVERS, [2, 'elsewhere:2888:3888:participant;elsewhere:2182'] as const]);
+    expect(causesOf({ 1: { health: { servers: moved } } })).toEqual({ 1: 'it lists other servers than the leader' });
+  });
+
+  it('the leader itself does not list a member', () => {
+    const servers = new Map([...SERVERS].filter(([id]) => id !== 2));
+    const causes = causesOf({ 3: { health: { servers } } });
+    expect(causes[2]).toBe('not in the peer list of the leader (member 3)');
+    expect(causes[3]).toBe('its configuration does not list member 2');
+  });
+});
+
+describe('members with other data', () => {
+  const having = (znodes: number, isMismatching = false): Differing => ({ view: { znodes, isMismatching } });
+  const withDigest = (value: string): Differing => ({ view: { isMismatching: true, digest: { zxid: 128n, value } } });
+  const curesOf = (...members: Differing[]) =>
+    judge(ensemble(Object.fromEntries(members.map((one, at) => [at + 1, one]))))
+      .verdicts.slice(0, 3)
+      .map(({ sameData, problem }) => problem?.cure.by ?? sameData);
+
+  it.each<[string, Differing[], unknown[]]>([
+    ['none', [having(5), having(5), having(5)], [true, true, true]],
+    ['a follower, by its count', [having(4), having(5), having(5)], ['rebuild', true, true]],
+    ['a follower, by its digest', [having(5, true), having(5), having(5)], ['rebuild', true, true]],
+    [
+      'the leader, although the others count mismatches',
+      [having(5, true), having(5, true), having(4)],
+      [true, true, 'rebuild'],
+    ],
+    [
+      'unknown, with only digests against the leader',
+      [having(5, true), having(5, true), having(5)],
+      ['other-leader', 'other-leader', null],
+    ],
+    [
+      'unknown, with one against one',
+      [having(4, true), { health: silent('port-closed') }, having(5)],
+      ['choice', 'restart', null],
+    ],
+    [
+      'the leader, if the others have the same digest',
+      [withDigest('7'), withDigest('7'), having(5)],
+      [true, true, 'rebuild'],
+    ],
+    ['unknown, with three digests', [withDigest('7'), withDigest('8'), having(5)], ['choice', 'choice', null]],
+    [
+      'unknown, if the majority includes a fresh copy',
+      [having(5, true), { view: { znodes: 4, isMismatching: false, isFreshCopy: true } }, having(4)],
+      ['choice', null, null],
+    ],
+    [
+      'none, if the counts are of different moments',
+      [{ ...having(4), zxid: zxidOf(2, 4) }, having(5), having(5)],
+      [true, true, true],
+    ],
+  ])('%s', (_, members, cures) => expect(curesOf(...members)).toEqual(cures));
+
+  it('do not block a repair', () => {
+    const members = ensemble({ 1: having(4), 2: having(5), 3: having(5) });
+    expect([judge(members).ready, judge(members, { level: 'in-sync' }).ready]).toEqual([false, true]);
+  });
+});
+
+describe('a member between two crashes', () => {
+  const crashed = (restarts: number, secondsAgo: number, line: string, hasRoom = false): MemberView[] => {
+    const container = { restarts, startedAt: new Date(Date.now() - secondsAgo * 1000).toISOString() };
+    return ensemble({ 1: { container, view: { evidence: { logTail: [], lastCrash: [line], myid: '1', hasRoom } } } });
+  };
+
+  it.each<[string, Parameters<typeof crashed>, string | undefined]>([
+    ['with a full disk', [1, 100, 'No space left on device'], 'room'],
+    ['with room again', [5, 1, 'No space left on device', true], undefined],
+    ['with a full heap', [2, 100, 'OutOfMemoryError'], 'heap'],
+    ['long after that', [2, 400, 'OutOfMemoryError'], undefined],
+    ['for no known cause', [2, 5, ''], 'logs'],
+    ['killed once', [1, 5, ''], undefined],
+    ['after a reboot', [0, 5, 'OutOfMemoryError'], undefined],
+  ])('%s', (_, how, cure) => {
+    expect(judge(crashed(...how)).verdicts[0]?.problem?.cure.by).toBe(cure);
+    expect(judge(crashed(...how), { level: 'same-data' }).ready).toBe(true);
+  });
+});
+
+describe('last words', () => {
+  it.each([
+    ['My id 1 not in the peer list', /^it is not in the peer list: its configuration does not name member 1$/],
+    ['java.lang.OutOfMemoryError: Java heap space', /^it is out of memory: the Java heap/],
+    ['java.io.IOException: No space left on device', /^there is no space left/],
+    ['Unable to load database on disk: CRC check failed', /^it cannot load its data: its transaction log is damaged$/],
+    ['Unable to load database on disk: The current epoch, 1, is older than the last zxid', /its epoch files/],
+    ['exiting abnormally: Committed proposal cached out of order: 0x9', /its transaction log has a gap$/],
+    ['java.io.IOException: Unreasonable length = 3000000', /^a transaction of 3000000 bytes is larger/],
+    ['java.nio.file.AccessDeniedException: /data/version-2', /permission denied/],
+    [
+      'ERROR [main] - Invalid config, exiting abnormally',
+      /^its configuration is not valid \(Invalid config, exiting abnormally\)$/,
+    ],
+    ['ConfigException: Error processing /conf/zoo.cfg', /^its configuration is not valid/],
+  ])('say why a port is closed or silent: %s', (line, cause) => {
+    const evidence = { logTail: ['INFO starting', line], myid: '1' };
+    for (const silence of ['port-closed', 'silent'] as const)
+      expect(causesOf({ 1: { health: silent(silence), view: { evidence } } })[1]).toMatch(cause);
+    const exited = {
+      container: { state: 'exited', exitCode: 1 },
+      health: silent('port-closed'),
+      view: { evidence },
+    } as const;
+    expect(causesOf({ 1: exited })[1]).toMatch(/^not running: exited with code 1: /);
+  });
+
+  it('quote the last exception if no pattern matches', () => {
+    const logTail = readSample('exception').map(({ line }) => line);
+    const container = { state: 'exited', exitCode: 1 } as const;
+    const view = { evidence: { logTail, myid: '1' } };
+    expect(causesOf({ 1: { container, health: silent('port-closed'), view } })[1]).toMatch(
+      /^not running: exited with code 1: the last exception in its log is "java\.lang\.ClassCastException/,
+    );
+  });
+
+  it('say which peer a member cannot reach, unless that peer is down', () => {
+    const { findings } = analyzeLog(readSample('unresolved-name'));
+    const looking = { health: silent('not-serving'), view: { evidence: { logTail: [], myid: '1', findings } } };
+    const stopped = { container: { state: 'exited', exitCode: 0 }, health: silent('port-closed') } as const;
+    expect(causesOf({ 1: looking, 2: stopped })[1]).toMatch(/; the name zk-3\.invalid of member 3 does not resolve$/);
+    expect(causesOf({ 1: looking, 3: stopped })[1]).toMatch(/; the name zk-2\.invalid of member 2 does not resolve$/);
+  });
+
+  it('do not blame what every single server logs', () => {
+    const logTail = ['ERROR - Invalid configuration, only one server specified (ignoring)'];
+    const health = silent('port-closed');
+    expect(causesOf({ 1: { health, view: { evidence: { logTail, myid: '1' } } } })[1]).toBe(
+      'its client port is closed',
+    );
+  });
+
+  it('do not excuse a myid of another member', () => {
+    const evidence = { logTail: ['No space left on device'], myid: '2' };
+    expect(causesOf({ 1: { health: silent('port-closed'), view: { evidence } } })[1]).toBe(
+      'wrong myid: its data says it is member 2',
+    );
+  });
+});
+
+describe('epoch and lag', () => {
+  const leader = member(3).health;
+  const fresh = member(3, { zxid: zxidOf(2, 0) }).health;
+  it('count transactions within an epoch', () => {
+    expect(lagBehind(leader, member(1, { zxid: zxidOf(2, 2) }).health)).toBe(3);
+    expect(lagBehind(leader, member(1, { zxid: zxidOf(2, 7) }).health)).toBe(0);
+  });
+
+  it('are unknown across epochs, but for a fresh leader', () => {
+    const earlier = member(1, { zxid: zxidOf(1, 2) }).health;
+    expect([lagBehind(leader, earlier), epochUnder(leader, earlier)]).toEqual([null, 1]);
+    expect([lagBehind(fresh, earlier), epochUnder(fresh, earlier)]).toEqual([0, 2]);
+  });
+
+  it('are unknown without a leader or an answer', () => {
+    expect([lagBehind(undefined, leader), epochUnder(undefined, leader)]).toEqual([null, 2]);
+    expect([lagBehind(leader, notAsked(1, 'participant')), epochUnder(fresh, notAsked(1, 'participant'))]).toEqual([
+      null,
+      null,
+    ]);
+  });
+});
