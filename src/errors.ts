@@ -41,6 +41,28 @@ export class ZkdError extends Error {
   }
 }
 
+/** A value from the user that zkd rejects. Its parts let a caller name the value in another way, as a file's field. */
+export class InvalidValueError extends ZkdError {
+  /** What the value is, such as "Port". */
+  readonly subject: string;
+  /** The value as the message shows it. */
+  readonly value: string;
+  /** The rest of the sentence, such as "is not valid: use a number". */
+  readonly problem: string;
+
+  constructor(subject: string, value: string, problem: string, options?: ZkdErrorOptions) {
+    super('usage', `${subject} ${JSON.stringify(value)} ${problem}`, options);
+    this.subject = subject;
+    this.value = value;
+    this.problem = problem;
+  }
+}
+
+/** Returns the error for a value that is not valid. `expected` describes the valid ones, such as "a number". */
+export function invalidValue(subject: string, value: string, expected: string, options?: ZkdErrorOptions): ZkdError {
+  return new InvalidValueError(subject, value, `is not valid: give ${expected}`, options);
+}
+
 export const hasCode = (error: unknown, ...codes: readonly ExitCodeName[]): boolean =>
   error instanceof ZkdError && codes.includes(error.code);
 

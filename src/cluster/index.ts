@@ -20,7 +20,14 @@ export { listMembers } from './health/status/list-members.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
 export { firstPort, memberIds, nameMembers } from './model/members.js';
-export { DEFAULT_CLUSTER, networkName, parseContainerName, TEMPORARY_LABEL, type NamedMember } from './model/names.js';
+export {
+  DEFAULT_CLUSTER,
+  InvalidClusterNameError,
+  networkName,
+  parseContainerName,
+  TEMPORARY_LABEL,
+  type NamedMember,
+} from './model/names.js';
 export {
   findRestoreTarget,
   planRestoredMembers,

@@ -1,5 +1,5 @@
 /** Finds the pointers for the flags and arguments that a command has rejected. */
-import { messageOf } from '../../errors.js';
+import { InvalidClusterNameError } from '../../cluster/index.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
 import { isParseError, unknownFlagsOf, withoutValue, type Pointers } from '../failure.js';
 import { ARGUMENT_POINTERS, FLAG_POINTERS, type FailedCommand, type FlagPointer } from './table.js';
@@ -34,9 +34,8 @@ function splitFlags(word: string, command: FailedCommand): string[] {
 
 /** Returns the arguments that the error rejects, or that the parser has not checked because of an unknown flag. */
 function suspectArguments(error: unknown, argv: readonly string[]): string[] {
-  const isInvalidName = (word: string): boolean =>
-    messageOf(error).startsWith(`Ensemble name ${JSON.stringify(maskValue(word))} is not valid`);
-  if (!isParseError(error)) return argv.filter(isInvalidName);
+  if (error instanceof InvalidClusterNameError) return argv.filter((word) => maskValue(word) === error.value);
+  if (!isParseError(error)) return [];
   const unknown = unknownFlagsOf(error);
   if (unknown.length === 0) return (error.args ?? []).filter((argument) => typeof argument === 'string');
   const takesValue = (word: string): boolean =>

@@ -1,5 +1,5 @@
 /** Checks what users give to ZooKeeper and Java directly: `--set` and `--java-options`. Pure. */
-import { ZkdError } from '../../errors.js';
+import { invalidValue, InvalidValueError, ZkdError } from '../../errors.js';
 import { isJavaProperty, valueProblem } from './server-settings.js';
 
 /** zoo.cfg keys that zkd or ZooKeeper itself writes, and what to use instead. */
@@ -40,22 +40,19 @@ export function parseZooSetting(input: string): readonly [string, string] {
   const [, key = '', value = ''] = match ?? [];
   if (!match) {
     const [start = ''] = /^[^\s=:]*/.exec(input) ?? [];
-    throw new ZkdError(
-      'usage',
-      `Setting ${JSON.stringify(start)} is not valid: give key=value on one line, as in zoo.cfg`,
-    );
+    throw invalidValue('Setting', start, 'key=value on one line, as in zoo.cfg');
   }
   const owned = managedBy(key);
-  if (owned !== undefined) throw new ZkdError('usage', `Setting "${key}" cannot be given: ${owned}`);
+  if (owned !== undefined) throw new InvalidValueError('Setting', key, `cannot be given: ${owned}`);
   if (SECRET_KEY.test(key)) {
     const why =
       'settings are stored in labels, which must not contain secrets; use a setting that names a file with the secret, such as ssl.*.passwordPath';
-    throw new ZkdError('usage', `Setting "${key}" cannot be given: ${why}`);
+    throw new InvalidValueError('Setting', key, `cannot be given: ${why}`);
   }
   // ZooKeeper itself adds this prefix to the keys of zoo.cfg that it passes on as Java properties.
   const name = key.replace(/^zookeeper\./, '');
   const problem = valueProblem(name, value.trim());
-  if (problem !== undefined) throw new ZkdError('usage', `Setting "${key}" cannot be given: ${problem}`);
+  if (problem !== undefined) throw new InvalidValueError('Setting', key, `cannot be given: ${problem}`);
   return [name, value.trim()];
 }
 

@@ -1,5 +1,5 @@
 /** Defines the names and label keys of everything zkd creates on an engine. Pure. */
-import { ZkdError } from '../../errors.js';
+import { InvalidValueError } from '../../errors.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
 
 /** Version of the label format. zkd must not change an ensemble with a version that it does not know. */
@@ -65,13 +65,14 @@ export const RECREATED_LABEL = 'zkd.recreated-by';
 export const DEFAULT_CLUSTER = 'zk';
 const CLUSTER_NAME = /^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$/;
 
+/** The rejected name may be meant as something else, such as an image. */
+export class InvalidClusterNameError extends InvalidValueError {}
+
 /** Returns the name if it is valid, and throws `usage` otherwise. Names are used as DNS labels. */
 export function parseClusterName(input: string): string {
   if (!CLUSTER_NAME.test(input)) {
-    throw new ZkdError(
-      'usage',
-      `Ensemble name ${JSON.stringify(maskValue(input))} is not valid: give 1-32 lower-case letters, digits and dashes, no dash at either end`,
-    );
+    const expected = '1-32 lower-case letters, digits and dashes, no dash at either end';
+    throw new InvalidClusterNameError('Ensemble name', maskValue(input), `is not valid: give ${expected}`);
   }
   return input;
 }

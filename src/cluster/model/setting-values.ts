@@ -1,6 +1,6 @@
 /** The kinds of values that settings have: what is allowed, and how it is read. Pure. */
 import { isIP, isIPv4 } from 'node:net';
-import { ZkdError } from '../../errors.js';
+import { invalidValue } from '../../errors.js';
 import { linesOf } from '../../runtime/text/decode-text.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { booleanOf } from '../../runtime/text/yes-or-no.js';
@@ -15,15 +15,12 @@ export interface ValueKind<T> {
   format?(value: T): string;
 }
 
-const invalid = (what: string, input: string, allowed: string): ZkdError =>
-  new ZkdError('usage', `${what} ${JSON.stringify(input)} is not valid: give ${allowed}`);
-
 /** `read` returns undefined for input that is not valid. */
 export const kindOf = <T>(what: string, allowed: string, read: (input: string) => T | undefined): ValueKind<T> => ({
   allowed,
   parse(input) {
     const value = read(input);
-    if (value === undefined) throw invalid(what, input, allowed);
+    if (value === undefined) throw invalidValue(what, input, allowed);
     return value;
   },
 });
@@ -54,13 +51,13 @@ export const SUBNET: ValueKind<string> = kindOf(
     if (!isIPv4(address) || !/^(8|9|1\d|2[0-8])$/.test(prefix) || rest.length > 0) return undefined;
     const number = address.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
     if (number % 2 ** (32 - Number(prefix)) === 0) return input;
-    throw invalid('Subnet', input, `${SUBNET.allowed}, with only zero bits after the prefix`);
+    throw invalidValue('Subnet', input, `${SUBNET.allowed}, with only zero bits after the prefix`);
   },
 );
 
 export const NETWORK: ValueKind<string> = kindOf('Network', 'the name of an existing user-defined network', (input) => {
   if (!/^(host|none|bridge|default)$|^container:/.test(input)) return /^[A-Za-z0-9][\w.-]{0,126}$/.exec(input)?.[0];
-  throw invalid('Network', input, `${NETWORK.allowed} (members find each other by name, which works only there)`);
+  throw invalidValue('Network', input, `${NETWORK.allowed} (members find each other by name, which works only there)`);
 });
 
 /** One on each line. */

@@ -3,7 +3,7 @@
  * field with its line and the allowed values. The YAML library is loaded only if there is a file.
  */
 import type * as Yaml from 'yaml';
-import { messageOf, type ZkdError } from '../../errors.js';
+import { InvalidValueError, messageOf, type ZkdError } from '../../errors.js';
 import { decodeText, linesOf, NOT_UTF8 } from '../../runtime/text/decode-text.js';
 import { readAtMost, readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { checkStructure, otherFormatOf, syntaxErrorIn, wrongFile } from '../../runtime/text/yaml-problems.js';
@@ -147,16 +147,24 @@ function readZooSettings(entries: unknown, complain: Complain): Settings['set'] 
 }
 
 function readValue<T>(path: string[], value: unknown, kind: ValueKind<T>, complain: Complain): T | undefined {
-  let words = `give ${kind.allowed}`;
-  try {
-    if (typeof value === 'string') return kind.parse(value);
-  } catch (error) {
-    // The noun at the beginning would only repeat the field's name.
-    const message = messageOf(error).replace(/^Setting ".*?" (is not valid: )?/, '');
-    words = path.length > 1 ? message : message.slice(Math.max(message.indexOf(JSON.stringify(value)), 0));
+  const field = `"${path.join('.')}"`;
+  if (typeof value !== 'string') {
+    complain(path, `${field}: give ${kind.allowed}`);
+    return undefined;
   }
-  complain(path, `"${path.join('.')}": ${words}`);
-  return undefined;
+  try {
+    return kind.parse(value);
+  } catch (error) {
+    const isEntry = path.length > 1;
+    complain(path, describeInvalidValue(field, error, isEntry));
+    return undefined;
+  }
+}
+
+/** Leaves out what the name of the field already says: what the value is, and the key of an entry in `set`. */
+function describeInvalidValue(field: string, error: unknown, isEntry: boolean): string {
+  if (!(error instanceof InvalidValueError)) return `${field}: ${messageOf(error)}`;
+  return isEntry ? `${field} ${error.problem}` : `${field}: ${JSON.stringify(error.value)} ${error.problem}`;
 }
 
 /** Whether the value belongs to a field for other tools. `path` begins with the document. */

@@ -27,6 +27,14 @@ export interface AwaitRequest {
   readonly onWait?: (missing: number) => void;
 }
 
+/** Why a container is not registered. */
+interface Cause {
+  readonly kind: 'container' | 'configuration' | 'no-record' | 'record';
+  readonly text: string;
+}
+
+const WAITS_FOR_FILE: Cause = { kind: 'configuration', text: 'waits for its file from "zkd config sync"' };
+
 interface Lack {
   readonly container: string;
   readonly cause: string;
@@ -72,35 +80,29 @@ async function notRegistered(
   const isMissing = (id: string): boolean =>
     !found.some((registration) => isOf(registration, id) && isGood(registration));
   const marks = await readMarks(session, (await engine.identify()).id);
-  const lacks = await Promise.all(
-    containers.filter(isMissing).map(async (id): Promise<Lack> => {
+  const taken = new Set(found.map((registration) => registration.id));
+  const explained = await Promise.all(
+    containers.filter(isMissing).map(async (id) => {
       const container = await engine.findContainer(id);
       const record = found.find((registration) => isOf(registration, id));
       const hasEnded = container !== undefined && container.state !== 'running' && container.state !== 'paused';
+      const isWaiting = container?.state === 'running' && awaitsConfiguration(marks, root, service, id);
+      const cause = isWaiting ? WAITS_FOR_FILE : causeOf(container, record, servicePath(root, service), taken);
       return {
         container: container?.name ?? id.slice(0, 12),
-        cause:
-          container?.state === 'running' && awaitsConfiguration(marks, root, service, id)
-            ? 'waits for its file from "zkd config sync"'
-            : causeOf(
-                container,
-                record,
-                servicePath(root, service),
-                new Set(found.map((registration) => registration.id)),
-              ),
+        cause,
         log: hasEnded ? await lastLines(engine, id) : [],
       };
     }),
   );
+  const hasNoRecord = explained.some(({ cause }) => cause.kind === 'no-record');
+  const lacks = explained.map((entry): Lack => ({ ...entry, cause: entry.cause.text }));
   const words = lacks.map(({ container, cause, log }) =>
     [`  ${container}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
   const why = isHopeless ? 'cannot all be registered' : `are not all registered within ${formatDurationMs(timeoutMs)}`;
   return new ZkdError('timeout', [`The containers of service "${service}" ${why}`, ...words].join('\n'), {
-    suggestions: [
-      ...(lacks.some(({ cause }) => cause.startsWith('no record')) ? [cmd`zkd containers agent`] : []),
-      cmd`zkd containers ls ${service}`,
-    ],
+    suggestions: [...(hasNoRecord ? [cmd`zkd containers agent`] : []), cmd`zkd containers ls ${service}`],
     details: { service, lacking: lacks },
   });
 }
@@ -110,20 +112,28 @@ function causeOf(
   record: Registration | undefined,
   path: string,
   taken: ReadonlySet<string>,
-): string {
-  if (!container) return 'is gone';
-  const { state, exitCode, health, lastHealthCheck, outOfMemory } = container;
-  if (state !== 'running')
-    return `is ${state}${exitCode === null ? '' : ` (exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`}`;
-  // Podman never runs one without systemd.
-  if (health === 'starting') return `its health check has not ${lastHealthCheck === null ? 'run' : 'succeeded'} yet`;
-  if (health === 'unhealthy') return 'is unhealthy';
+): Cause {
+  if (!container) return { kind: 'container', text: 'is gone' };
+  const problem = findContainerProblem(container);
+  if (problem !== undefined) return { kind: 'container', text: problem };
   const id = container.labels[SERVICE_LABEL.id];
   if (!record && id !== undefined && taken.has(id))
-    return `another instance is registered as ${path}/${encodeName(id)}`;
-  if (!record) return `no record of it below ${path}: is an agent running?`;
-  if (record.drained) return 'is drained';
-  return `its record ${record.path} cannot be used: ${record.problem ?? 'it is marked as out of service, or another container has its address'}`;
+    return { kind: 'record', text: `another instance is registered as ${path}/${encodeName(id)}` };
+  if (!record) return { kind: 'no-record', text: `no record of it below ${path}: is an agent running?` };
+  if (record.drained) return { kind: 'record', text: 'is drained' };
+  const why = record.problem ?? 'it is marked as out of service, or another container has its address';
+  return { kind: 'record', text: `its record ${record.path} cannot be used: ${why}` };
+}
+
+function findContainerProblem(container: ContainerDetails): string | undefined {
+  const { state, exitCode, health, lastHealthCheck, outOfMemory } = container;
+  if (state !== 'running') {
+    if (exitCode === null) return `is ${state}`;
+    return `is ${state} (exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`;
+  }
+  // Podman never runs a health check without systemd.
+  if (health === 'starting') return `its health check has not ${lastHealthCheck === null ? 'run' : 'succeeded'} yet`;
+  return health === 'unhealthy' ? 'is unhealthy' : undefined;
 }
 
 export async function lastLines(engine: Engine, id: string): Promise<string[]> {

@@ -2,7 +2,7 @@
  * Parses and formats quantities as people write them: durations (`500ms`, `30s`, `2m`), sizes (`256m`, `1g`), ports,
  * whole numbers. Pure. Every parser throws a ZkdError `usage` that names the accepted range.
  */
-import { ZkdError } from '../../errors.js';
+import { invalidValue } from '../../errors.js';
 import { GIB, KIB, MIB } from '../bytes.js';
 
 const DURATION_UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -10,20 +10,17 @@ const DURATION = /^(?:\d+(?:\.\d+)?\s*(?:ms|s|m|h|d)\s*)+$/;
 const SIZE_UNITS = { b: 1, k: KIB, m: MIB, g: GIB } as const;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-function wrong(what: string, input: unknown, allowed: string): ZkdError {
-  return new ZkdError('usage', `${what} ${JSON.stringify(input)} is not valid: give ${allowed}`);
-}
-
 /**
  * Milliseconds of a duration such as `500ms`, `1m30s`, `1.5 h`; between 1 ms and about 24 days. A number needs its
  * unit: some programs count in seconds, and ZooKeeper in milliseconds.
  */
 export function parseDurationMs(input: string, what = 'Duration'): number {
   const text = input.trim();
-  if (/^[1-9]\d*$/.test(text)) throw wrong(what, input, `its unit, such as ${text}s or ${text}ms`);
+  if (/^[1-9]\d*$/.test(text)) throw invalidValue(what, input, `its unit, such as ${text}s or ${text}ms`);
   const milliseconds = sumMs(text);
-  if (milliseconds > MAX_TIMER_MS) throw wrong(what, input, 'a duration such as 500ms, 30s or 2m, of at most 24 days');
-  if (milliseconds < 1) throw wrong(what, input, 'a duration such as 500ms, 30s or 2m');
+  if (milliseconds > MAX_TIMER_MS)
+    throw invalidValue(what, input, 'a duration such as 500ms, 30s or 2m, of at most 24 days');
+  if (milliseconds < 1) throw invalidValue(what, input, 'a duration such as 500ms, 30s or 2m');
   return milliseconds;
 }
 
@@ -31,7 +28,7 @@ export function parseDurationMs(input: string, what = 'Duration'): number {
 export function parseLifetimeMs(input: string, what: string): number {
   const milliseconds = sumMs(input.trim().replace(/^(\d+)y$/, (_, years: string) => `${365 * Number(years)}d`));
   if (milliseconds < 1000 || milliseconds > sumMs(`${30 * 365}d`))
-    throw wrong(what, input, 'a duration such as 12h, 90d or 10y, of at most 30 years');
+    throw invalidValue(what, input, 'a duration such as 12h, 90d or 10y, of at most 30 years');
   return milliseconds;
 }
 
@@ -61,7 +58,7 @@ export function parseMoment(input: string, what: string, now: number): string {
       )
     : Number.NaN;
   if (!Number.isFinite(time) || !isCalendarDay(input.trim().slice(0, 10)))
-    throw wrong(what, input, 'a duration such as 10m, or a time such as 2026-11-22T15:48:30Z');
+    throw invalidValue(what, input, 'a duration such as 10m, or a time such as 2026-11-22T15:48:30Z');
   return withNanoseconds(time, match?.[1] ?? '');
 }
 
@@ -79,7 +76,11 @@ export function parseBytes(input: string, what: string, minimum: number, maximum
   const unit = (match?.[2]?.toLowerCase() || 'b') as keyof typeof SIZE_UNITS;
   const bytes = match ? Math.round(Number(match[1]) * SIZE_UNITS[unit]) : Number.NaN;
   if (!(bytes >= minimum && bytes <= maximum)) {
-    throw wrong(what, input, `a size from ${formatBytes(minimum)} to ${formatBytes(maximum)} such as 256m or 1g`);
+    throw invalidValue(
+      what,
+      input,
+      `a size from ${formatBytes(minimum)} to ${formatBytes(maximum)} such as 256m or 1g`,
+    );
   }
   return bytes;
 }
@@ -95,14 +96,16 @@ export function formatBytes(bytes: number): string {
 /** A whole number in a range; `01`, `1.5`, `1e1` and the like are rejected. */
 export function parseWholeNumber(input: string, what: string, minimum: number, maximum: number): number {
   const value = /^-?(0|[1-9]\d*)$/.test(input.trim()) ? Number(input) : Number.NaN;
-  if (!(value >= minimum && value <= maximum)) throw wrong(what, input, `a whole number from ${minimum} to ${maximum}`);
+  if (!(value >= minimum && value <= maximum))
+    throw invalidValue(what, input, `a whole number from ${minimum} to ${maximum}`);
   return value;
 }
 
 /** A decimal number in a range. */
 export function parseDecimal(input: string, what: string, minimum: number, maximum: number): number {
   const value = /^(\d+(\.\d+)?|\.\d+)$/.test(input.trim()) ? Number(input) : Number.NaN;
-  if (!(value >= minimum && value <= maximum)) throw wrong(what, input, `a number from ${minimum} to ${maximum}`);
+  if (!(value >= minimum && value <= maximum))
+    throw invalidValue(what, input, `a number from ${minimum} to ${maximum}`);
   return value;
 }
 
