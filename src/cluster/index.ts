@@ -2,7 +2,7 @@
 export type { Cluster, Member } from './health/status/describe.js';
 export { findBackupMembers, type BackupMember } from './health/backup-member.js';
 export { withCompleteFiles } from './actions/complete-members.js';
-export { hasFileProblem } from './health/problems/progress-problems.js';
+export type { CauseKind } from './health/problems/problem.js';
 export { removeContainers, takeDown, type RemovalResult } from './actions/down.js';
 export {
   ENVIRONMENT_FORMATS,

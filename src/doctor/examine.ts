@@ -51,7 +51,10 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
     members.flatMap((member) =>
       check.view.members
         .filter(({ id }) => id === member.id)
-        .map((view) => examineServer(addressOf(member.address), member, view, how)),
+        .map(async (view) => ({
+          ...(await examineServer(addressOf(member.address), member, view, how)),
+          causeKind: check.causeKinds.get(member.id),
+        })),
     ),
   );
   // The leader knows all sessions, and a follower has more time.

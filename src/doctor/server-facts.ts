@@ -3,6 +3,7 @@ import type { ContainerDetails } from '../engine/index.js';
 import type { ClientConnection } from '../sessions/index.js';
 import type { Metrics, MetricsInterval, ServerStatus } from '../zookeeper/index.js';
 import type { ServerLog } from './examine-log.js';
+import type { CauseKind } from '../cluster/index.js';
 
 /** Exporters send the first, health checks the second, and Solr all three. */
 export const MONITORING_WORDS = ['mntr', 'ruok', 'conf'];
@@ -46,6 +47,7 @@ export interface ServerFacts extends Activity {
   readonly status: ServerStatus | undefined;
   /** Why it is not healthy, as `cluster status` says it. */
   readonly cause: string | undefined;
+  readonly causeKind?: CauseKind | undefined;
   readonly isVoter: boolean;
   /** It runs, but is part of no quorum. */
   readonly isLooking: boolean;

@@ -58,7 +58,7 @@ export function explainBalancers(id: string, finding: Finding, { servers, identi
 }
 
 export const sameData: Check = ({ servers, orphans, cures, identity, chroot }) => {
-  const differing = servers.filter(({ cause }) => cause?.startsWith('its data differs'));
+  const differing = servers.filter(({ causeKind }) => causeKind === 'data-differs');
   // A member of another ensemble has other data, too, and must keep it.
   const fix =
     identity && !identity.ensembles

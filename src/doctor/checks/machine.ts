@@ -1,5 +1,5 @@
 /** Checks of disks, memory and file descriptors. Pure. */
-import { hasFileProblem, MEMORY_BESIDE_HEAP } from '../../cluster/index.js';
+import { MEMORY_BESIDE_HEAP } from '../../cluster/index.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Disk } from '../server-facts.js';
@@ -38,8 +38,8 @@ export const disk = eachServer((server) => {
 });
 
 export const persistence = eachServer((server, { cures }) => {
-  const { cause, disks, container } = server;
-  if (cause !== undefined && hasFileProblem(cause)) return fail(cause, ...cures);
+  const { cause, causeKind, disks, container } = server;
+  if (cause !== undefined && causeKind === 'incomplete-files') return fail(cause, ...cures);
   if (!disks || !container) return needsContainer(server);
   const whereOf = ({ device, mountPoint }: Disk): string | undefined => {
     if (device === 'tmpfs') return 'in memory';

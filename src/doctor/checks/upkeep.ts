@@ -47,11 +47,11 @@ function checkOtherPort(servers: readonly ServerFacts[]): Finding {
 
 export const certificates: Check = ({ certificates: all, servers, nowMs }) => {
   if (!all) return checkOtherPort(servers);
-  const ofServers = servers.flatMap(({ name, status, cause }) =>
+  const ofServers = servers.flatMap(({ name, status, causeKind }) =>
     status
       ? []
       : [
-          cause?.includes('certificate has expired')
+          causeKind === 'certificate-expired'
             ? fail(`that of ${name} has expired`, 'Renew it')
             : unknown(`${name} has shown none`),
         ],

@@ -44,7 +44,10 @@ describe('servers that list the same members', () => {
   });
 
   it('are not told to discard their data unless they are known to be one ensemble', () => {
-    const facts = factsWith({ cause: 'its data differs' }, { identity: { ensembles: undefined, balancers: [] } });
+    const facts = factsWith(
+      { cause: 'its data differs', causeKind: 'data-differs' },
+      { identity: { ensembles: undefined, balancers: [] } },
+    );
     expect(sameData(facts).cures.join()).not.toContain('version-2');
   });
 });

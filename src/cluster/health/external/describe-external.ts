@@ -7,7 +7,8 @@ import { findIdentityCause, type EnsembleIdentity, type ExternalMember } from '.
 import { findLeader } from '../leader.js';
 import { hasRoundTrip } from '../member-view.js';
 import { judge, type MemberVerdict } from '../readiness.js';
-import type { StatusResult } from '../status/status.js';
+import type { StatusCheck, StatusResult } from '../status/status.js';
+import type { CauseKind } from '../problems/problem.js';
 
 /** The result for a member that was not compared with the others. */
 function evaluateAlone({ server, view }: ExternalMember): MemberVerdict {
@@ -22,13 +23,16 @@ export function describeExternal(
   all: readonly ExternalMember[],
   ensemble: readonly ExternalMember[],
   identity: EnsembleIdentity,
-): StatusResult {
+): Pick<StatusCheck, 'status' | 'causeKinds'> {
   const views = ensemble.map(({ view }) => view);
   const { verdicts } = judge(views);
   const leader = findLeader(views);
+  const causeKinds = new Map<number, CauseKind>();
   const members = all.map((member): Member => {
     const { id, health } = member.view;
     const evaluation = verdicts.find((one) => one.id === id);
+    const identityCause = findIdentityCause(member, identity);
+    if (identityCause === undefined && evaluation?.problem?.kind) causeKinds.set(id, evaluation.problem.kind);
     return {
       id,
       container: '',
@@ -41,14 +45,14 @@ export function describeExternal(
       ...describeServer(health, evaluation && leader?.health, evaluation ?? evaluateAlone(member)),
       ...(health.status?.isReadOnly && { mode: 'read-only' }),
       ...(member.server.isBalanced && { isBalancer: true }),
-      error: findIdentityCause(member, identity) ?? evaluation?.problem?.cause ?? null,
+      error: identityCause ?? evaluation?.problem?.cause ?? null,
     };
   });
   const causes = members.flatMap(({ id, error }) => (error === null ? [] : [{ member: id, cause: error }]));
   const listing = leader ?? [...views, ...all.map(({ view }) => view)].find(({ health }) => health.servers);
   const roles = listing?.health.servers?.values() ?? members.map(({ role }) => role);
   const connect = connection.servers.map(formatServer).join();
-  return {
+  const status: StatusResult = {
     cluster: {
       name: connect,
       size: [...roles].filter((role) => role === 'participant').length,
@@ -65,4 +69,5 @@ export function describeExternal(
     causes,
     suggestions: causes.length === 0 ? [] : [cmd`zkd doctor`],
   };
+  return { status, causeKinds };
 }

@@ -85,9 +85,11 @@ export async function checkServers(connection: Connection, options: ExternalOpti
     ...unused.map(({ server }) => `${server.name} is an address of ${server.address.name}, but does not answer`),
     ...(identity.ensembles ? [] : ['zkd could not verify that the servers belong to one ensemble']),
   ];
+  const { status, causeKinds } = describeExternal(connection, members, ensemble, identity);
   return {
     view: { members: members.map(({ view }) => view), survey: { servers, foundAt, probed, identity } },
-    status: { ...describeExternal(connection, members, ensemble, identity), warnings },
+    status: { ...status, warnings },
+    causeKinds,
   };
 }
 

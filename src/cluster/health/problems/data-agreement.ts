@@ -84,12 +84,13 @@ export function compareData(leader: MemberView, inSync: readonly MemberView[], v
     if (trusted?.includes(member)) return { sameData: true };
     if (trusted && agrees(member, leader) !== undefined) {
       const cause = `its data differs from that of the majority: ${difference(member, trusted[0])}`;
-      return { sameData: false, problem: problem(cause, 'rebuild') };
+      return { sameData: false, problem: { ...problem(cause, 'rebuild'), kind: 'data-differs' } };
     }
     if (!against.includes(member)) return { sameData: null };
     const found = `its data differs from the leader's, and zkd cannot tell who is right: ${difference(member, leader)}`;
     const cause = `${found}${describeCopies([...withLeader, ...against])}`;
-    return { sameData: null, problem: problem(cause, needsOtherLeader ? 'other-leader' : 'choice') };
+    const fix = needsOtherLeader ? 'other-leader' : 'choice';
+    return { sameData: null, problem: { ...problem(cause, fix), kind: 'data-differs' } };
   };
   return {
     agreements: new Map(inSync.map((member) => [member, agreementOf(member)])),

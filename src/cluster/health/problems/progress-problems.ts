@@ -5,14 +5,8 @@ import { committedZxid, type Loss, type Progress } from '../../model/progress.js
 import type { ProgressCheck, Unsaved } from '../checks/check-progress.js';
 import type { MemberCause } from '../readiness.js';
 
-const UNSAVED = 'its files are incomplete';
-const LOST = 'its files were incomplete';
-
-/** Whether a member's cause says that data is only in memory, or was lost at a restart. */
-export const hasFileProblem = (cause: string): boolean => cause.startsWith(UNSAVED) || cause.startsWith(LOST);
-
 export const describeUnsaved = ({ missing }: Unsaved): string =>
-  `${UNSAVED}, so its data is only in memory (missing: ${missing.join(', ')})`;
+  `its files are incomplete, so its data is only in memory (missing: ${missing.join(', ')})`;
 
 export const describeProgress = (progress: Progress): string =>
   `the ensemble had committed ${formatHex(committedZxid(progress))} by ${progress.recordedAt}`;
@@ -20,7 +14,7 @@ export const describeProgress = (progress: Progress): string =>
 export function describeLoss({ zxid }: Loss, progress: Progress): string {
   const isShort = zxid !== null && BigInt(zxid) < committedZxid(progress);
   const found = isShort ? `data up to ${zxid}` : 'incomplete data';
-  return `${LOST} at a restart, so writes are lost: it has served ${found}, but ${describeProgress(progress)}`;
+  return `its files were incomplete at a restart, so writes are lost: it has served ${found}, but ${describeProgress(progress)}`;
 }
 
 export function progressCauses({ progress, unsaved }: ProgressCheck): MemberCause[] {

@@ -47,14 +47,18 @@ function serverProblem(member: MemberView, context: Context): Problem | undefine
   const { health, observed } = member;
   const trouble = observed?.container.trouble;
   if (health.silence !== null && trouble !== undefined) return problem(trouble, 'nothing');
-  if (member.foreign && health.tlsProblem) return problem(`it ${health.tlsProblem}`, 'nothing');
+  if (member.foreign && health.tlsProblem) {
+    const found = problem(`it ${health.tlsProblem}`, 'nothing');
+    return health.silence === 'certificate-expired' ? { ...found, kind: 'certificate-expired' } : found;
+  }
   const unheard = member.foreign && health.silence && FOREIGN_SILENCES[health.silence];
   if (unheard) return problem(unheard, 'nothing');
   if (health.serverId !== null && health.serverId !== member.id)
     return problem(`wrong myid: it identifies itself as member ${health.serverId}`, 'rebuild');
   if (health.silence === 'not-whitelisted')
     return problem('it does not allow the four-letter words zkd asks (4lw.commands.whitelist)', 'logs');
-  if (health.silence === 'certificate-expired') return problem('its certificate has expired', 'up');
+  if (health.silence === 'certificate-expired')
+    return { ...problem('its certificate has expired', 'up'), kind: 'certificate-expired' };
   if (health.silence === 'tls-failed') return problem('its TLS files do not fit the keys of the ensemble', 'up');
   if (!health.status?.mode)
     return evidentProblem(member) ?? withLoggedCause(silenceProblem(member, context), member, context);

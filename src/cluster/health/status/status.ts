@@ -15,11 +15,12 @@ import { curesFor } from '../fixes/cures.js';
 import { explainTrouble } from '../checks/examine.js';
 import { progressCauses, progressCures } from '../problems/progress-problems.js';
 import { proveMembers } from '../checks/prove.js';
-import { judge, type MemberCause } from '../readiness.js';
+import { judge, type MemberCause, type ReadinessResult } from '../readiness.js';
 import { withComparison } from '../checks/record-comparison.js';
 import { securityWarnings } from './security.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../view.js';
 import { advice, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
+import type { CauseKind } from '../problems/problem.js';
 
 /** `Text` is `string` once the suggestions are rendered. */
 export interface StatusResult<Text = Suggestion> {
@@ -51,6 +52,8 @@ export const readStatus = async (engine: Engine, name: string, ask: ServerProbe)
 
 export interface StatusCheck {
   readonly status: StatusResult;
+  /** The kind of each member's cause, by id, for the causes that have one. */
+  readonly causeKinds: ReadonlyMap<number, CauseKind>;
   readonly view: Pick<EnsembleView, 'members'> & {
     readonly files?: FilesCheck;
     readonly nonMembers?: NonMembers | undefined;
@@ -112,6 +115,7 @@ export async function checkStatus(
   ];
   return {
     view: { ...view, files, nonMembers },
+    causeKinds: collectCauseKinds(readiness, ofFiles, fault),
     security,
     lockOut,
     status: {
@@ -123,6 +127,21 @@ export async function checkStatus(
       ...((observed.record.security || warnings.length > 0) && { warnings }),
     },
   };
+}
+
+/** A problem with the files comes first in a member's cause, and an injected fault replaces the cause. */
+function collectCauseKinds(
+  { verdicts }: ReadinessResult,
+  fileCauses: readonly MemberCause[],
+  fault: Cut | undefined,
+): Map<number, CauseKind> {
+  const kinds = new Map<number, CauseKind>();
+  for (const { id, problem } of verdicts) {
+    if (problem?.kind) kinds.set(id, problem.kind);
+  }
+  for (const { member } of fileCauses) kinds.set(member, 'incomplete-files');
+  for (const member of fault?.members ?? []) kinds.delete(member);
+  return kinds;
 }
 
 /** A member has one cause, which names all that is wrong with it. */
