@@ -16,7 +16,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { volumesOf } from '../observe/files/stored-record.js';
 import { placementOf } from '../placement/placement-of.js';
 import { anotherIsChanging } from './name-reservation.js';
-import { writeRecordFiles } from './record-files.js';
+import { writeRecordFiles } from '../placement/record-files.js';
 
 const savedRecords = (engine: Engine, { cluster }: EnsembleRecord): Promise<VolumeSummary[]> =>
   engine.listVolumes({ labels: { [LABEL.cluster]: cluster, [LABEL.volume]: SETTINGS_VOLUME } });

@@ -7,7 +7,7 @@ import { hasCrashedLately } from './problems/container-problems.js';
 import { gatherEvidence, mayBeAtLimit } from './checks/evidence.js';
 import { explainTrouble } from './checks/examine.js';
 import { isServing } from '../observe/servers/probe-member.js';
-import { isHostGone, lostHosts } from '../observe/lost-hosts.js';
+import { isHostGone, lostHosts } from '../topology/lost-hosts.js';
 import type { MemberView } from './member-view.js';
 import { proveMembers } from './checks/prove.js';
 import { type EnsembleView, PROBE_TIMEOUT_MS, viewMembers } from './view.js';

@@ -4,7 +4,8 @@ import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
 import { LABEL } from '../model/names.js';
 import { isKnownSchema, readRecord, type EnsembleRecord } from '../model/record.js';
 import { externalAddress, internalAddress } from './addresses.js';
-import { publishedBy, reachOf, type Vantage } from './reach.js';
+import { publishedBy, reachOf } from './reach.js';
+import type { Vantage } from '../topology/vantage.js';
 
 export interface AddressOwner {
   readonly name: string;

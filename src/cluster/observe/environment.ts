@@ -1,10 +1,7 @@
 /** `env`: prints how to reach an ensemble, as variables in formats that shells and CI systems can read. */
-import { isIP } from 'node:net';
 import type { Access } from '../../connection/index.js';
 import { isUp, type ContainerSummary, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { resolveHost } from '../../runtime/resolve-host.js';
-import { within } from '../../runtime/async/within.js';
 import { inShellQuotes } from '../../runtime/text/encode-text.js';
 import { parseConnectString, type TlsOptions } from '../../zookeeper/index.js';
 import { hasAlias } from '../model/alias.js';
@@ -14,8 +11,9 @@ import { wantedMembers, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { demandKeys } from './security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from './observe.js';
-import { findPortHolder, waysToRun } from './port-holder.js';
+import { findPortHolder, waysToRun } from '../topology/port-holder.js';
 import { unreachable } from './reach.js';
+import { resolvesTo, ipOf } from '../topology/host-names.js';
 
 export interface Environment {
   readonly ZKD_CONNECT: string;
@@ -109,27 +107,6 @@ export async function readInside(
   if (!observed.record) throw noSuchEnsemble(name);
   const { network, internalConnect } = describeAddresses(observed, engine.endpoint);
   return { network, connect: internalConnect, id: observed.record.ensemble };
-}
-
-/** A name server that does not answer must not hold up a command. */
-const LONGEST_LOOKUP_MS = 2000;
-
-/** Empty if no name server answers in time. */
-const addressesOf = async (host: string): Promise<string[]> =>
-  (await within(LONGEST_LOOKUP_MS, resolveHost(host))) ?? [];
-
-/** Whether this machine knows a host by its name. */
-export const resolvesTo = async (name: string, address: string): Promise<boolean> =>
-  (await addressesOf(name)).includes(address);
-
-/**
- * Resolves a host name, because /etc/hosts accepts only addresses. Returns the name if that fails, so that the user
- * sees what is missing.
- */
-async function ipOf(host: string): Promise<string> {
-  if (isIP(host) !== 0) return host;
-  const [address = host] = await addressesOf(host);
-  return address;
 }
 
 export const ENVIRONMENT_FORMATS = ['shell', 'dotenv', 'json', 'github'] as const;

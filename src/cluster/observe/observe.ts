@@ -34,7 +34,7 @@ import {
   type EnsembleRecord,
   type RestoreMark,
 } from '../model/record.js';
-import { isOfSwarmMember, refuseLocked, refuseWorker } from './hidden-ensemble.js';
+import { isOfSwarmMember, refuseLocked, refuseWorker } from '../topology/hidden-ensemble.js';
 import { mayHaveOpenJmx } from './open-jmx.js';
 import { findNewestRecord, type NewestRecord } from './files/stored-record.js';
 

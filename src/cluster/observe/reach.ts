@@ -5,40 +5,13 @@
  * - The engine is remote (tcp or ssh): at the engine's host.
  * On a swarm each member is published at the address of its own host.
  */
-import type { ContainerDetails, EngineEndpoint } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { cmd, type Advice } from '../../runtime/text/suggestion.js';
+import { cmd } from '../../runtime/text/suggestion.js';
 import { internalPortOf, type MemberSource, type WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
 import { isLoopback } from '../../runtime/loopback.js';
-
-/** Where zkd and the engine run. */
-export interface Vantage {
-  readonly endpoint: EngineEndpoint;
-  /** The container in which zkd itself runs, if any. */
-  readonly ownContainer: ContainerDetails | undefined;
-}
-
-/** Where an ensemble is available. */
-export interface Published {
-  /** The network its members are on. */
-  readonly network: string;
-  /** The host address on which its ports are published. */
-  readonly bind: string;
-  readonly isOnSwarm?: boolean;
-}
-
-export type Reach =
-  /** By the members' own names. */
-  | { readonly kind: 'internal' }
-  /** On their published ports, at this host. */
-  | { readonly kind: 'published'; readonly host: string }
-  /**
-   * Not reachable. `host` is the address for others; `remedy` is a command that makes the members reachable, if there
-   * is one.
-   */
-  | { readonly kind: 'none'; readonly host: string; readonly why: string; readonly remedy: Advice | null };
+import { type Vantage, type Published, type Reach, sharesHostNetwork } from '../topology/vantage.js';
 
 const EVERYWHERE = '0.0.0.0';
 
@@ -51,16 +24,6 @@ export const publishedBy = (
   bind,
   isOnSwarm: swarm,
 });
-
-/**
- * Whether this process shares the network of the engine's host, and so can use the addresses and ports published there.
- */
-export function sharesHostNetwork({ endpoint, ownContainer }: Vantage): boolean {
-  return (
-    endpoint.remoteHost === null &&
-    (ownContainer === undefined || ownContainer.networks.some(({ name }) => name === 'host'))
-  );
-}
 
 /** Determines how zkd reaches the members of an ensemble. */
 export function reachOf(vantage: Vantage, { network, bind, isOnSwarm = false }: Published): Reach {

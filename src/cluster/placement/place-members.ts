@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
 import { memberIds, type Hosts, type Places } from '../model/members.js';
 import { LABEL } from '../model/names.js';
-import { resolvesTo } from '../observe/environment.js';
+import { resolvesTo } from '../topology/host-names.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { GivenSettings } from '../model/settings.js';
 import { chooseHostPort, chooseHosts, managerWarnings, type Placed } from './choose-hosts.js';

@@ -4,8 +4,8 @@ import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { findListeningProcess } from '../../runtime/process/listening-process.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { findPortHolder, waysToRun } from '../observe/port-holder.js';
-import { sharesHostNetwork } from '../observe/reach.js';
+import { findPortHolder, waysToRun } from '../topology/port-holder.js';
+import { sharesHostNetwork } from '../topology/vantage.js';
 
 const ENGINE_PROXY = 'docker-proxy';
 const PROXY_LOOKS = 5;

@@ -5,7 +5,7 @@ import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { membershipOf, wantedMember, type MemberEntry } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { withExposedKeys } from '../model/rotation.js';
-import { howToGiveUp, successorsOf } from '../observe/lost-hosts.js';
+import { howToGiveUp, successorsOf } from '../topology/lost-hosts.js';
 import { memberHost } from './choose-hosts.js';
 
 const allOf = (record: EnsembleRecord): MemberEntry[] => [

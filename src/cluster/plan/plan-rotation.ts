@@ -6,7 +6,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import { caGenerationsInUse, keyChanges, keyStateOf, nextKeyState, usersBeyondChain } from '../model/rotation.js';
 import type { KeyState, Security } from '../model/security.js';
 import { keysOf } from '../observe/security/keys.js';
-import { lostHosts } from '../observe/lost-hosts.js';
+import { lostHosts } from '../topology/lost-hosts.js';
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
 import { isRotationUnfinished, oldCaWarnings } from '../observe/security/rotation.js';
 import { describeOutage } from './plan-roll.js';

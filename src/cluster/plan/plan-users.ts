@@ -4,13 +4,8 @@ import { speaksTls, type Security, type User } from '../model/security.js';
 import { settingWarning } from '../model/server-settings.js';
 import type { MemberView } from '../health/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import {
-  findCertificate,
-  missingUsers,
-  removedIds,
-  unreachableMembers,
-  type MemberTrust,
-} from '../observe/security/trust.js';
+import { findCertificate, missingUsers, removedIds, unreachableMembers } from '../observe/security/trust.js';
+import type { MemberTrust } from '../topology/member-trust.js';
 import type { Operation } from './operations.js';
 
 /** How the users of one member have to change. */

@@ -8,7 +8,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { membershipOf, wantedMembers, type MemberEntry, type Membership, type Places } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { withExposedKeys } from '../model/rotation.js';
-import { lostHosts } from '../observe/lost-hosts.js';
+import { lostHosts } from '../topology/lost-hosts.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { memberHost } from '../placement/choose-hosts.js';
 import { refuseDataLoss } from './data-loss.js';

@@ -1,6 +1,6 @@
 /** Plans all that `up` does, as stages that run one after the other. */
 import { memberIds, membershipOf } from '../model/members.js';
-import { lostHosts } from '../observe/lost-hosts.js';
+import { lostHosts } from '../topology/lost-hosts.js';
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
 import { mayMove } from '../placement/one-engine.js';
 import { checkDisputedSync } from './dispute-guard.js';

@@ -2,7 +2,7 @@
 import type { Engine } from '../../../engine/index.js';
 import { evidentProblem } from '../problems/container-problems.js';
 import { gatherEvidence } from './evidence.js';
-import { isHostGone } from '../../observe/lost-hosts.js';
+import { isHostGone } from '../../topology/lost-hosts.js';
 import { findEmptied, hasVolumes } from './member-files.js';
 import { isVoter, type MemberView } from '../member-view.js';
 import type { EnsembleView } from '../view.js';

@@ -9,7 +9,7 @@ import { suggestChoice } from './dispute-choice.js';
 import { lostVoters } from '../checks/examine.js';
 import { activeCut } from '../../observe/faults.js';
 import { suggestLastResort } from './last-resort.js';
-import { howToGiveUp, howToReplace, lostHosts } from '../../observe/lost-hosts.js';
+import { howToGiveUp, howToReplace, lostHosts } from '../../topology/lost-hosts.js';
 import { bufferSizeFor } from '../log/pattern.js';
 import { isVoter } from '../member-view.js';
 import { isNeverStarted } from '../../observe/observe.js';

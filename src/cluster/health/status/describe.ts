@@ -9,7 +9,7 @@ import type { EnsembleRecord } from '../../model/record.js';
 import { findLeader } from '../leader.js';
 import type { MemberView } from '../member-view.js';
 import { judge, type MemberCause, type MemberVerdict } from '../readiness.js';
-import type { Vantage } from '../../observe/reach.js';
+import type { Vantage } from '../../topology/vantage.js';
 import { securityOf, type SecurityState } from './security.js';
 import type { EnsembleView } from '../view.js';
 import {

@@ -4,10 +4,10 @@ import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { TlsOptions } from '../../../zookeeper/index.js';
 import { keysSecretName, parseKeys, TLS_FILE, trustedAuthority, type Keys } from '../../model/keys.js';
-import { VOLUME_KINDS, volumeTarget } from '../../model/names.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../../model/rotation.js';
 import type { ObservedEnsemble } from '../observe.js';
+import { readSwarmSecret } from '../../topology/swarm-secrets.js';
 
 /**
  * Reads the keys from the first of these containers that has them, or else from the swarm. They are those of the
@@ -28,15 +28,6 @@ export async function findKeys(
   }
   if (!record.hosts) return undefined;
   return parseKeys(await readSwarmSecret(engine, record, keysSecretName(record, generation)));
-}
-
-/** Reads a secret in a short job with the ensemble's image. */
-export function readSwarmSecret(engine: Engine, record: EnsembleRecord, name: string): Promise<string | undefined> {
-  const job = {
-    image: record.image.everywhere ?? record.image.id,
-    folders: [...VOLUME_KINDS.map(volumeTarget), '/logs'],
-  };
-  return engine.swarm.readSecret(name, job);
 }
 
 async function readKeys(engine: Engine, container: string, path: string): Promise<Keys | undefined> {

@@ -1,22 +1,11 @@
 /** Finds out which users each member of a secure ensemble lets in. */
-import { posix } from 'node:path';
 import type { Engine } from '../../../engine/index.js';
-import { hasReason } from '../../../errors.js';
-import { TLS_FILE } from '../../model/keys.js';
 import { readRecord } from '../../model/record.js';
 import type { Security, User } from '../../model/security.js';
-import { hasIgnoredReload, parseTrustStore, type TrustedUsers } from '../../model/trust-store.js';
-import { lostHosts } from '../lost-hosts.js';
-import type { ObservedEnsemble, ObservedMember } from '../observe.js';
-
-export interface MemberTrust extends TrustedUsers {
-  readonly id: number;
-  /** The content of its trust store, if its configuration tells the server to reload that file. */
-  readonly reloadable?: string;
-}
-
-const CONF = posix.dirname(TLS_FILE.users);
-const RELOAD_SETTING = /^client\.certReload=true$/m;
+import type { TrustedUsers } from '../../model/trust-store.js';
+import { lostHosts } from '../../topology/lost-hosts.js';
+import type { ObservedEnsemble } from '../observe.js';
+import { trustByLabels, trustByFiles, type MemberTrust } from '../../topology/member-trust.js';
 
 /**
  * Returns the users of each member that has a container. On one engine they are read from the members' files, because
@@ -60,24 +49,4 @@ export function findCertificate({ record, members }: ObservedEnsemble, id: strin
   const records = [record, ...Array.from(members.values(), ({ container }) => readRecord(container.labels))];
   const known = records.flatMap((one) => [...(one?.security?.users ?? []), ...(one?.security?.removed ?? [])]);
   return known.find((user) => user.id === id);
-}
-
-function trustByLabels({ id, container }: ObservedMember): MemberTrust {
-  const ids = (readRecord(container.labels)?.security?.users ?? []).map((user) => user.id);
-  return { id, listed: ids, loaded: ids };
-}
-
-/** Undefined if the container has just been removed. */
-async function trustByFiles(engine: Engine, { id, container }: ObservedMember): Promise<MemberTrust | undefined> {
-  try {
-    // Reading a folder takes the engine no longer than reading one file.
-    const files = await engine.readFiles(container.id, CONF);
-    const text = files.get(TLS_FILE.users)?.toString() ?? '';
-    const zooCfg = files.get(`${CONF}/zoo.cfg`)?.toString() ?? '';
-    const reloads = RELOAD_SETTING.test(zooCfg) && !hasIgnoredReload(text);
-    return { id, ...parseTrustStore(text), ...(reloads && { reloadable: text }) };
-  } catch (error) {
-    if (hasReason(error, 'no-such-container')) return undefined;
-    throw error;
-  }
 }

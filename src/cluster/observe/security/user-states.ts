@@ -3,7 +3,8 @@ import { compare } from '../../../runtime/compare.js';
 import { newestOf } from '../../model/renewal.js';
 import { isExpired, type Security, type User } from '../../model/security.js';
 import type { ObservedEnsemble } from '../observe.js';
-import { findCertificate, removedIds, unreachableMembers, type MemberTrust } from './trust.js';
+import { findCertificate, removedIds, unreachableMembers } from './trust.js';
+import type { MemberTrust } from '../../topology/member-trust.js';
 
 /** One certificate of a user, and what the members do with it. */
 export interface UserState {

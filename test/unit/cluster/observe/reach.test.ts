@@ -1,12 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import {
-  outOfReach,
-  reachOf,
-  sayHowToReach,
-  sharesHostNetwork,
-  type Reach,
-  type Vantage,
-} from '../../../../src/cluster/observe/reach.js';
+import { outOfReach, reachOf, sayHowToReach } from '../../../../src/cluster/observe/reach.js';
+import { sharesHostNetwork, type Reach, type Vantage } from '../../../../src/cluster/topology/vantage.js';
 import type { ContainerDetails, ContainerNetwork, EngineEndpoint } from '../../../../src/engine/index.js';
 import { observedMember } from '../../../support/worlds/observed-ensemble.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';

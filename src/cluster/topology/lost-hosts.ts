@@ -1,8 +1,8 @@
 /** Members on a swarm whose hosts are lost, and what to do about them. Pure. */
 import { isAway, type SwarmHost } from '../../engine/index.js';
 import { wantedMembers, type MemberHost, type WantedMember } from '../model/members.js';
-import type { ObservedEnsemble } from './observe.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
+import type { EnsembleRecord } from '../model/record.js';
 
 export interface LostHost {
   readonly member: WantedMember;
@@ -11,7 +11,11 @@ export interface LostHost {
   readonly isGone: boolean;
 }
 
-type Seen = Pick<ObservedEnsemble, 'record' | 'hosts'>;
+/** The part of an observed ensemble that shows which hosts are lost. */
+interface Seen {
+  readonly record: EnsembleRecord | undefined;
+  readonly hosts?: readonly SwarmHost[];
+}
 
 export function lostHosts({ record, hosts }: Seen): LostHost[] {
   if (!record || !hosts) return [];
@@ -58,7 +62,7 @@ export function howToGiveUp(seen: Seen): Suggestion[] {
     : [`If ${names} will not come back:`, cmd`docker node demote ${ids}`, cmd`docker node rm --force ${ids}`];
 }
 
-export function howToReplace(lost: readonly LostHost[], seen: ObservedEnsemble): Suggestion[] {
+export function howToReplace(lost: readonly LostHost[], seen: Seen & { readonly name: string }): Suggestion[] {
   const successors = successorsOf(
     lost.map(({ host }) => host),
     seen,

@@ -1,0 +1,40 @@
+/** Describes where zkd runs, and how it reaches an ensemble from there. Pure. */
+import type { ContainerDetails, EngineEndpoint } from '../../engine/index.js';
+import type { Advice } from '../../runtime/text/suggestion.js';
+
+/** Where zkd and the engine run. */
+export interface Vantage {
+  readonly endpoint: EngineEndpoint;
+  /** The container in which zkd itself runs, if any. */
+  readonly ownContainer: ContainerDetails | undefined;
+}
+
+/** Where an ensemble is available. */
+export interface Published {
+  /** The network its members are on. */
+  readonly network: string;
+  /** The host address on which its ports are published. */
+  readonly bind: string;
+  readonly isOnSwarm?: boolean;
+}
+
+export type Reach =
+  /** By the members' own names. */
+  | { readonly kind: 'internal' }
+  /** On their published ports, at this host. */
+  | { readonly kind: 'published'; readonly host: string }
+  /**
+   * Not reachable. `host` is the address for others; `remedy` is a command that makes the members reachable, if there
+   * is one.
+   */
+  | { readonly kind: 'none'; readonly host: string; readonly why: string; readonly remedy: Advice | null };
+
+/**
+ * Whether this process shares the network of the engine's host, and so can use the addresses and ports published there.
+ */
+export function sharesHostNetwork({ endpoint, ownContainer }: Vantage): boolean {
+  return (
+    endpoint.remoteHost === null &&
+    (ownContainer === undefined || ownContainer.networks.some(({ name }) => name === 'host'))
+  );
+}
