@@ -69,6 +69,11 @@ export const hasCode = (error: unknown, ...codes: readonly ExitCodeName[]): bool
 export const hasReason = (error: unknown, ...reasons: readonly Reason[]): boolean =>
   error instanceof ZkdError && reasons.some((reason) => reason === error.details.reason);
 
+/** Whether a system call has failed with one of these codes, such as `ENOENT`. */
+export function hasSystemCode(error: unknown, ...codes: readonly string[]): boolean {
+  return error instanceof Error && 'code' in error && codes.some((code) => code === error.code);
+}
+
 /** Whether ZooKeeper or the engine does not answer, so that waiting may help. */
 export const isUnavailable = (error: unknown): boolean => hasCode(error, 'zookeeper-unavailable', 'engine-unavailable');
 

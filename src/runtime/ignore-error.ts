@@ -37,6 +37,12 @@ export function logIgnoredError(reason: string, error: unknown): void {
   process.stderr.write(`${line}\n`);
 }
 
+/** Prevents an "unhandled rejection" for a promise that is awaited later or elsewhere, and returns that promise. */
+export function markHandled<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => undefined);
+  return promise;
+}
+
 /** Parsers quote their input, which can be a secret. Only messages of zkd and of system calls are safe to show. */
 function describeWithoutData(error: unknown): string {
   if (!(error instanceof Error)) return typeof error;
