@@ -57,7 +57,7 @@ export async function planRescue(
   const resumed = { observed, record, isResumed: true, lost, alive, survivors: [], best: undefined };
   if (lost.length === 0 && (isAlone || isGrowing)) return resumed;
   if (lost.length === 0 && (await isRotationUnfinished(engine, observed))) return { ...resumed, onlyRotates: true };
-  if (observed.hosts && serving.length === 0) demandHosts(record, observed.hosts);
+  if (serving.length === 0) demandHosts(record, observed.hosts ?? []);
   if (voters.length - lost.length >= quorumOf(voters.length)) throw quorumCanReturn(name, voters, lost);
   if (alive.length === 0) throw nothingLeft(explained);
   refuseBlind(engine, observed);

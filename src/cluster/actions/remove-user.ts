@@ -13,6 +13,7 @@ import type { LockOutPlan } from '../plan/plan-lock-out.js';
 import type { UpContext } from '../plan/up-request.js';
 import { lockOut, prepareLockOut, type LockOutRequest, type PreparedLockOut } from './lock-out.js';
 import { changeUsers, noSuchUser, observeSecure, shown, type UserChange, type UserRequest } from './users.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 export interface RemoveRequest extends UserRequest {
   readonly name: string;
@@ -61,7 +62,9 @@ async function mayBeUnfinished(
   const members = [...observed.members.values()];
   const isRolling = observed.orphans.length > 0 || members.some(({ container }) => container.state === 'created');
   const wasRemoved = (security.removed ?? []).some((user) => user.name === name);
-  if (wasRemoved && (isRolling || observed.hosts !== undefined)) return true;
+  // Without their files, zkd cannot verify that the servers have applied an earlier removal.
+  const { hasFileAccess } = topologyOf(observed.record?.settings);
+  if (wasRemoved && (isRolling || !hasFileAccess)) return true;
   const removals = userStates(observed, security, await readTrust(engine, observed)).filter(isRemoval);
   // Earlier releases did not record the names of removed certificates.
   return removals.some((removal) => removal.name === name || removal.name === null);
@@ -131,8 +134,9 @@ async function verifyRemoval(request: RemoveRequest, { engine }: UpContext): Pro
       details: { cluster, user: name, pendingMembers: pending },
     });
   }
+  const { hasFileAccess } = topologyOf(record.settings);
   // Otherwise the loss of a host would later cast doubt on removals that all members have confirmed.
-  if (record.hosts && security.removed && removals.length === 0) {
+  if (!hasFileAccess && security.removed && removals.length === 0) {
     const { removed: _, ...confirmed } = security;
     await saveRecord(engine, { ...record, security: confirmed, revision: record.revision + 1 });
   }

@@ -4,14 +4,14 @@ import { ZkdError } from '../../errors.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { type ServerProbe } from '../../zookeeper/index.js';
-import type { Hosts } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { viewAfterElection } from './await-election.js';
 import { hasTimedOut } from './member-view.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
 import { judge, type MemberCause } from './readiness.js';
 import { PROBE_TIMEOUT_MS } from './view.js';
-import { membersOf, refuseBlind } from '../observe/addresses.js';
+import { refuseBlind } from '../observe/addresses.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 export interface BackupMember {
   readonly id: number;
@@ -45,16 +45,14 @@ export async function findBackupMembers(
   if (!record) throw noSuchEnsemble(name);
   refuseBlind(engine, observed);
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
-  const here = record.hosts && (await engine.swarm.listHosts()).find(({ isHere }) => isHere);
-  const isWithinReach = ({ id }: { readonly id: number }): boolean =>
-    !record.hosts || record.hosts[id]?.id === here?.id;
-  if (!membersOf(observed).some(isWithinReach)) throw notHere(name, record.hosts);
+  // The files of a member can be copied only on its own host.
+  const isLocal = await topologyOf(record.settings).findLocalMembers(engine, record);
   const { members } = await viewAfterElection(engine, observed, { ...probe, observer });
   const { verdicts, leader, causes, dispute } = judge(members, { level: 'same-data' });
   const inSync = verdicts.filter((verdict) => verdict.inSync);
   const fit = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
   const [first, ...others] = members
-    .filter((member) => fit.includes(member.id) && isWithinReach(member))
+    .filter((member) => fit.includes(member.id) && isLocal(member))
     .flatMap(({ id, observed: there, health: { status, mismatches } }): BackupMember[] => {
       if (!there || status?.zxid == null) return [];
       const { version, zxid } = status;
@@ -65,15 +63,6 @@ export async function findBackupMembers(
   if (!first) throw noneIsFit(name, inSync.length > 0, causes);
   return [first, ...others];
 }
-
-/** Files of a member on a swarm can be read on its own host only. */
-const notHere = (name: string, hosts: Hosts = {}): ZkdError => {
-  const names = Object.values(hosts).map((host) => host.name);
-  return new ZkdError('refused', `No member of ensemble "${name}" is on the host of this engine`, {
-    suggestions: [`Give the engine of one of these hosts with --docker-host: ${names.join(', ')}`],
-    details: { cluster: name, hosts: names },
-  });
-};
 
 function noneIsFit(name: string, hasQuorum: boolean, causes: readonly MemberCause[]): ZkdError {
   const what = hasQuorum

@@ -8,6 +8,7 @@ import { membershipOf, wantedMember, type MemberEntry } from '../model/members.j
 import { findLeader } from './leader.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers, type ViewOptions } from './view.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 /**
  * Members without a container that the servers do not list have left. Servers that are listed, and that the record does
@@ -19,7 +20,7 @@ export async function correctMembers(
   probe: ViewOptions,
 ): Promise<ObservedEnsemble> {
   const { record, members: containers } = observed;
-  if (!record || record.hosts) return observed;
+  if (!record || !topologyOf(record.settings).canLoseRecord) return observed;
   const { members, joining, leaving, nextId } = membershipOf(record);
   const isGone = ({ id }: MemberEntry): boolean => !containers.has(id);
   if (!record.membership && !members.some(isGone)) return observed;

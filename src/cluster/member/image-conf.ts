@@ -13,6 +13,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import { directory, JAVA_SECURITY, OWNER, ZOO_CFG } from './files.js';
 import { DEFAULT_LOGGING, findHiddenLogging } from './logging.js';
 import type { ConfContents } from './read-image-conf.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 const CONF = volumeTarget('conf');
 const COPIED_LIST = `${CONF}/zkd-image-files`;
@@ -107,7 +108,9 @@ export function imageConfWarnings(ofImage: ConfContents, record: EnsembleRecord)
       return [`${path} of image ${image} is not used, because zkd manages that file${advice}`];
     }
     if (replacesJavaOptions(path, content)) {
-      const result = record.hosts ? "members lose zkd's Java options" : 'members do not get that file';
+      // zkd can leave out a file of the image only if it writes the members' files itself.
+      const { hasFileAccess } = topologyOf(record.settings);
+      const result = hasFileAccess ? 'members do not get that file' : "members lose zkd's Java options";
       return [`${path} of image ${image} overwrites SERVER_JVMFLAGS, so ${result}; ${KEEP_JAVA_OPTIONS}`];
     }
     if (START_SCRIPTS.includes(path) && /^[^#\n]*(-Xmx|ZK_SERVER_HEAP=)/m.test(content.toString()))

@@ -1,19 +1,18 @@
 /** `env`: prints how to reach an ensemble, as variables in formats that shells and CI systems can read. */
 import type { Access } from '../../connection/index.js';
-import { isUp, type ContainerSummary, type Engine } from '../../engine/index.js';
+import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { inShellQuotes } from '../../runtime/text/encode-text.js';
 import { parseConnectString, type TlsOptions } from '../../zookeeper/index.js';
-import { hasAlias } from '../model/alias.js';
 import { speaksTls } from '../model/security.js';
 import { describeAddresses, externalAddress, reachFrom, recordInUse } from './addresses.js';
 import { wantedMembers, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { demandKeys } from './security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from './observe.js';
-import { findPortHolder, waysToRun } from '../topology/port-holder.js';
+import { waysToRun } from '../topology/port-holder.js';
 import { unreachable } from './reach.js';
-import { resolvesTo, ipOf } from '../topology/host-names.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 export interface Environment {
   readonly ZKD_CONNECT: string;
@@ -39,22 +38,14 @@ async function addressesFor(engine: Engine, observed: ObservedEnsemble): Promise
   if (!record) throw noSuchEnsemble(name);
   const reach = reachFrom(engine, observed);
   if (reach.kind === 'none') throw unreachable(name, reach);
-  const { connect, internalConnect } = describeAddresses(observed, engine.endpoint);
-  const members = wantedMembers(record);
-  const hosts = members.map(({ container }) => container);
-  if (record.hosts) {
-    // The names of the hosts are valid everywhere, if they are known.
-    const known = await Promise.all(Object.values(record.hosts).map((host) => resolvesTo(host.name, host.address)));
-    const all = { ZKD_CLUSTER: name, ZOOKEEPER_INTERNAL_CONNECT: internalConnect, HOSTS_ENTRY: '' };
-    return { ZKD_CONNECT: known.every(Boolean) ? internalConnect : connect, ...all };
-  }
-  // With an alias the members' names belong to port 2181. On the host, that may be the port of another ensemble.
-  const needsHostsEntry = reach.kind !== 'internal' && !hasAlias(record.settings);
+  const topology = topologyOf(record.settings);
+  const { internalConnect } = describeAddresses(observed, engine.endpoint);
+  const usesInternalAddresses = await topology.canUseInternalAddresses(record, reach);
   return {
-    ZKD_CONNECT: reach.kind === 'internal' ? connect : await ownAddresses(engine, observed, record),
+    ZKD_CONNECT: usesInternalAddresses ? internalConnect : await ownAddresses(engine, observed, record),
     ZKD_CLUSTER: name,
     ZOOKEEPER_INTERNAL_CONNECT: internalConnect,
-    HOSTS_ENTRY: needsHostsEntry ? `${await ipOf(reach.host)} ${hosts.join(' ')}` : '',
+    HOSTS_ENTRY: await topology.hostsEntry(record, reach),
   };
 }
 
@@ -80,14 +71,12 @@ async function ownAddresses(engine: Engine, observed: ObservedEnsemble, latest: 
   const record = recordInUse(observed) ?? latest;
   const members = wantedMembers(record);
   const isDown = ({ id }: WantedMember): boolean => !isUp(observed.members.get(id)?.container ?? { state: 'exited' });
-  const containers = members.some(isDown) ? await engine.listContainers({}) : [];
-  const holderOf = (member: WantedMember): ContainerSummary | undefined =>
-    isDown(member) ? findPortHolder(containers, record.settings.bind, member.port) : undefined;
-  const own = members.filter((member) => !holderOf(member));
+  const holders = await topologyOf(record.settings).findPortHolders(engine, record, members.filter(isDown));
+  const own = members.filter(({ id }) => !holders.has(id));
   if (own.length > 0)
     return own.map(({ id }) => externalAddress({ endpoint: engine.endpoint, ownContainer }, record, id)).join(',');
   const [first] = members;
-  const holder = first && holderOf(first);
+  const holder = first && holders.get(first.id);
   throw new ZkdError(
     'zookeeper-unavailable',
     `Ensemble "${name}" does not run, and container "${holder?.name}" has its port ${first?.port} now`,

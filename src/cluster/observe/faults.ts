@@ -1,9 +1,9 @@
 /** Which ensembles can have faults, and which cut is in force. */
 import type { Engine } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
 import { readCut, type Cut } from '../model/fault.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from './observe.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 export type LocalEnsemble = ObservedEnsemble & { readonly record: EnsembleRecord };
 
@@ -11,10 +11,7 @@ export async function observeForFault(engine: Engine, name: string): Promise<Loc
   const observed = await observe(engine, name);
   const { record } = observed;
   if (!record) throw noSuchEnsemble(name);
-  if (record.hosts)
-    throw new ZkdError('refused', `Ensemble "${name}" is on a swarm: faults are for ensembles on one engine`, {
-      details: { cluster: name },
-    });
+  topologyOf(record.settings).assertSupportsFaults(name);
   return { ...observed, record };
 }
 

@@ -34,9 +34,10 @@ import {
   type EnsembleRecord,
   type RestoreMark,
 } from '../model/record.js';
-import { isOfSwarmMember, refuseLocked, refuseWorker } from '../topology/hidden-ensemble.js';
+import { assertNotHidden } from '../topology/hidden-ensemble.js';
 import { mayHaveOpenJmx } from './open-jmx.js';
 import { findNewestRecord, type NewestRecord } from './files/stored-record.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 /** The current state of a member's container. */
 export interface ObservedMember {
@@ -122,9 +123,8 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
   const newest =
     labelled && (await findNewestRecord(engine, { record: labelled, containers: present, volumes }, options));
   const record = newest?.record;
-  const isOnSwarm = networks.some(({ labels, driver }) => labels[LABEL.cluster] === name && driver === 'overlay');
-  if (!record && isOnSwarm) await refuseWorker(engine, name);
-  if (!record && volumes.some((volume) => isOfSwarmMember(name, volume.name))) await refuseLocked(engine, name);
+  if (!record) await assertNotHidden(engine, name, networks, volumes);
+  const hosts = await topologyOf(record?.settings).listHosts(engine);
   const owned = (volume: VolumeSummary): boolean =>
     record !== undefined && volume.labels[LABEL.cluster] === name && volume.labels[LABEL.ensemble] === record.ensemble;
   const named = volumes.flatMap((volume) => {
@@ -158,7 +158,7 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
         .map(({ id }) => id),
     },
     ownContainer,
-    ...(record?.hosts && { hosts: await engine.swarm.listHosts() }),
+    ...(hosts && { hosts }),
   };
 }
 

@@ -10,10 +10,8 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { internalPortOf, type MemberSource, type WantedMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
-import { isLoopback } from '../../runtime/loopback.js';
-import { type Vantage, type Published, type Reach, sharesHostNetwork } from '../topology/vantage.js';
-
-const EVERYWHERE = '0.0.0.0';
+import { attachedNetworks, type Vantage, type Published, type Reach } from '../topology/vantage.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 /** Returns the network and address of an ensemble with these settings. */
 export const publishedBy = (
@@ -22,35 +20,14 @@ export const publishedBy = (
 ): Published => ({
   network: network ?? networkName(name),
   bind,
-  isOnSwarm: swarm,
+  swarm,
 });
 
 /** Determines how zkd reaches the members of an ensemble. */
-export function reachOf(vantage: Vantage, { network, bind, isOnSwarm = false }: Published): Reach {
-  const { endpoint, ownContainer } = vantage;
-  const attached = ownContainer?.networks.filter(({ address }) => address !== '') ?? [];
-  if (attached.some(({ name }) => name === network)) return { kind: 'internal' };
-  if (isOnSwarm) return { kind: 'published', host: bind };
-  if (endpoint.remoteHost !== null) {
-    if (!isLoopback(bind)) return { kind: 'published', host: endpoint.remoteHost };
-    return {
-      kind: 'none',
-      host: bind,
-      why: `its port is published on ${bind} of ${endpoint.remoteHost} only`,
-      remedy: null,
-    };
-  }
-  if (sharesHostNetwork(vantage)) return { kind: 'published', host: bind === EVERYWHERE ? '127.0.0.1' : bind };
-  const own = ownContainer?.name ?? '';
-  const gateway = attached.find((found) => found.gateway !== undefined)?.gateway;
-  if (!isLoopback(bind) && gateway !== undefined)
-    return { kind: 'published', host: bind === EVERYWHERE ? gateway : bind };
-  return {
-    kind: 'none',
-    host: bind === EVERYWHERE ? '127.0.0.1' : bind,
-    why: `zkd runs in container "${own}", which is not on network "${network}"`,
-    remedy: cmd`docker network connect ${network} ${own}`,
-  };
+export function reachOf(vantage: Vantage, published: Published): Reach {
+  const isOnSameNetwork = attachedNetworks(vantage).some(({ name }) => name === published.network);
+  if (isOnSameNetwork) return { kind: 'internal' };
+  return topologyOf(published).reachPublishedPorts(vantage, published);
 }
 
 /** The host part of a member's address: the one zkd uses, or the one for others if zkd cannot reach it. */

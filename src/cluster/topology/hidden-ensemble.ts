@@ -1,14 +1,29 @@
 /** Ensembles on a swarm that this engine cannot see. They must not count as absent. */
-import type { Engine } from '../../engine/index.js';
+import type { Engine, NetworkSummary, VolumeSummary } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { parseVolumeName } from '../model/names.js';
+import { parseVolumeName, LABEL } from '../model/names.js';
+
+/** Rejects with `refused` if an ensemble without a visible record has left signs that it runs on a swarm. */
+export async function assertNotHidden(
+  engine: Engine,
+  name: string,
+  networks: readonly NetworkSummary[],
+  volumes: readonly VolumeSummary[],
+): Promise<void> {
+  const hasOverlayNetwork = networks.some(
+    ({ labels, driver }) => labels[LABEL.cluster] === name && driver === 'overlay',
+  );
+  if (hasOverlayNetwork) await refuseWorker(engine, name);
+  const hasSwarmVolume = volumes.some((volume) => isOfSwarmMember(name, volume.name));
+  if (hasSwarmVolume) await refuseLocked(engine, name);
+}
 
 /**
  * A worker of a swarm has the network of an ensemble there, but does not know its members. New ones of the same name
  * would join that network, and disturb the others.
  */
-export async function refuseWorker(engine: Engine, name: string): Promise<void> {
+async function refuseWorker(engine: Engine, name: string): Promise<void> {
   try {
     await engine.swarm.listHosts();
   } catch (error) {
@@ -21,10 +36,10 @@ export async function refuseWorker(engine: Engine, name: string): Promise<void> 
 }
 
 /** On its host, such a volume has a random end. */
-export const isOfSwarmMember = (cluster: string, volume: string): boolean =>
+const isOfSwarmMember = (cluster: string, volume: string): boolean =>
   /\.[0-9a-f]{8}$/.test(volume) && parseVolumeName(cluster, volume.slice(0, -9)) !== undefined;
 
-export async function refuseLocked(engine: Engine, name: string): Promise<void> {
+async function refuseLocked(engine: Engine, name: string): Promise<void> {
   await engine.swarm.listHosts().catch((cause: unknown) => {
     if (!hasReason(cause, 'swarm-locked')) return;
     throw new ZkdError('refused', `Ensemble "${name}" may be on the swarm, which is locked`, {

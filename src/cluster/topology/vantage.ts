@@ -15,7 +15,7 @@ export interface Published {
   readonly network: string;
   /** The host address on which its ports are published. */
   readonly bind: string;
-  readonly isOnSwarm?: boolean;
+  readonly swarm?: boolean;
 }
 
 export type Reach =
@@ -37,4 +37,9 @@ export function sharesHostNetwork({ endpoint, ownContainer }: Vantage): boolean 
     endpoint.remoteHost === null &&
     (ownContainer === undefined || ownContainer.networks.some(({ name }) => name === 'host'))
   );
+}
+
+/** Returns the networks on which zkd's own container has an address. Empty if zkd does not run in a container. */
+export function attachedNetworks({ ownContainer }: Vantage): ContainerDetails['networks'] {
+  return ownContainer?.networks.filter(({ address }) => address !== '') ?? [];
 }

@@ -21,6 +21,7 @@ import { readLaterStarts } from '../../observe/files/later-starts.js';
 import { isVoter, type MemberView } from '../member-view.js';
 import { listRunningFiles, missingFiles, neededFiles, type RunningFiles } from '../../observe/files/running-files.js';
 import type { EnsembleView } from '../view.js';
+import { topologyOf } from '../../topology/topology-of.js';
 
 /** A member whose data is complete in the memory of its server only. */
 export interface Unsaved {
@@ -80,7 +81,7 @@ export async function checkProgress(
   const checked = await Promise.all(running.map((member) => checkStarts(engine, member, known, isStandalone(record))));
   const progress = advance(known, checked, findLoss(checked, members));
   const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
-  const isKept = !record.hosts && !copies.some(isNewerProgress);
+  const isKept = topologyOf(record.settings).hasFileAccess && !copies.some(isNewerProgress);
   return {
     unsaved,
     progress: isKept ? progress : undefined,

@@ -8,10 +8,11 @@ import { quorumOf, wantedMembers } from '../../model/members.js';
 import { committedZxid, latestProgress, PROGRESS_FILE, type Progress } from '../../model/progress.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
+import { topologyOf } from '../../topology/topology-of.js';
 
 /** Reads the record of the progress from the members' containers. Undefined if none has it, as on a swarm. */
 export async function readProgress(engine: Engine, record: EnsembleRecord): Promise<Progress | undefined> {
-  if (record.hosts) return undefined;
+  if (!topologyOf(record.settings).hasFileAccess) return undefined;
   const read = (id: number): Promise<Buffer | undefined> =>
     engine.readFile(containerName(record.cluster, id), PROGRESS_FILE).catch(() => undefined);
   const copies = await Promise.all(wantedMembers(record).map(({ id }) => read(id)));

@@ -10,6 +10,7 @@ import { isNeverStarted, volumeKey, type ObservedEnsemble } from '../../observe/
 import { StoredFiles } from '../../observe/files/stored-files.js';
 import type { EnsembleView } from '../view.js';
 import { removeFilesContainer } from '../../observe/files/volume-access.js';
+import { topologyOf } from '../../topology/topology-of.js';
 
 const votersOf = ({ members }: EnsembleView): MemberView[] =>
   members.filter((member) => isVoter(member) && !member.change);
@@ -27,7 +28,8 @@ export async function findEmptied(engine: Engine, view: EnsembleView, mayCreate:
   const { observed } = view;
   const { record } = observed;
   const voters = votersOf(view);
-  if (hasQuorum(view) || !record || record.hosts || observed.restore || isNeverStarted(observed)) return NONE_EMPTIED;
+  if (!record || !topologyOf(record.settings).hasFileAccess) return NONE_EMPTIED;
+  if (hasQuorum(view) || observed.restore || isNeverStarted(observed)) return NONE_EMPTIED;
   // A server that has the data in its memory can still pass it on.
   const { unsaved } = await checkProgress(engine, view);
   const own = voters.flatMap(({ id, observed: there, health }): VoterFiles[] => {

@@ -14,6 +14,7 @@ import type { MemberView } from '../member-view.js';
 import { observe, type ObservedEnsemble } from '../../observe/observe.js';
 import { viewMembers, type EnsembleView, type ViewOptions } from '../view.js';
 import { addressOf } from '../../observe/addresses.js';
+import { topologyOf } from '../../topology/topology-of.js';
 
 export interface NonMembers {
   readonly count: number;
@@ -106,12 +107,12 @@ async function identify(
   count: number,
 ): Promise<Learner[]> {
   if (!leader.observed) return [];
+  const containers = members.flatMap((member) => member.observed?.container.name ?? []);
   return identifyLearners(engine, {
     leader: leader.observed.container.id,
     count,
     memberIds: members.map(({ id }) => id),
-    // A swarm does not report the addresses of the members.
-    memberContainers: observed.hosts ? undefined : members.flatMap((member) => member.observed?.container.name ?? []),
+    memberContainers: topologyOf(observed.record?.settings).addressableContainers(containers),
   });
 }
 
@@ -139,6 +140,6 @@ export function suggestLockOut({ count, learners = [] }: NonMembers, { name, rec
   if (record?.security) return advice`To lock ${them} out: ${cmd`zkd cluster up ${name} --rotate-keys`}`;
   const containers = learners.flatMap(({ container }) => container ?? []);
   if (containers.length === count) return advice`To stop ${them}: ${cmd`docker stop ${containers}`}`;
-  const where = record?.hosts ? `Look for containers called zkd-${name}-ID on former hosts, and stop` : 'Stop';
-  return `${where} ${them}: an ensemble without --secure accepts every server that reaches it`;
+  const stopAdvice = topologyOf(record?.settings).suggestStoppingNonMembers(name, count);
+  return `${stopAdvice}: an ensemble without --secure accepts every server that reaches it`;
 }

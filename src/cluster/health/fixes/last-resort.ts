@@ -5,6 +5,7 @@ import { isUnloadable, lostMembers } from '../checks/examine.js';
 import { isVoter } from '../member-view.js';
 import { lossCures } from '../problems/progress-problems.js';
 import type { EnsembleView } from '../view.js';
+import { topologyOf } from '../../topology/topology-of.js';
 
 /** Leaves room for the suffix within the longest name of an ensemble. */
 const NAME_CHARACTERS_KEPT = 27;
@@ -21,8 +22,7 @@ export function suggestLastResort(view: EnsembleView): Suggestion[] {
 export function suggestRestore({ observed: { name, record }, members }: EnsembleView): Suggestion[] {
   const fromBackup = cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`;
   const damaged = members.find(isUnloadable);
-  // A member on a swarm has no container to read while it does not run.
-  if (!damaged || record?.hosts) return [fromBackup];
+  if (!damaged || !topologyOf(record?.settings).hasFileAccess) return [fromBackup];
   const container = containerName(name, damaged.id);
   const places = DATA_KINDS.flatMap((kind) => ['--from-container', `${container}:${volumeTarget(kind)}`]);
   // The damaged files are removed only after a second ensemble runs with what is left of them.

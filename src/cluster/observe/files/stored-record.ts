@@ -1,7 +1,4 @@
-/**
- * Finds the newest record in the members' data volumes after a prune has removed the settings volume. A swarm keeps
- * its records in configs, which no prune removes.
- */
+/** Finds the newest record in the members' data volumes after a prune has removed the settings volume. */
 import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { parseKeys, TLS_FILE } from '../../model/keys.js';
@@ -11,6 +8,7 @@ import { parseRecordFile, RECORD_FILE, revisionOf } from '../../model/record-fil
 import { checkSchema, latestRecord, SETTINGS_VOLUME, type EnsembleRecord } from '../../model/record.js';
 import { FIRST_GENERATION, withKeyGeneration } from '../../model/rotation.js';
 import { rootOfMember, withVolumeAccess, type MemberFolders } from './volume-access.js';
+import { topologyOf } from '../../topology/topology-of.js';
 
 /** What the engine lists of an ensemble. */
 export interface LabelledEnsemble {
@@ -50,7 +48,7 @@ export async function findNewestRecord(
 }
 
 function mayBeOutdated({ record, containers, volumes }: LabelledEnsemble): boolean {
-  if (record.hosts) return false;
+  if (!topologyOf(record.settings).canLoseRecord) return false;
   const saved = volumesOf(record, volumes, [SETTINGS_VOLUME]);
   if (saved.some((volume) => revisionOf(volume) >= record.revision)) return false;
   if (record.security || record.revision > 1) return true;

@@ -3,11 +3,11 @@ import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { TlsOptions } from '../../../zookeeper/index.js';
-import { keysSecretName, parseKeys, TLS_FILE, trustedAuthority, type Keys } from '../../model/keys.js';
+import { parseKeys, TLS_FILE, trustedAuthority, type Keys } from '../../model/keys.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../../model/rotation.js';
 import type { ObservedEnsemble } from '../observe.js';
-import { readSwarmSecret } from '../../topology/swarm-secrets.js';
+import { topologyOf } from '../../topology/topology-of.js';
 
 /**
  * Reads the keys from the first of these containers that has them, or else from the swarm. They are those of the
@@ -26,8 +26,7 @@ export async function findKeys(
       if (keys && keys.generation >= generation) return keys;
     }
   }
-  if (!record.hosts) return undefined;
-  return parseKeys(await readSwarmSecret(engine, record, keysSecretName(record, generation)));
+  return topologyOf(record.settings).readStoredKeys(engine, record, generation);
 }
 
 async function readKeys(engine: Engine, container: string, path: string): Promise<Keys | undefined> {

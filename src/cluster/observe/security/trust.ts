@@ -5,17 +5,17 @@ import type { Security, User } from '../../model/security.js';
 import type { TrustedUsers } from '../../model/trust-store.js';
 import { lostHosts } from '../../topology/lost-hosts.js';
 import type { ObservedEnsemble } from '../observe.js';
-import { trustByLabels, trustByFiles, type MemberTrust } from '../../topology/member-trust.js';
+import type { MemberTrust } from '../../topology/member-trust.js';
+import { topologyOf } from '../../topology/topology-of.js';
 
 /**
- * Returns the users of each member that has a container. On one engine they are read from the members' files, because
- * labels cannot change. On a swarm, the files are part of the service, so its labels describe them. What runs on a lost
- * host may be older than its service: see {@link unreachableMembers}.
+ * Returns the users of each member that has a container. A server on a lost host may still have older users: see
+ * {@link unreachableMembers}.
  */
 export async function readTrust(engine: Engine, observed: ObservedEnsemble): Promise<MemberTrust[]> {
+  const topology = topologyOf(observed.record?.settings);
   const members = [...observed.members.values()];
-  if (observed.record?.hosts) return members.map(trustByLabels);
-  const found = await Promise.all(members.map((member) => trustByFiles(engine, member)));
+  const found = await Promise.all(members.map((member) => topology.readTrust(engine, member)));
   return found.flatMap((trust) => trust ?? []);
 }
 
