@@ -72,8 +72,8 @@ export async function takeFinalCopy(
   const members = [...observed.members.values()].filter(({ container }) => isUp(container)).map(({ id }) => id);
   const work = async (): Promise<void> => {
     const stopped = { members, quorum: await chooseQuorum(observed, source.id, context) };
-    const { spansHosts } = placementOf(engine, source.record.settings);
-    await setMark(engine, name, { ...mark, id: randomBytes(4).toString('hex'), stopped }, spansHosts);
+    const placement = placementOf(engine, source.record.settings);
+    await setMark(engine, placement, name, { ...mark, id: randomBytes(4).toString('hex'), stopped });
     await stopAndCopy(target, stopped, final, context);
   };
   await withRollback(

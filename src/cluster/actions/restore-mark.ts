@@ -3,12 +3,13 @@ import type { Engine } from '../../engine/index.js';
 import { restoreVolumeName } from '../model/names.js';
 import { restoreMarkLabels, type RestoreMark } from '../model/record.js';
 import { observe } from '../observe/observe.js';
+import type { Placement } from '../placement/placement.js';
 
-/** Marks the ensemble before it loses an earlier mark. `isShared`: the ensemble is on a swarm. */
-export async function setMark(engine: Engine, name: string, mark: RestoreMark, isShared: boolean): Promise<void> {
+/** Marks the ensemble before it loses an earlier mark. */
+export async function setMark(engine: Engine, placement: Placement, name: string, mark: RestoreMark): Promise<void> {
   const { restore } = await observe(engine, name);
   const volume = restoreVolumeName(name, mark.id);
-  await engine.createVolume(volume, restoreMarkLabels(name, mark), { isShared });
+  await placement.createLabelVolume(volume, restoreMarkLabels(name, mark));
   const earlier = (restore?.volumes ?? []).filter((other) => other.name !== volume);
   await Promise.all(earlier.map((other) => engine.removeVolume(other.name)));
 }

@@ -164,12 +164,13 @@ export async function restoreEnsemble(
   const data = { id: randomBytes(4).toString('hex'), write };
   const up = asUpRequest(request, false);
   refuseOtherEnsemble(observed, planned);
+  const placement = placementOf(engine, observed.record?.settings ?? up.given);
   const seeded = (await planSeed(up, observed, context))?.record;
   // The data volumes may have the only copy of the record.
   await keepRecord(engine, observed);
   if (finalCopy) await takeFinalCopy(request, about, finalCopy, context);
   try {
-    await setMark(engine, name, { id: data.id, ...about }, seeded !== undefined);
+    await setMark(engine, placement, name, { id: data.id, ...about });
     await removeData(finalCopy ? await observe(engine, name) : observed, seeded, context);
     // `--replace` is the consent: a question now would leave the work half done.
     return await bringUp({ ...up, yes: true }, { ...context, data });

@@ -21,9 +21,9 @@ interface NetworkContext {
  */
 export async function createNetwork(name: string, { engine, plan, made }: NetworkContext): Promise<void> {
   const { subnet } = plan.record.settings;
-  const isOverlay = placementOf(engine, plan.record.settings).spansHosts;
-  const spec = { name, labels: networkLabels(plan.record), isOverlay, ...(subnet === null ? {} : { subnet }) };
-  const id = await engine.createNetwork(spec).catch((error: unknown) => {
+  const placement = placementOf(engine, plan.record.settings);
+  const spec = { name, labels: networkLabels(plan.record), ...(subnet === null ? {} : { subnet }) };
+  const id = await placement.createNetwork(spec).catch((error: unknown) => {
     throw hasReason(error, 'name-taken') ? anotherIsChanging(plan.record.cluster, error) : error;
   });
   made.networks.push(id);

@@ -4,7 +4,7 @@
  */
 import type { Engine, VolumeSummary } from '../../engine/index.js';
 import { LABEL, settingsVolumeName } from '../model/names.js';
-import { PENDING_REVISION, pendingMarkLabels, revisionOf } from '../model/record-file.js';
+import { PENDING_REVISION, revisionOf } from '../model/record-file.js';
 import {
   latestRecord,
   readRecord,
@@ -16,7 +16,6 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { volumesOf } from '../observe/files/stored-record.js';
 import { placementOf } from '../placement/placement-of.js';
 import { anotherIsChanging } from './name-reservation.js';
-import { writeRecordFiles } from '../placement/record-files.js';
 
 const savedRecords = (engine: Engine, { cluster }: EnsembleRecord): Promise<VolumeSummary[]> =>
   engine.listVolumes({ labels: { [LABEL.cluster]: cluster, [LABEL.volume]: SETTINGS_VOLUME } });
@@ -41,14 +40,14 @@ export async function saveRecord(engine: Engine, record: EnsembleRecord): Promis
   const name = settingsVolumeName(record.cluster, record.revision);
   const mark = settingsVolumeName(record.cluster, PENDING_REVISION);
   const labels = settingsVolumeLabels(record);
-  const { spansHosts } = placementOf(engine, record.settings);
+  const placement = placementOf(engine, record.settings);
   // The volumes may be left over from a removed ephemeral ensemble of the same name.
   for (const left of await savedRecords(engine, record)) {
     const isOfOther = left.labels[LABEL.ensemble] !== record.ensemble && readRecord(left.labels)?.settings.ephemeral;
     if (isOfOther && [name, mark].includes(left.name)) await engine.removeVolume(left.name);
   }
-  if (!spansHosts) await engine.createVolume(mark, pendingMarkLabels(record));
-  await engine.createVolume(name, labels, { isShared: spansHosts });
+  await placement.markRecordPending(record);
+  await placement.createLabelVolume(name, labels);
   const saved = await savedRecords(engine, record);
   if (saved.some((volume) => isLater(volume, record))) throw anotherIsChanging(record.cluster);
   const made = saved.find((volume) => volume.name === name);
@@ -59,7 +58,7 @@ export async function saveRecord(engine: Engine, record: EnsembleRecord): Promis
 
 /** Copies the record to the members, and removes earlier ones. The mark stays if a member did not get its copy. */
 async function finishSaving(engine: Engine, record: EnsembleRecord): Promise<void> {
-  const isCopied = placementOf(engine, record.settings).spansHosts || (await writeRecordFiles(engine, record));
+  const isCopied = await placementOf(engine, record.settings).copyRecordToMembers(record);
   const saved = volumesOf(record, await savedRecords(engine, record), [SETTINGS_VOLUME]);
   const latest = latestRecord(saved.map(({ labels }) => labels));
   // The copies of a faster zkd may have been overwritten.

@@ -3,9 +3,9 @@ import type { ContainerSummary, Engine, VolumeMount } from '../../engine/index.j
 import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
 import { memberContainer } from '../member/container-spec.js';
 import { nextKeysFile } from '../member/files.js';
-import { CREDENTIAL_FILE, secretsFrom } from '../member/secrets.js';
+import { secretsFrom } from '../member/secrets.js';
 import { firstPort, memberIds, serversKnownTo } from '../model/members.js';
-import { volumeTarget } from '../model/names.js';
+import { volumeTarget, settingsVolumeName } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { recordInUse } from '../observe/addresses.js';
 import { withFilesContainer } from './files-container.js';
@@ -13,6 +13,10 @@ import type { Placement } from './placement.js';
 import { checkBindAddress, choosePorts, portsFrom, portsOfUnstarted, withFurtherPorts } from './port-choice.js';
 import { explainPortTaken } from './port-owner.js';
 import { TUNE_ZKCLI } from './zkcli-options.js';
+import { PENDING_REVISION, pendingMarkLabels } from '../model/record-file.js';
+import { writeRecordFiles } from './record-files.js';
+import { copyData } from './copy-data.js';
+import { readFileCredentials } from './credentials.js';
 
 /** Whether zkd may choose the ports again: the user has given none, and no member has run with them. */
 export const mayMove = (observed: ObservedEnsemble): boolean =>
@@ -22,9 +26,7 @@ const mountsOf = ({ volumes }: ContainerSummary): VolumeMount[] =>
   Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
 
 export const onOneEngine = (engine: Engine): Placement => ({
-  spansHosts: false,
   updatesImageConf: true,
-  credentialFile: CREDENTIAL_FILE,
   settings: (given) => given,
   image: async (choice) => choice,
 
@@ -48,6 +50,21 @@ export const onOneEngine = (engine: Engine): Placement => ({
   spec: async (member, { members, record, network }) => memberContainer(member, members, record, network),
   explainPort: (bind, port, about) => explainPortTaken(engine, bind, port, about),
 
+  createNetwork: (spec) => engine.createNetwork(spec),
+  async createLabelVolume(name, labels) {
+    await engine.createVolume(name, labels);
+  },
+  async markRecordPending(record) {
+    await engine.createVolume(settingsVolumeName(record.cluster, PENDING_REVISION), pendingMarkLabels(record));
+  },
+  copyRecordToMembers: (record) => writeRecordFiles(engine, record),
+  preserveData: (data, observed) => copyData(engine, data, observed),
+  async releaseVolumes({ mounts }) {
+    // The order matters: `up` removes a log that has no snapshots.
+    for (const { volume } of mounts) await engine.removeVolume(volume);
+  },
+
+  readCredentials: (_record, containers) => readFileCredentials(engine, containers),
   secrets: (record, containers) => secretsFrom(engine, record, { withKeys: containers, withCredential: containers }),
   async storeNextKeys(_record, keys, containers) {
     await Promise.all(containers.map((id) => engine.writeFiles(id, [nextKeysFile(keys)])));

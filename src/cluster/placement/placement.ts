@@ -1,8 +1,16 @@
 /**
- * Everything that depends on where the members of an ensemble run: on one engine, or on the hosts of a swarm. Planning
- * and applying call this, and do not ask which it is.
+ * The operations that create and change an ensemble, and that differ between one engine and a swarm. Planning and
+ * applying call them without knowing which it is. The operations that `observe/` and `health/` need are in `Topology`.
  */
-import type { ContainerSpec, ContainerSummary, ExecResult, NetworkSummary, VolumeMount } from '../../engine/index.js';
+import type {
+  ContainerSpec,
+  ContainerSummary,
+  ExecResult,
+  NetworkSummary,
+  VolumeMount,
+  Labels,
+  NetworkSpec,
+} from '../../engine/index.js';
 import type { ImageChoice } from '../../images/index.js';
 import type { ConfigureRequest } from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
@@ -53,13 +61,20 @@ export interface FilesCommand {
   readonly timeoutMs: number;
 }
 
+/** The data of a member that is taken away from it, but kept. */
+export interface DataToSetAside {
+  readonly id: number;
+  readonly mounts: readonly { readonly volume: string; readonly target: string }[];
+  /** The name of the volume that keeps the files. */
+  readonly to: string;
+}
+
+/** The credentials that were read from the secrets of a swarm, by the name of the secret. Secrets never change. */
+export type CredentialCache = Map<string, string | undefined>;
+
 export interface Placement {
-  /** Whether the ensemble's network and its saved record have to be known on several hosts. */
-  readonly spansHosts: boolean;
   /** Whether members get the files in /conf of a later image, and not only of their first one. */
   readonly updatesImageConf: boolean;
-  /** The file in a member whose first line is the super user's credential. */
-  readonly credentialFile: string;
 
   /** The given settings, with what always holds here. Throws `usage` for what cannot be done here. */
   settings(given: GivenSettings): GivenSettings;
@@ -93,6 +108,25 @@ export interface Placement {
     about: Parameters<typeof explainPortTaken>[3] & { readonly cause: unknown },
   ): Promise<unknown>;
 
+  /** Creates a network that connects all members, and returns its id. */
+  createNetwork(spec: Omit<NetworkSpec, 'isOverlay'>): Promise<string>;
+  /** Creates a volume that only carries labels. Every engine that can manage the ensemble lists it. */
+  createLabelVolume(name: string, labels: Labels): Promise<void>;
+  /** Marks the record as not yet copied, so that a later zkd can finish an interrupted `copyRecordToMembers`. */
+  markRecordPending(record: EnsembleRecord): Promise<void>;
+  /** Copies a saved record to where a prune cannot remove it. Returns false if a copy is still missing. */
+  copyRecordToMembers(record: EnsembleRecord): Promise<boolean>;
+  /** Keeps the data of a stopped member before `releaseVolumes` takes it away. */
+  preserveData(data: DataToSetAside, observed: ObservedEnsemble): Promise<void>;
+  /** Takes the data volumes away from a member that has no container, so that it gets new ones. */
+  releaseVolumes(data: DataToSetAside, cluster: string): Promise<void>;
+
+  /** Reads the super user's credential from each running member. Keep `cache` for repeated reads. */
+  readCredentials(
+    record: EnsembleRecord,
+    containers: readonly ContainerSummary[],
+    cache: CredentialCache,
+  ): Promise<(string | undefined)[]>;
   /** `containers`: those that may have them already. */
   secrets(record: EnsembleRecord, containers: () => readonly string[]): Secrets;
   /** Stores the keys of the next generation where `secrets` finds them. `containers`: those of all members. */

@@ -5,7 +5,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { secretsFrom } from '../member/secrets.js';
 import { formatKeys, keysSecretName } from '../model/keys.js';
 import { firstPort } from '../model/members.js';
-import { volumeName } from '../model/names.js';
+import { volumeName, OLD_FILES_LABEL } from '../model/names.js';
 import { keyStateOf } from '../model/rotation.js';
 import { findKeys } from '../observe/security/keys.js';
 import { imageForHosts, placeEnsemble, placeFurther, settingsOnSwarm } from './place-members.js';
@@ -13,6 +13,7 @@ import { placedContainer, SECRET_PATH } from './placed-container.js';
 import type { Placement } from './placement.js';
 import { seededHere } from './regroup.js';
 import { TUNE_ZKCLI } from './zkcli-options.js';
+import { readSecretCredentials } from './credentials.js';
 
 /** zkCli.sh repeats what it reads, and the engine keeps the output. Arguments of programs are visible on the host. */
 const BESIDE = `${TUNE_ZKCLI}
@@ -23,10 +24,8 @@ printf '%s\\n' "addauth digest $credential" "$1" quit | zkCli.sh "\${@:2}" 2>&1 
 const ADMIN_TIMEOUT_MS = 120_000;
 
 export const onSwarm = (engine: Engine): Placement => ({
-  spansHosts: true,
   // The engine of a member's host copies the image's /conf when it creates the volume.
   updatesImageConf: false,
-  credentialFile: SECRET_PATH,
   settings: settingsOnSwarm,
   image: (choice) => imageForHosts(engine, choice),
   placeNew: (ensemble) => placeEnsemble(engine, ensemble),
@@ -53,6 +52,23 @@ export const onSwarm = (engine: Engine): Placement => ({
   changeInPlace: (id, spec, signal) => engine.swarm.changeContainer(id, spec, signal),
   explainPort: async (_bind, _port, { cause }) => cause,
 
+  createNetwork: (spec) => engine.createNetwork({ ...spec, isOverlay: true }),
+  async createLabelVolume(name, labels) {
+    await engine.createVolume(name, labels, { isShared: true });
+  },
+  // The swarm stores a record in a config, which no prune removes, so the members need no copies.
+  markRecordPending: async () => undefined,
+  copyRecordToMembers: async () => true,
+  // The files stay in their volumes, which `releaseVolumes` only renames.
+  preserveData: async () => undefined,
+  async releaseVolumes({ id, to }, cluster) {
+    // The snapshots go last, because a repeated command continues as long as they are there.
+    for (const kind of ['conf', 'datalog', 'data'] as const) {
+      await engine.swarm.renameVolume(volumeName(cluster, id, kind), `${to}-${kind}`, { [OLD_FILES_LABEL]: cluster });
+    }
+  },
+
+  readCredentials: (record, containers, cache) => readSecretCredentials(engine, record, containers, cache),
   secrets: (record, containers) =>
     secretsFrom(engine, record, {
       withKeys: containers,

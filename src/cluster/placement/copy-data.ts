@@ -1,0 +1,52 @@
+/** Copies the files of a stopped member on one engine into a new volume. */
+import type { Engine } from '../../engine/index.js';
+import { ZkdError } from '../../errors.js';
+import { withCleanup } from '../../runtime/rollback.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { filesName, OLD_FILES_LABEL, TEMPORARY_LABEL } from '../model/names.js';
+import { removeFilesContainer } from '../observe/files/volume-access.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import type { DataToSetAside } from './placement.js';
+
+/** The copy ends by itself after this time, if zkd is killed. */
+const COPY_SECONDS = 3600;
+
+export async function copyData(
+  engine: Engine,
+  { id, mounts, to }: DataToSetAside,
+  { name, record }: ObservedEnsemble,
+): Promise<void> {
+  await removeFilesContainer(engine, name);
+  await engine.createVolume(to, { [OLD_FILES_LABEL]: name });
+  const container = await engine.createContainer({
+    name: filesName(name),
+    image: record?.image.id ?? '',
+    command: ['sleep', String(COPY_SECONDS)],
+    network: 'none',
+    noNewPrivileges: true,
+    labels: { [TEMPORARY_LABEL]: name },
+    // Not at their usual places, where the image's entrypoint would write into them.
+    mounts: [
+      ...mounts.map(({ volume, target }) => ({ volume, target: `/from${target}` })),
+      { volume: to, target: '/to' },
+    ],
+  });
+  const copy = async (): Promise<void> => {
+    await engine.startContainer(container);
+    const { exitCode, stderr } = await engine.exec(container, {
+      command: ['sh', '-c', 'cp -a /from/. /to && sync -f /to'],
+      user: '0',
+    });
+    if (exitCode === 0) return;
+    const [why] = stderr.toString().split('\n');
+    throw new ZkdError('failure', `Cannot keep the files of member ${id}, so they stay where they are: ${why}`, {
+      suggestions: [cmd`docker system df`],
+      details: { cluster: name, member: id },
+    });
+  };
+  await withCleanup(copy, {
+    description: `remove container ${filesName(name)}`,
+    run: () => engine.removeContainer(container, { force: true, anonymousVolumes: true }),
+    suggestions: [cmd`docker rm --force --volumes ${filesName(name)}`],
+  });
+}
