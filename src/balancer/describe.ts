@@ -1,7 +1,6 @@
 /** Describes balancers for output, both human-readable and JSON. */
-import type { ContainerState, Engine } from '../engine/index.js';
+import { readConnections, type ContainerState, type Engine } from '../engine/index.js';
 import { hasReason, messageOf, type ZkdError } from '../errors.js';
-import { readConnections } from './haproxy/connections.js';
 import type { CertificateSummary } from './model/certificate.js';
 import type { HealthCheck } from './haproxy/checks.js';
 import { PORT } from './model/names.js';

@@ -22,5 +22,4 @@ export { findFollowers, planSyncAll, readInstances, type SyncedBalancer } from '
 export { planBalancer } from './up-plan.js';
 export type { UpPreview, UpResult } from './up-request.js';
 export { runAgentWithBalancers } from './agent.js';
-export { readConnections } from './haproxy/connections.js';
 export { readServerState, type ServerState } from './server-state.js';

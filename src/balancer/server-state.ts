@@ -1,7 +1,6 @@
 /** What a balancer does with the servers of one container. */
-import type { Engine } from '../engine/index.js';
+import { readConnections, type Engine } from '../engine/index.js';
 import { containersIn } from './haproxy/configuration.js';
-import { readConnections } from './haproxy/connections.js';
 import { look } from './haproxy/inside.js';
 import { usedOf } from './haproxy/running.js';
 import type { Balancer } from './observe.js';

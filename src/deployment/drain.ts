@@ -1,5 +1,6 @@
 /** `containers drain` and `undrain`. */
-import { readConnections, type ServerState } from '../balancer/index.js';
+import type { ServerState } from '../balancer/index.js';
+import { readConnections } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import { planDrainMark, SERVICE_LABEL } from '../registry/index.js';
 import { retryUntil } from '../runtime/async/retry-until.js';

@@ -10,6 +10,7 @@ import type { Engine } from './engine.js';
 
 export type * from './engine.js';
 export { isAway, type SwarmHost, type SwarmPlace } from './swarm/places.js';
+export { readConnections } from './connections.js';
 export { chosenAliases, isUp } from './container-state.js';
 export type { EndpointOptions } from './endpoint.js';
 

@@ -1,6 +1,6 @@
 /** The open TCP connections of a container. HAProxy's own figures leave out those of workers from before a reload. */
 import { SocketAddress } from 'node:net';
-import type { Engine } from '../../engine/index.js';
+import type { Engine } from './engine.js';
 
 export interface OpenConnection {
   readonly localPort: number;
