@@ -1,7 +1,7 @@
 /** Runs HAProxy in a container in front of a registered service. Commands and other modules import only from here. */
 export { expiryWarning, parseCertificate, type Certificate } from './model/certificate.js';
 export type { HealthCheck } from './haproxy/checks.js';
-export { findNetworksToJoin, listBalancers, type BalancerSummary } from './describe.js';
+export { listBalancers, type BalancerSummary } from './describe.js';
 export { parseFurtherLines } from './model/further-lines.js';
 export { reconcileBalancers } from './reconcile.js';
 export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
@@ -19,6 +19,7 @@ export {
 } from './model/settings.js';
 export type { Synced } from './sync.js';
 export { findFollowers, planSyncAll, readInstances, type SyncedBalancer } from './sync-all.js';
+export type { UpOptions } from './resolve-request.js';
 export { planBalancer } from './up-plan.js';
 export type { UpPreview, UpResult } from './up-request.js';
 export { runAgentWithBalancers } from './agent.js';

@@ -5,24 +5,28 @@ import type { ChangePlan } from '../runtime/change.js';
 import { unlessAborted } from '../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { imageRequest } from './containers.js';
+import { findNetworksToJoin } from './describe.js';
 import { serversIn } from './haproxy/configuration.js';
 import { containerNameOf, leasePath } from './model/names.js';
-import { DEFAULTS, type FollowedRegistry } from './model/settings.js';
+import { DEFAULTS } from './model/settings.js';
 import { findSuccessor, readFiles, readSettings, type Balancer } from './observe.js';
+import { resolveRequest, type UpOptions } from './resolve-request.js';
 import { keyOf } from './servers/servers.js';
+import { readInstances } from './sync-all.js';
 import { previewSync } from './sync.js';
 import { creationOf, decideContainer, linesOf, liveOf, noteOf, requireOwn } from './up-decisions.js';
 import type { UpContext, UpPreview, UpRequest, UpResult } from './up-request.js';
 import { bringUpBalancer, firstFiles } from './up.js';
 
-interface PlanRequest extends Omit<UpRequest, 'registry'> {
-  readonly registry: Omit<FollowedRegistry, 'id'>;
-}
-
-interface PlanContext extends UpContext {
+interface PlanContext extends Omit<UpContext, 'instances'> {
   readonly session: ZooKeeperSession;
   /** Called with a description of the other `lb up` if this one has to wait for it. */
   readonly onWait: (other: string) => void;
+}
+
+interface UpOutcome extends UpResult {
+  /** Networks that have unreachable servers of the balancer, and that the balancer is not connected to. */
+  readonly networksToJoin: readonly string[];
 }
 
 /**
@@ -30,13 +34,18 @@ interface PlanContext extends UpContext {
  * instances cannot be read, and with `engine-unavailable` if the image is missing and may not be pulled.
  */
 export async function planBalancer(
-  given: PlanRequest,
-  context: PlanContext,
-): Promise<ChangePlan<UpResult | UpPreview>> {
-  const { engine, session, signal } = context;
-  const { service } = given;
-  const name = given.name ?? containerNameOf(service);
-  const withRegistryId = (id: string): UpRequest => ({ ...given, registry: { ...given.registry, id } });
+  options: UpOptions,
+  { session, onWait, ...actionContext }: PlanContext,
+): Promise<ChangePlan<UpOutcome | UpPreview>> {
+  const { engine, signal } = actionContext;
+  const { service, registry } = options;
+  const context: UpContext = {
+    ...actionContext,
+    instances: () => unlessAborted(readInstances(session, registry.root, service), signal),
+  };
+  const resolved = await resolveRequest(options, engine, session);
+  const name = options.name ?? containerNameOf(service);
+  const withRegistryId = (id: string): UpRequest => ({ ...resolved, registry: { ...registry, id } });
   // Another `lb up` may be running. In this order, the reads agree: it creates the id first and renames last.
   const successor = await findSuccessor(engine, name, service);
   const named = await engine.findContainer(name);
@@ -63,8 +72,9 @@ export async function planBalancer(
       const registryId = await unlessAborted(identifyRegistry(session), signal);
       const { id: engineId } = await engine.identify();
       // Two concurrent calls would undo each other's changes. The lease ends with the session.
-      await acquireLease(session, leasePath(engineId, service, name), signal, context.onWait);
-      return bringUpBalancer(withRegistryId(registryId), context);
+      await acquireLease(session, leasePath(engineId, service, name), signal, onWait);
+      const result = await bringUpBalancer(withRegistryId(registryId), context);
+      return { ...result, networksToJoin: await findNetworksToJoin(engine, result.balancer) };
     },
   };
 }

@@ -3,12 +3,11 @@ import { custom, string } from '@oclif/core/flags';
 import {
   DEFAULT_IMAGE,
   expiryWarning,
-  findNetworksToJoin,
   parseContainerName,
   parseNetwork,
   parsePublication,
   planBalancer,
-  readInstances,
+  type UpOptions,
   type UpPreview,
   type UpResult,
 } from '../../balancer/index.js';
@@ -22,8 +21,6 @@ import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderFailedChecks, renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { fullNetworkName } from '../../registry/index.js';
-import { unlessAborted } from '../../runtime/process/interruption.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString } from '../../zookeeper/index.js';
 
@@ -119,65 +116,59 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     const flags = await this.onNetwork(given);
     const startedAt = performance.now();
     const signal = this.interruption();
-    const { publish, slots, image, name, pull } = flags;
+    const { publish, network, image } = flags;
     const certificate = await readCertificate(flags);
     this.#nameExpiry(certificate?.summary);
     const engine = await this.engine(flags);
-    const network = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
     const cluster = await this.clusterMeant(flags);
     const session = await this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_MS) });
-    const plan = await planBalancer(
-      {
-        service: args.service,
-        name,
-        registry: {
-          cluster: cluster ?? null,
-          connect: cluster === undefined ? this.#connect(flags) : null,
-          root: flags.root,
-        },
-        given: {
-          ...(publish && { publish }),
-          ...givenBalancerSettings(flags),
-          ...(certificate !== undefined && { certificate: certificate?.summary ?? null }),
-          ...(network !== undefined && { network }),
-          ...(image !== undefined && { image }),
-        },
-        certificate: certificate ?? undefined,
-        network:
-          cluster === undefined
-            ? undefined
-            : (await (await import('../../cluster/index.js')).readInside(engine, cluster)).network,
-        pull,
-        timeoutMs: flags.timeout,
-        windowMs: session.timeoutMs,
+    const options: UpOptions = {
+      service: args.service,
+      name: flags.name,
+      registry: {
+        cluster: cluster ?? null,
+        connect: cluster === undefined ? this.#connect(flags) : null,
+        root: flags.root,
       },
-      {
-        engine,
-        session,
-        onWait: (other) => this.printInfo(`Waiting for another zkd lb up: ${other}`),
-        instances: () => unlessAborted(readInstances(session, flags.root, args.service), signal),
-        signal,
-        observer: await this.observer(),
+      settings: {
+        ...(publish && { publish }),
+        ...givenBalancerSettings(flags),
+        ...(network !== undefined && { network }),
+        ...(image !== undefined && { image }),
       },
-    );
-    const result = await this.execute(plan);
-    if (!('balancer' in result)) {
-      this.print(result.plan);
-      this.summarize(
-        `${this.style.stdout.strong(result.name)}: ${result.changed ? 'would be changed' : 'nothing to do'}`,
-      );
-      return { ...result, dryRun: true };
+      certificate,
+      pull: flags.pull,
+      timeoutMs: flags.timeout,
+    };
+    const plan = await planBalancer(options, {
+      engine,
+      session,
+      signal,
+      observer: await this.observer(),
+      onWait: (other) => this.printInfo(`Waiting for another zkd lb up: ${other}`),
+    });
+    const outcome = await this.execute(plan);
+    if (!('balancer' in outcome)) {
+      this.#showPreview(outcome);
+      return { ...outcome, dryRun: true };
     }
-    if (slots !== undefined && slots < result.balancer.slots)
-      this.printWarning(`the balancer keeps its ${result.balancer.slots} slots: their number can only grow`);
-    this.#nameIneffective(given, result.balancer);
-    if (certificate === undefined) this.#nameExpiry(result.balancer.certificate);
-    for (const other of await findNetworksToJoin(engine, result.balancer))
+    const { networksToJoin, ...result } = outcome;
+    const { balancer } = result;
+    if (flags.slots !== undefined && flags.slots < balancer.slots)
+      this.printWarning(`the balancer keeps its ${balancer.slots} slots: their number can only grow`);
+    this.#nameIneffective(given, balancer);
+    if (certificate === undefined) this.#nameExpiry(balancer.certificate);
+    for (const other of networksToJoin)
       this.printWarning(
         `the servers are on network "${other}", and the balancer is not: repeat this with --network ${other}`,
       );
     this.#show(result);
     return { ...result, tookMs: Math.round(performance.now() - startedAt), dryRun: false };
+  }
+
+  #showPreview({ name, changed, plan }: UpPreview): void {
+    this.print(plan);
+    this.summarize(`${this.style.stdout.strong(name)}: ${changed ? 'would be changed' : 'nothing to do'}`);
   }
 
   #nameExpiry(certificate: UpResult['balancer']['certificate'] | undefined): void {

@@ -1,0 +1,44 @@
+/** Completes the options of `lb up` with the networks that the engine knows. */
+import { readInside } from '../cluster/index.js';
+import type { Engine } from '../engine/index.js';
+import { fullNetworkName } from '../registry/index.js';
+import type { ZooKeeperSession } from '../zookeeper/index.js';
+import type { Certificate } from './model/certificate.js';
+import type { FollowedRegistry } from './model/settings.js';
+import type { UpRequest } from './up-request.js';
+
+/** The balancer as the user has described it. Settings that are undefined keep their current value. */
+export interface UpOptions extends Pick<UpRequest, 'service' | 'name' | 'pull' | 'timeoutMs'> {
+  readonly registry: Omit<FollowedRegistry, 'id'>;
+  /** The network may have the short name that it has in a compose file. */
+  readonly settings: Omit<UpRequest['given'], 'certificate'>;
+  /** Null removes the current certificate. */
+  readonly certificate: Certificate | null | undefined;
+}
+
+/** A request without the id of the registry, which may not exist until the plan is applied. */
+export interface ResolvedRequest extends Omit<UpRequest, 'registry'> {
+  readonly registry: UpOptions['registry'];
+}
+
+/** Rejects with `usage` if several compose projects have a network of the requested name. */
+export async function resolveRequest(
+  { settings, certificate, ...options }: UpOptions,
+  engine: Engine,
+  session: ZooKeeperSession,
+): Promise<ResolvedRequest> {
+  const { cluster } = options.registry;
+  const network = settings.network === undefined ? undefined : await fullNetworkName(engine, settings.network);
+  const ensemble = cluster === null ? undefined : await readInside(engine, cluster);
+  return {
+    ...options,
+    given: {
+      ...settings,
+      ...(certificate !== undefined && { certificate: certificate?.summary ?? null }),
+      ...(network !== undefined && { network }),
+    },
+    certificate: certificate ?? undefined,
+    network: ensemble?.network,
+    windowMs: session.timeoutMs,
+  };
+}
