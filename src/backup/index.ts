@@ -1,6 +1,6 @@
 /** Reads ZooKeeper's files: backups, restores and history. Commands import only from here. */
-export { backUp, previewManifest, type BackupRequest, type BackupWriter } from './backup.js';
-export { backupName, checkBackupFile, findOldest, writeBackupFile } from './backup-file.js';
+export { backUp } from './backup.js';
+export { backupName, findOldest, writeBackupFile } from './backup-file.js';
 export type { BackupManifest } from './formats/manifest.js';
 export type { Deletion, UndoPoint } from './deletions.js';
 export { chooseUndo, type UndoChoice } from './choose-undo.js';
@@ -14,5 +14,6 @@ export type { NamedPlace } from './sources/find-data.js';
 export { openData, type DataOrigin } from './sources/open-data.js';
 export { watchedSource, type DataSource } from './sources/data-source.js';
 export type { LogFault } from './formats/log-chain.js';
-export { FOLDERS } from './formats/data-files.js';
+export { planBackup, type BackupOutcome } from './plan-backup.js';
+export { planTreeRestore } from './plan-tree-restore.js';
 export { readPastTree } from './past-tree.js';

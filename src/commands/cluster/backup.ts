@@ -1,40 +1,18 @@
 import { existsSync } from 'node:fs';
-import { mkdir, rm, stat } from 'node:fs/promises';
-import { basename, resolve } from 'node:path';
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
-import {
-  backUp,
-  backupName,
-  checkBackupFile,
-  findOldest,
-  previewManifest,
-  writeBackupFile,
-  type BackupManifest,
-  type BackupRequest,
-  type BackupWriter,
-} from '../../backup/index.js';
+import { planBackup, type BackupOutcome } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { probeTimeoutFlag } from '../../cli/flags/wait.js';
 import { warnIfUnprotected } from '../../cli/native-windows.js';
-import { messageOf, ZkdError } from '../../errors.js';
+import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, formatSize, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { checkCreatable } from '../../runtime/check-writable.js';
-import { findBackupMembers } from '../../cluster/index.js';
-import type { ActionContext } from '../../action-context.js';
 
-interface BackupResult {
-  /** Null if the backup went to stdout. */
-  readonly file: string | null;
-  readonly sizeBytes: number;
-  /** In a dry run it lists no files. */
-  readonly backup: BackupManifest;
-  /** Names of older backups that were removed, or would be. */
-  readonly removed: readonly string[];
+interface BackupResult extends BackupOutcome {
   readonly dryRun: boolean;
   readonly tookMs: number;
 }
@@ -85,55 +63,20 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
   async run(): Promise<BackupResult> {
     const startedAt = performance.now();
     const { args, flags } = await this.parse(ClusterBackup);
-    const { verify, dir, keep } = flags;
     this.#check(args.file, flags);
     const name = await this.clusterName({ args: {}, flags });
-    if (dir !== undefined) await checkCreatable(dir).catch((error: unknown) => rejectFolder(dir, error));
-    const context = await this.upContext(flags);
-    const file = args.file === '-' ? null : (args.file ?? resolve(dir ?? '.', backupName(name, new Date())));
-    const removed =
-      file !== null && dir !== undefined && keep !== undefined ? await findOldest(dir, name, keep, basename(file)) : [];
-    const members = await findBackupMembers(context.engine, name, context);
-    const outcome = await this.execute<Pick<BackupResult, 'sizeBytes' | 'backup'>>({
-      async preview() {
-        if (file !== null && dir === undefined) await checkBackupFile(file);
-        return { sizeBytes: 0, backup: previewManifest(members[0]) };
-      },
-      apply: async () => {
-        if (dir !== undefined) await createFolder(dir);
-        const written = await this.#write(file, { name, verify, members }, context);
-        for (const old of removed) await rm(resolve(dir ?? '.', old), { force: true });
-        return written;
-      },
-    });
+    const file = args.file === '-' ? null : args.file;
+    const context = await this.actionContext(flags);
+    const plan = await planBackup(
+      { name, file, verify: flags.verify, folder: flags.dir, keep: flags.keep },
+      { ...context, writeStdout: (chunk) => this.writeFile(chunk) },
+    );
+    const outcome = await this.execute(plan);
     const tookMs = Math.round(performance.now() - startedAt);
-    const result = { file, ...outcome, removed, dryRun: this.isDryRun, tookMs };
+    const result = { ...outcome, dryRun: this.isDryRun, tookMs };
     if (result.dryRun) this.#showPlan(result);
     else this.#show(result);
     return result;
-  }
-
-  async #write(
-    file: string | null,
-    request: BackupRequest,
-    context: ActionContext,
-  ): Promise<Pick<BackupResult, 'sizeBytes' | 'backup'>> {
-    let sizeBytes = 0;
-    const write: BackupWriter = async (bytes) => {
-      if (file !== null) {
-        sizeBytes = await writeBackupFile(file, bytes);
-        return;
-      }
-      for await (const chunk of bytes) {
-        sizeBytes += chunk.length;
-        if (!(await this.writeFile(chunk))) throw new ZkdError('failure', 'Nobody reads the backup any more');
-      }
-    };
-    // What went into a pipe or a device cannot be taken back.
-    const isRepeatable = file !== null && ((await stat(file).catch(() => undefined))?.isFile() ?? true);
-    const backup = await backUp({ ...request, isRepeatable }, write, context);
-    if (file !== null) warnIfUnprotected(this.context.platform, file, (text) => this.printWarning(text));
-    return { sizeBytes, backup };
   }
 
   #check(
@@ -165,16 +108,9 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     const content = znodes === null ? 'not verified' : `verified, ${znodes} znodes`;
     const facts = `${formatSize(sizeBytes)}, ${content}, last change ${lastChangeAt ?? 'unknown'} (${zxid}), ${formatDurationMs(tookMs)}`;
     if (file === null) return this.printInfo(`Backup of ${backup.cluster}: ${facts}`);
+    warnIfUnprotected(this.context.platform, file, (text) => this.printWarning(text));
     this.summarize(`${file}: ${facts}`);
     this.print(removed.map((old) => `removed ${old}`));
     this.next(cmd`zkd cluster backup inspect ${file}`);
   }
-}
-
-async function createFolder(folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o700 }).catch((error: unknown) => rejectFolder(folder, error));
-}
-
-function rejectFolder(folder: string, error: unknown): never {
-  throw new ZkdError('usage', `Folder "${folder}" cannot be created: ${messageOf(error)}`, { cause: error });
 }

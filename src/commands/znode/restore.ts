@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { FOLDERS, openData, readPastTree } from '../../backup/index.js';
+import { planTreeRestore } from '../../backup/index.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { filesFlags, filesOfEnsemble, namedFiles } from '../../cli/flags/data-origin.js';
@@ -13,7 +13,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { absolutePath, isReserved, planPutBack, Scratch, type Difference, type PutBack } from '../../znodes/index.js';
+import type { Difference, PutBack } from '../../znodes/index.js';
 
 interface Restored extends WriteTreeCommandResult {
   /** The last change of the state that is restored. */
@@ -75,35 +75,25 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
         suggestions: [cmd`zkd znode history ${path} --recursive`],
       });
     const cluster = await this.ownCluster(flags);
-    const from = files ?? filesOfEnsemble(cluster);
+    const origin = files ?? filesOfEnsemble(cluster);
     const signal = this.interruption();
-    const context = {
-      signal,
-      observer: await this.observer(),
-      probe: this.context.queryServer,
-      openEngine: () => this.engine(flags),
-    };
+    const observer = await this.observer();
+    const progress = await this.progress();
     const isSuperUser = cluster !== undefined && cluster === (await this.clusterOfSuperUser(flags));
     const session = await this.session({ ...flags, 'super-user': isSuperUser });
-    if (isReserved(path, session.chroot))
-      throw new ZkdError('refused', `Znode "${path}" is not restored: ZooKeeper keeps its own data there`);
-    return withCleanUp(async (closeAtEnd) => {
-      const scratch = new Scratch();
-      closeAtEnd(() => scratch.close());
-      const past = await withCleanUp(async (later) => {
-        const { source } = await openData(from, FOLDERS, { ...context, later });
-        return readPastTree(
-          source,
-          absolutePath(session.chroot ?? '/', path),
-          { before, acceptDataLoss: flags['accept-data-loss'] },
-          { ...context, scratch },
-        );
+    const request = { path, origin, before, prune, acceptDataLoss: flags['accept-data-loss'] };
+    return withCleanUp(async (later) => {
+      const plan = await planTreeRestore(request, {
+        session,
+        signal,
+        observer,
+        later,
+        probe: this.context.queryServer,
+        openEngine: () => this.engine(flags),
+        trackComparison: () => trackNodes(progress, `Compare ${path}`),
       });
-      const { onProgress, done } = trackNodes(await this.progress(), `Compare ${path}`);
-      const plan = await planPutBack(session, path, past, { prune, scratch, signal, onProgress });
-      done();
       const outcome = await this.#executePlan(path, plan, flags);
-      const result = { ...outcome, zxid: past.zxid, different: plan.different };
+      const result = { ...outcome, zxid: plan.zxid, different: plan.different };
       await this.writeLongResult(result);
       return result;
     });
