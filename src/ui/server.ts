@@ -2,7 +2,7 @@
 import { randomBytes, randomUUID, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { storedFields } from '../runtime/stored-format.js';
@@ -25,6 +25,11 @@ interface ServeOptions {
 }
 
 const REQUEST = { what: 'The request', kilobytes: 4096 };
+/**
+ * The names in the printed address and at the end of an SSH tunnel, which may have any port. This is narrower than
+ * `isLoopback` on purpose: the server listens only on 127.0.0.1, and an allowlist should not grow with a shared helper.
+ */
+const ALLOWED_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/;
 const MOST_FEEDS = 500;
 const FILES = new Map([
   ['/', { file: 'index.html', type: 'text/html' }],
@@ -62,14 +67,7 @@ export async function serve(ground: Ground, { port, page, signal, onListen }: Se
     page,
     tabs: new Map<string, Tab>(),
   };
-  const server = createServer((request, response) => {
-    answer(request, response, site).catch((error: unknown) => {
-      const problem = problemOf(error, ground);
-      response
-        .writeHead(hasReason(error, 'too-large') ? 413 : (STATUS[problem.code] ?? 503), HEADERS)
-        .end(JSON.stringify(problem));
-    });
-  });
+  const server = createServer((request, response) => void handleRequest(request, response, site));
   await once(server.listen(port, '127.0.0.1'), 'listening').catch((cause: unknown) => {
     throw new ZkdError('conflict', `Port ${port} cannot be used: ${messageOf(cause)}`, {
       cause,
@@ -85,33 +83,56 @@ export async function serve(ground: Ground, { port, page, signal, onListen }: Se
   }
 }
 
-interface Site {
+export interface Site {
   readonly shared: Shared;
   readonly token: string;
   readonly page: URL;
   readonly tabs: Map<string, Tab>;
 }
 
+/** Responds to one request. An error becomes a JSON response with the matching status. */
+export async function handleRequest(request: IncomingMessage, response: ServerResponse, site: Site): Promise<void> {
+  try {
+    await answer(request, response, site);
+  } catch (error) {
+    const problem = problemOf(error, site.shared);
+    const status = hasReason(error, 'too-large') ? 413 : (STATUS[problem.code] ?? 503);
+    response.writeHead(status, HEADERS).end(JSON.stringify(problem));
+  }
+}
+
+/** Rejects requests from other sites, including those whose own DNS name resolves to this machine. */
+function checkHostAndOrigin({ host = '', origin }: IncomingHttpHeaders): void {
+  const isSameOrigin = origin === undefined || origin === `http://${host}`;
+  if (!ALLOWED_HOST.test(host) || !isSameOrigin)
+    throw new ZkdError('refused', 'This request is for another site, or from one');
+}
+
+function checkToken({ authorization = '' }: IncomingHttpHeaders, token: string): void {
+  const actual = Buffer.from(authorization);
+  const expected = Buffer.from(`Bearer ${token}`);
+  if (actual.length !== expected.length || !timingSafeEqual(actual, expected))
+    throw new ZkdError('denied', 'Open the whole address that "zkd ui" has printed. Each start has a new token');
+}
+
+function checkContentLength(headers: IncomingHttpHeaders): void {
+  if (Number(headers['content-length']) > REQUEST.kilobytes * 1024)
+    throw new ZkdError('usage', `A request can have ${REQUEST.kilobytes / 1024} MB at most`, {
+      details: { reason: 'too-large' },
+    });
+}
+
 async function answer(request: IncomingMessage, response: ServerResponse, site: Site): Promise<void> {
   const { url = '', method, headers } = request;
-  const { host = '', origin = `http://${host}`, authorization = '' } = headers;
-  // Another site can let its own name lead here. Any port is good, for a tunnel.
-  if (!/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host) || origin !== `http://${host}`)
-    throw new ZkdError('refused', 'This request is for another site, or from one');
+  checkHostAndOrigin(headers);
   const served = method === 'GET' || method === 'HEAD' ? FILES.get(url) : undefined;
   if (served) {
     const content = await readFile(new URL(served.file, site.page));
     response.writeHead(200, { ...HEADERS, 'content-type': `${served.type}; charset=utf-8` }).end(content);
     return;
   }
-  const given = Buffer.from(authorization);
-  const wanted = Buffer.from(`Bearer ${site.token}`);
-  if (given.length !== wanted.length || !timingSafeEqual(given, wanted))
-    throw new ZkdError('denied', 'Open the whole address that "zkd ui" has printed. Each start has a new token');
-  if (Number(headers['content-length']) > REQUEST.kilobytes * 1024)
-    throw new ZkdError('usage', `A request can have ${REQUEST.kilobytes / 1024} MB at most`, {
-      details: { reason: 'too-large' },
-    });
+  checkToken(headers, site.token);
+  checkContentLength(headers);
   const body = storedFields(await readAtMost(request, REQUEST)) ?? {};
   const call = method === 'POST' ? url.replace(/^\/api\//, '') : '';
   if (call === 'tab') return openTab(response, site);
