@@ -2,6 +2,7 @@
 import type { ContainerSpec, Labels, VolumeMount } from '../../engine/index.js';
 import { storedFields } from '../../runtime/stored-format.js';
 import { METADATA_LABEL, SERVICE_LABEL, splitTags } from '../records/labels.js';
+import { EXPLICIT_LABEL, updateExplicitNames } from './explicit-names.js';
 import {
   appContainer,
   checkRun,
@@ -192,6 +193,7 @@ export function changeSettings(spec: ContainerSpec, changes: SettingChanges, rep
     ...changed.labels,
     ...filterKeys(spec.labels ?? {}, (key) => !isSettingLabel(key)),
     [RUN_LABEL]: JSON.stringify({ ...readDigests(spec.labels), ...updated }),
+    [EXPLICIT_LABEL]: updateExplicitNames(spec.labels ?? {}, request.container, names.map(digestKey)),
   };
   return { ...changed, labels };
 }

@@ -5,6 +5,7 @@ import type { ContainerSpec, FileEntry } from '../../engine/index.js';
 import { METADATA_LABEL, SERVICE_LABEL, type HealthPolicy } from '../records/labels.js';
 import { CONNECT_VARIABLE, ownerLabels, RUN_LABEL, type Owner } from '../records/ownership.js';
 import type { OwnRecord } from '../records/records.js';
+import { EXPLICIT_LABEL, listExplicitNames } from './explicit-names.js';
 
 export { CONNECT_VARIABLE, RUN_LABEL };
 
@@ -116,6 +117,7 @@ export function appContainer(request: RunRequest, name: string): ContainerSpec {
       ...registryLabels(request),
       ...ownerLabels(request.owner ?? {}),
       [RUN_LABEL]: JSON.stringify(digests(request)),
+      [EXPLICIT_LABEL]: JSON.stringify(listExplicitNames(container)),
     },
   };
 }

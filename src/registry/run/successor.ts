@@ -8,10 +8,11 @@ import {
 } from '../../engine/index.js';
 import { newerFormat, storedFields } from '../../runtime/stored-format.js';
 import { SERVICE_LABEL } from '../records/labels.js';
+import { readExplicitNames } from './explicit-names.js';
 import { CONNECT_VARIABLE, digest, RUN_LABEL, unorderedPairs } from './run-plan.js';
 
-/** Limits the search among the variables or labels of an image. */
-const MOST_TRIES = 20_000;
+/** Limits the search in {@link guessExplicitPairs}. */
+const MAX_GUESSES = 20_000;
 
 /** Rejects with `refused` if a newer zkd has created the container. */
 export async function describeSuccessor(engine: Engine, old: ContainerSummary, image: string): Promise<ContainerSpec> {
@@ -29,6 +30,16 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
   ]);
   const network = labels[SERVICE_LABEL.network] ?? old.networkMode;
   const networkAliases = details ? chosenAliases(details, network) : [];
+  const successorEnv = withoutInherited(env, before?.env ?? {}, {
+    names: readExplicitNames(old.labels, '--env'),
+    digest: given['--env'],
+    isAddedByZkd: (name) => env[name] === env[CONNECT_VARIABLE],
+  });
+  const successorLabels = withoutInherited(labels, before?.labels ?? {}, {
+    names: readExplicitNames(old.labels, '--label'),
+    digest: given['--label'],
+    isAddedByZkd: (name) => name.startsWith('zkd.'),
+  });
   return {
     ...rest,
     image,
@@ -38,29 +49,49 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
     ...('--user' in given && user && { user }),
     ...('--health-cmd' in given && healthCheck && { healthCheck }),
     ...('--volume' in given && mounts && { mounts }),
-    env: withoutInherited(env, before?.env ?? {}, given['--env'], (name) => env[name] === env[CONNECT_VARIABLE]),
-    labels: {
-      ...withoutInherited(labels, before?.labels ?? {}, given['--label'], (name) => name.startsWith('zkd.')),
-      [RUN_LABEL]: JSON.stringify({ ...given, IMAGE: digest(image) }),
-    },
+    env: successorEnv,
+    labels: { ...successorLabels, [RUN_LABEL]: JSON.stringify({ ...given, IMAGE: digest(image) }) },
   };
 }
 
 type Pairs = readonly (readonly [string, string])[];
 
-/** The user may have given a value that the old image had, too. The digest of the flag shows which. */
-function withoutInherited(all: Labels, ofImage: Labels, wanted: unknown, isAdded: (name: string) => boolean): Labels {
-  const own = Object.entries(all).filter(([name, value]) => ofImage[name] !== value);
-  const same = Object.entries(all).filter(([name, value]) => ofImage[name] === value);
-  const typed = own.filter(([name]) => !isAdded(name));
-  // Grows while it is read, small choices first.
-  const choices: { readonly pairs: Pairs; readonly from: number }[] =
-    wanted === undefined ? [] : [{ pairs: [], from: 0 }];
-  for (const { pairs, from } of choices) {
-    if (digest(unorderedPairs(Object.fromEntries([...typed, ...pairs])) ?? null) === wanted)
-      return Object.fromEntries([...own, ...pairs]);
-    if (choices.length < MOST_TRIES)
-      choices.push(...same.slice(from).map((pair, index) => ({ pairs: [...pairs, pair], from: from + index + 1 })));
+/** What a container has stored about `--env` or `--label`. */
+interface StoredFlag {
+  /** Undefined for a container of a release before 0.3.0. */
+  readonly names: readonly string[] | undefined;
+  /** Undefined if the flag was not used. */
+  readonly digest: unknown;
+  readonly isAddedByZkd: (name: string) => boolean;
+}
+
+/** Removes the variables or labels that come from the image, unless the user has set them to the same value. */
+function withoutInherited(merged: Labels, fromImage: Labels, flag: StoredFlag): Labels {
+  const { names } = flag;
+  const pairs = Object.entries(merged);
+  const differing = pairs.filter(([name, value]) => fromImage[name] !== value);
+  const matching = pairs.filter(([name, value]) => fromImage[name] === value);
+  const explicit = names
+    ? matching.filter(([name]) => names.includes(name))
+    : guessExplicitPairs(differing, matching, flag);
+  return Object.fromEntries([...differing, ...explicit]);
+}
+
+/**
+ * Searches for the candidates that produce the flag's digest together with the pairs that differ from the image. Returns
+ * none if the search fails. Only containers of releases before 0.3.0 need this, because they store no names.
+ */
+function guessExplicitPairs(differing: Pairs, candidates: Pairs, flag: StoredFlag): Pairs {
+  if (flag.digest === undefined) return [];
+  const knownPairs = differing.filter(([name]) => !flag.isAddedByZkd(name));
+  // The queue grows during the loop, so that smaller subsets are tried first.
+  const queue: { readonly subset: Pairs; readonly nextIndex: number }[] = [{ subset: [], nextIndex: 0 }];
+  for (const { subset, nextIndex } of queue) {
+    const guess = unorderedPairs(Object.fromEntries([...knownPairs, ...subset]));
+    if (digest(guess ?? null) === flag.digest) return subset;
+    if (queue.length >= MAX_GUESSES) continue;
+    for (const [offset, pair] of candidates.slice(nextIndex).entries())
+      queue.push({ subset: [...subset, pair], nextIndex: nextIndex + offset + 1 });
   }
-  return Object.fromEntries(own);
+  return [];
 }

@@ -61,6 +61,7 @@ describe('containers run', () => {
       'zkd.run',
       'zkd.run.cluster',
       'zkd.run.ensemble',
+      'zkd.run.explicit',
       'zkd.run.root',
       'zkd.service',
     ]);

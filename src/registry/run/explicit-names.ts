@@ -1,0 +1,39 @@
+/**
+ * Records which variables and labels the user has passed to `containers run`. The engine merges them with those of the
+ * image, so it cannot show whether a value that the image also has was set explicitly. Pure.
+ */
+import type { ContainerSpec, Labels } from '../../engine/index.js';
+import { storedFields } from '../../runtime/stored-format.js';
+
+/**
+ * A JSON object with a list of names for each flag. It never contains values, which may be secrets. The names cannot be
+ * part of `zkd.run`, because earlier releases reject unknown keys there.
+ */
+export const EXPLICIT_LABEL = 'zkd.run.explicit';
+
+export type ExplicitFlag = '--env' | '--label';
+
+/** Returns the fields of {@link EXPLICIT_LABEL} for a container with these settings. */
+export function listExplicitNames({
+  env = {},
+  labels = {},
+}: Pick<ContainerSpec, 'env' | 'labels'>): Record<ExplicitFlag, string[]> {
+  return { '--env': Object.keys(env).sort(), '--label': Object.keys(labels).sort() };
+}
+
+/** Returns undefined if the container has no names for this flag, like all containers of releases before 0.3.0. */
+export function readExplicitNames(labels: Labels, flag: ExplicitFlag): string[] | undefined {
+  const names = storedFields(labels[EXPLICIT_LABEL] ?? '')?.[flag];
+  return Array.isArray(names) ? names.map(String) : undefined;
+}
+
+/** Returns the label's value after a change of these flags. All other fields stay, including unknown ones. */
+export function updateExplicitNames(
+  labels: Labels,
+  settings: Pick<ContainerSpec, 'env' | 'labels'>,
+  changedFlags: readonly string[],
+): string {
+  const stored = storedFields(labels[EXPLICIT_LABEL] ?? '');
+  const updated = Object.entries(listExplicitNames(settings)).filter(([flag]) => changedFlags.includes(flag));
+  return JSON.stringify({ ...stored, ...Object.fromEntries(updated) });
+}
