@@ -87,6 +87,15 @@ export default defineConfig({
   root,
   test: {
     sequence: { sequencer: LongOnesFirst },
+    // Only `npm run test:coverage` enables this.
+    coverage: {
+      provider: 'v8',
+      include: ['src/**/*.ts'],
+      exclude: ['src/ui/page/**'],
+      reporter: ['text-summary', 'html'],
+      reportsDirectory: 'test-results/coverage',
+      reportOnFailure: true,
+    },
     projects: [
       {
         plugins: [programsAsText],
