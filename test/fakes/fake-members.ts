@@ -4,7 +4,6 @@
  * real ones they refuse a transaction log without its snapshot, and a configuration without themselves. They carry out
  * `reconfig`. A test tells single members to misbehave.
  */
-import { X509Certificate } from 'node:crypto';
 import { posix } from 'node:path';
 import type { ContainerState, ExecOptions, ExecResult } from '../../src/engine/index.js';
 import { ZkdError } from '../../src/errors.js';
@@ -14,7 +13,7 @@ import { dataOf, LOG, putData, SNAPSHOT } from './fake-data.js';
 import type { FakeContainer, FakeEngine } from './fake-engine.js';
 import { runEpochScript } from './fake-epoch.js';
 import type { FakeZooKeeper } from './fake-session.js';
-import { acceptsClient, runTrustScript, trustStoreOf } from './fake-trust.js';
+import { acceptsClient, parseCertificate, runTrustScript, trustStoreOf } from './fake-trust.js';
 import { countWatches, isSessionWord, tellOfSessions } from './session-words.js';
 
 /** What a member does instead of serving well. */
@@ -287,7 +286,7 @@ export class FakeMembers {
         plain: hasPlainPort,
         tls: (isTlsOnly && isReachable) || (hasPlainPort && zooCfg.includes('client.portUnification=true')),
       },
-      expiresAt: certificate && new Date(new X509Certificate(certificate).validTo),
+      expiresAt: certificate && new Date(parseCertificate(certificate).validTo),
       trustStore: trustStoreOf(container),
       container,
       cluster: container.spec.labels?.['zkd.cluster'] ?? '',

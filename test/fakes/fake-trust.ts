@@ -6,14 +6,26 @@ import type { Address } from '../../src/zookeeper/index.js';
 import type { FakeContainer } from './fake-engine.js';
 
 const USERS = '/conf/users.pem';
+const MAX_PARSED = 100;
+
+const parsed = new Map<string, X509Certificate>();
+
+/** Parses each text only once: that takes about a millisecond, and every four-letter word needs a certificate. */
+export function parseCertificate(pem: string | Buffer): X509Certificate {
+  const text = pem.toString();
+  const certificate = parsed.get(text) ?? new X509Certificate(text);
+  if (parsed.size >= MAX_PARSED) parsed.clear();
+  parsed.set(text, certificate);
+  return certificate;
+}
 
 export const trustStoreOf = ({ files }: FakeContainer): string => files.get(USERS)?.content?.toString() ?? '';
 
 /** Checks only certificates that have an issuer of their own, as those of users do. */
 export function acceptsClient(trustStore: string, { tls }: Address): boolean {
-  const client = tls?.cert && new X509Certificate(tls.cert);
+  const client = tls?.cert && parseCertificate(tls.cert);
   if (!client || !client.issuer.startsWith('CN=zkd user ')) return true;
-  return pemBlocks(trustStore, 'CERTIFICATE').some((issuer) => client.verify(new X509Certificate(issuer).publicKey));
+  return pemBlocks(trustStore, 'CERTIFICATE').some((issuer) => client.verify(parseCertificate(issuer).publicKey));
 }
 
 /** Does what `replace-trust-store.sh` does. Undefined for other commands. */
