@@ -105,8 +105,12 @@ describe.each(ids.filter((id) => !['cluster:exec', 'cluster:run', 'cluster:drill
 // The argument of the commands for users is a user.
 const named = ids.filter((id) => !NAMELESS.includes(id) && !id.startsWith('cluster:user:'));
 
+const INVALID_NAMES = ['', '-x', '../zk'];
+/** All commands check names with the same function, so one command is enough for these. */
+const MORE_INVALID_NAMES = ['No', 'dash-', 'a_b', 'x'.repeat(33), 'dot.dot', 'ä', 'a b'];
+
 describe.each(named)('%s', (id) => {
-  it.each(['No', '-x', 'dash-', 'a_b', '', 'x'.repeat(33), '../zk', 'dot.dot', 'ä', 'a b'])(
+  it.each(id === 'cluster:up' ? [...INVALID_NAMES, ...MORE_INVALID_NAMES] : INVALID_NAMES)(
     'refuses %j for a name',
     async (name) => {
       await refused(id, [...(FIRST[id] ?? []), '--cluster', name]);
