@@ -7,6 +7,7 @@ import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { drill, type DrillGround } from '../../support/stories/drill.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
 import { haveLastZxid } from '../../support/stories/lost-members.js';
+import { isSoak } from '../../support/run/long-forms.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { runJson } from '../../support/run-command.js';
 
@@ -14,6 +15,7 @@ useFakeHostPorts();
 useQuickTime();
 
 const SNAPSHOT_AFTER = 200;
+const ROUNDS = isSoak ? 60 : 25;
 
 function fakeGround(world: World): DrillGround {
   const { engine, zooKeeper, observer } = world;
@@ -78,7 +80,7 @@ function fakeGround(world: World): DrillGround {
   };
 }
 
-it.each(Array.from({ length: 60 }, (_, index) => index + 1))('round %i keeps all writes', async (seed) => {
+it.each(Array.from({ length: ROUNDS }, (_, index) => index + 1))('round %i keeps all writes', async (seed) => {
   const world = createWorld();
   await world.up();
   for (const id of [1, 2, 3]) haveLastZxid(world, id, '0x100000001');

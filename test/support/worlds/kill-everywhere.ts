@@ -11,13 +11,20 @@ export const contextOf = ({ engine, zooKeeper, observer }: World): UpContext => 
   signal: new AbortController().signal,
 });
 
-/** Kills the work before each of its changes in turn, each time in a new world; outside the soak run, each fifth. */
+/** The stride for work that restarts all members more than once. It still kills each restart, at varying steps. */
+export const LONG_STRIDE = 7;
+
+/**
+ * Kills the work before each of its changes in turn, each time in a new world. Outside the soak run, it takes one
+ * change in `stride`.
+ */
 export async function killEverywhere(
   prepare: () => Promise<World>,
   work: (context: UpContext) => Promise<unknown>,
   check: (world: World, where: string) => Promise<void>,
+  stride = 5,
 ): Promise<void> {
-  for (let change = 1; ; change += isSoak ? 1 : 5) {
+  for (let change = 1; ; change += isSoak ? 1 : stride) {
     const world = await prepare();
     let changes = 0;
     const isKilled = await new Promise((resolve, reject) => {
@@ -28,7 +35,7 @@ export async function killEverywhere(
       work({ ...contextOf(world), engine }).then(() => resolve(false), reject);
     });
     if (!isKilled) {
-      expect(change).toBeGreaterThan(10);
+      expect(change).toBeGreaterThan(2 * stride);
       return;
     }
     await check(world, `killed before change ${change}`);

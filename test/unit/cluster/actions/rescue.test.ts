@@ -18,6 +18,7 @@ import {
   makeUnloadable,
   writeAtStart,
 } from '../../../support/stories/lost-members.js';
+import { sampleSteps } from '../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 
 useFakeHostPorts();
@@ -245,7 +246,7 @@ describe('a rescue', () => {
     });
     expect(saved).toBeGreaterThan(10);
     // When the last record is saved, the ensemble needs no rescue any more.
-    for (let point = 1; point <= saved; point += 1) {
+    for (const point of sampleSteps(1, saved)) {
       const world = await createDamaged();
       let seen = 0;
       let die = (): void => undefined;

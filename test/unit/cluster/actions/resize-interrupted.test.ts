@@ -4,6 +4,7 @@ import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { copiesRecord, interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
+import { sampleSteps } from '../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { bringUp, type UpResult } from '../../../../src/cluster/actions/up.js';
@@ -86,7 +87,7 @@ describe.each([
   it.each([undefined, to])('is finished by an up with the size %s, wherever it was killed', async (again) => {
     const changes = await countChanges(from, to);
     expect(changes).toBeGreaterThan(4);
-    for (let point = 1; point <= changes; point += 1) {
+    for (const point of sampleSteps(1, changes, again === undefined ? 2 : 1)) {
       const world = await createEnsemble(from);
       await killBefore(point, world, to);
       const where = `killed before change ${point}`;
@@ -147,7 +148,7 @@ describe.each([
   it('has the later size, wherever the first one was held up', async () => {
     const changes = await countChanges(from, to, copiesRecord);
     // Before the first change there is nothing to finish, and the last ones only save the result.
-    for (let point = 2; point <= changes - 2; point += 1) {
+    for (const point of sampleSteps(2, changes - 2)) {
       const world = await createEnsemble(from);
       const first = holdUpBefore(point, world, to);
       await first.isHeld;
@@ -170,7 +171,7 @@ it.each([
   [5, 3],
 ])('a change from %i members to %i is finished after the engine has failed at any moment', async (from, to) => {
   const changes = await countChanges(from, to);
-  for (let point = 1; point <= changes; point += 1) {
+  for (const point of sampleSteps(1, changes, 3)) {
     const world = await createEnsemble(from);
     let seen = 0;
     const failure = await failureOf(

@@ -8,6 +8,7 @@ import type { UpRequest } from '../../../../src/cluster/plan/up-request.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
+import { sampleSteps } from '../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { failureOf } from '../../../support/failure-of.js';
 
@@ -122,7 +123,9 @@ describe('a changed heap', () => {
     const counted = await livingWorld({}, ({ method }) => void (total += isLook(method) ? 0 : 1));
     await counted.up({ given: HEAP_512 });
     expect(total).toBeGreaterThan(12);
-    const kills = [HEAP_512, {}].flatMap((again) => Array.from({ length: total }, (_, index) => ({ again, index })));
+    const kills = [HEAP_512, {}].flatMap((again, round) =>
+      sampleSteps(0, total - 1, 2 * round).map((index) => ({ again, index })),
+    );
     await Promise.all(
       kills.map(async ({ again, index }) => {
         let now = 0;

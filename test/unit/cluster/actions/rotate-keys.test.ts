@@ -16,7 +16,7 @@ import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { isTrustedBy } from '../../../support/tls-handshake.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { contextOf, killEverywhere } from '../../../support/worlds/kill-everywhere.js';
+import { contextOf, killEverywhere, LONG_STRIDE } from '../../../support/worlds/kill-everywhere.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -103,6 +103,7 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
         await expectRotated(world, old, 2, where);
         expect(await warningsOf(world), where).toEqual([]);
       },
+      LONG_STRIDE,
     );
   });
 

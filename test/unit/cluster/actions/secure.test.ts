@@ -25,7 +25,7 @@ import { failureOf } from '../../../support/failure-of.js';
 import { giveCertificate } from '../../../support/member-certificate.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { contextOf, killEverywhere } from '../../../support/worlds/kill-everywhere.js';
+import { contextOf, killEverywhere, LONG_STRIDE } from '../../../support/worlds/kill-everywhere.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -90,6 +90,7 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
         expect(world.zooKeeper.write('zk'), where).toBe(true);
         await expectFinished(world, where);
       },
+      LONG_STRIDE,
     ));
 
   it('closes its plain ports also if all members restart in the middle of that', async () => {
