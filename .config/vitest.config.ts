@@ -42,10 +42,10 @@ const shared = {
 const setupFiles = (...names: string[]): string[] =>
   ['suggestions-as-text', ...names].map((name) => `test/support/run/${name}.ts`);
 
-/** More than processors, of which there may be two: much of the time of these tests is waiting. */
+/** More workers than two processors, because some tests wait. But each worker loads and compiles all sources. */
 const inMemory = {
   sequence: { groupOrder: 0 },
-  maxWorkers: 5,
+  maxWorkers: 4,
   testTimeout: 30_000,
   // The first one of a file loads the sources.
   hookTimeout: 30_000,
