@@ -25,7 +25,7 @@ const read = async (world: World, path: string, id = 1) =>
   (await world.engine.readFile(`zkd-zk-${id}`, path))?.toString();
 const edit = (world: World, path: string, content: string) =>
   world.engine.writeFiles('zkd-zk-1', [{ path, content, mode: 0o644, uid: 1000, gid: 1000 }]);
-const warningsOf = ({ said }: World) => said.filter((line) => line.startsWith('caution'));
+const warningsOf = ({ said }: World) => said.filter((line) => line.startsWith('warning'));
 
 describe("the files in an image's /conf", () => {
   it('reach every member, also one that joins, and leave no other container behind', async () => {

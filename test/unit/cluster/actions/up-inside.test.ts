@@ -65,7 +65,7 @@ describe('off the network of the ensemble', () => {
     await world.runIn('bridge');
     const { changed, cluster } = await world.up({ given: { size: 1 }, wait: false });
     expect({ changed, error: cluster?.members[0]?.mode }).toEqual({ changed: true, error: null });
-    expect(world.said.filter((line) => line.startsWith('caution'))).toEqual([
+    expect(world.said.filter((line) => line.startsWith('warning'))).toEqual([
       expect.stringContaining('cannot be reached from here: zkd runs in container "ci"'),
     ]);
     expect(asked(world)).toEqual([]);
