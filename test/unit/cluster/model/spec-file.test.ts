@@ -178,7 +178,7 @@ describe('a wrong file', () => {
       expect(problems[0]).not.toContain('hunter2');
     }
     expect(await problemsOf('set:\n  ssl.keyStore.password: x\n')).toEqual([
-      expect.stringMatching(/^line 2: "set\.ssl\.keyStore\.password": cannot be given: .*must not contain secrets/),
+      expect.stringMatching(/^line 2: "set\.ssl\.keyStore\.password" cannot be given: .*must not contain secrets/),
     ]);
   });
 
