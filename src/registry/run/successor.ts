@@ -78,8 +78,8 @@ function withoutInherited(merged: Labels, fromImage: Labels, flag: StoredFlag): 
 }
 
 /**
- * Searches for the candidates that produce the flag's digest together with the pairs that differ from the image. Returns
- * none if the search fails. Only containers of releases before 0.3.0 need this, because they store no names.
+ * Searches for the candidates that produce the flag's digest together with the pairs that differ from the image.
+ * Returns none if the search fails. Only containers of releases before 0.3.0 need this, because they store no names.
  */
 function guessExplicitPairs(differing: Pairs, candidates: Pairs, flag: StoredFlag): Pairs {
   if (flag.digest === undefined) return [];
