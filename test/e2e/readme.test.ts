@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { itInSoak } from '../support/run/long-forms.js';
+import { isSoak, itInSoak } from '../support/run/long-forms.js';
 import { removeContainers } from '../support/app-containers.js';
 import { httpServerImage } from '../support/http-server.js';
 import { ZKD } from '../support/machines/machine.js';
@@ -22,7 +22,7 @@ const PROGRAMS = {
   zkd: `exec ${ZKD} "$@"`,
 };
 
-it('the five minutes of the README', () => typeTour());
+it('the five minutes of the README', () => typeTour('--size', isSoak ? '3' : '1'));
 
 itInSoak('the same on a secure ensemble', () => typeTour('--secure', '--size', '1'));
 

@@ -1,10 +1,7 @@
-/** The page of the installed package, in Chromium, on a real ensemble. */
+/** The page in Chromium, on a real ensemble. That the archive has its files: installed.test.ts. */
 // @module-tag chromium
-// @module-tag node-releases
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
-import { join } from 'node:path';
-import { execa } from 'execa';
 import { chromium, type Browser, type Page, type Request } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { makeNode } from '../../src/znodes/index.js';
@@ -15,14 +12,13 @@ import {
   parseConnectString,
   type ZooKeeperSession,
 } from '../../src/zookeeper/index.js';
-import { Home, pack } from '../support/machines/installation.js';
 import { examplesOf, withNames } from '../support/stories/help-examples.js';
 import { succeed, useEnsembles, type Cluster } from '../support/story.js';
+import { startZkd } from '../support/zkd.js';
 
 const ensembles = useEnsembles();
 const CREDENTIAL = 'ops:example';
 const [READING = '', WRITING = ''] = examplesOf('ui');
-let home: Home;
 let browser: Browser;
 let cluster: Cluster;
 let session: ZooKeeperSession;
@@ -37,9 +33,6 @@ async function connect(): Promise<ZooKeeperSession> {
 }
 
 beforeAll(async () => {
-  home = await Home.create(20);
-  ensembles.later(() => home.remove());
-  expect(await home.install((await pack(home.folder)).archive)).toMatchObject({ exitCode: 0 });
   [browser, { cluster }] = await Promise.all([
     chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell' }),
     ensembles.share(3),
@@ -53,8 +46,7 @@ async function serve(example: string): Promise<URL> {
   const args = withNames(example, () => cluster.name)
     .split(' ')
     .slice(1);
-  const env = { ZKD_CLUSTER: cluster.name, ZKD_AUTH: `digest:${CREDENTIAL}`, HOME: home.folder };
-  const child = execa(process.execPath, [join(home.package, 'bin/run.js'), ...args], { env, reject: false });
+  const child = startZkd(args, { env: { ZKD_CLUSTER: cluster.name, ZKD_AUTH: `digest:${CREDENTIAL}` } });
   onTestFinished(async () => {
     child.kill('SIGINT');
     expect(await child).toMatchObject({ exitCode: 130 });

@@ -78,6 +78,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
     let subject: ContractSubject;
     let engine: Engine;
     let network: string;
+    let shared: Promise<string> | undefined;
 
     beforeAll(async () => {
       subject = await makeSubject();
@@ -89,6 +90,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       await Promise.all(left.map(({ id }) => engine.removeContainer(id, { force: true, anonymousVolumes: true })));
     });
     afterAll(async () => {
+      if (shared) await engine.removeContainer(await shared, { force: true, anonymousVolumes: true });
       for (const { id } of await engine.listNetworks({ labels })) await engine.removeNetwork(id);
       for (const volume of await engine.listVolumes({ labels })) await engine.removeVolume(volume.name);
       await subject.close();
@@ -109,6 +111,9 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       await engine.startContainer(id);
       return id;
     };
+    /** One running container for all tests of commands, which do not change it. No listing of the others shows it. */
+    const sharedContainer = (): Promise<string> =>
+      (shared ??= started({ labels: { 'zkd.test': `${run}-shared` }, network: 'none' }));
     const refusal = async (attempt: Promise<unknown>, reason: EngineErrorReason): Promise<ZkdError> => {
       const error: unknown = await attempt.then(
         (value) => expect.fail(`fulfilled with ${JSON.stringify(value)}, should be refused as ${reason}`),
@@ -705,13 +710,13 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
 
     describe('a command run inside', () => {
       it('answers its output, streams apart, and its exit code', async () => {
-        const id = await started();
+        const id = await sharedContainer();
         const { exitCode, stdout, stderr } = await engine.exec(id, { command: COMMANDS.talks });
         expect([exitCode, stdout.toString(), stderr.toString()]).toEqual([4, 'out\n', 'err\n']);
       });
 
       it('is given input and variables', async () => {
-        const id = await started();
+        const id = await sharedContainer();
         const input = 'x'.repeat(200_000);
         const echoed = await engine.exec(id, { command: COMMANDS.echoes, stdin: input });
         expect(echoed.exitCode).toBe(0);
@@ -732,7 +737,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       const attach = async (
         command: readonly string[],
         options: Partial<AttachedExecOptions> = {},
-      ): Promise<AttachedExec> => engine.attachExec(await started(), { command, hasInput: false, ...options });
+      ): Promise<AttachedExec> => engine.attachExec(await sharedContainer(), { command, hasInput: false, ...options });
       const textOf = (chunks: readonly OutputChunk[], stream: OutputChunk['stream']): string =>
         Buffer.concat(chunks.filter((chunk) => chunk.stream === stream).map(({ data }) => data)).toString();
       /** Reads on until the output holds the words. */

@@ -44,7 +44,7 @@ public final class Writer {
       write(client, root, number);
       String connection = client.getZookeeperClient().getCurrentConnectionString();
       if (!connection.equals(known.getAndSet(connection))) say("CONNECT " + connection);
-      Thread.sleep(20);
+      Thread.sleep(50);
     }
     client.sync().forPath(root);
     for (String child : client.getChildren().forPath(root)) say("FOUND " + Integer.parseInt(child.substring(2)));
