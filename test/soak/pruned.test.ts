@@ -1,6 +1,6 @@
 /** Removes by hand what a prune would remove. More cases: test/unit/cluster/actions/pruned.test.ts. */
 import { expect, it } from 'vitest';
-import { belongingsOf, docker, succeed, up, useEnsembles } from '../../support/story.js';
+import { belongingsOf, docker, succeed, up, useEnsembles } from '../support/story.js';
 
 const ensembles = useEnsembles();
 

@@ -2,11 +2,11 @@
 // @module-tag gcc
 // @module-tag openssl
 import { beforeAll, expect, it } from 'vitest';
-import { useBalancedServices } from '../../support/stories/balanced-services.js';
-import { writeBalancerFiles } from '../../support/balancer-files.js';
-import { freePort } from '../../support/free-port.js';
-import { commandsWithExamples, examplesOf, useTyping } from '../../support/stories/help-examples.js';
-import { docker } from '../../support/story.js';
+import { useBalancedServices } from '../support/stories/balanced-services.js';
+import { writeBalancerFiles } from '../support/balancer-files.js';
+import { freePort } from '../support/free-port.js';
+import { commandsWithExamples, examplesOf, useTyping } from '../support/stories/help-examples.js';
+import { docker } from '../support/story.js';
 
 // What is taken away comes last.
 const ORDER = ['lb:up', 'lb:ls', 'lb:sync', 'lb:rm'];
