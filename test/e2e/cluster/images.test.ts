@@ -2,6 +2,7 @@
  * Images as people have them: of the official one's layout, which states its release in its PATH only, behind a tag
  * that moves, in a registry that wants a login.
  */
+// @module-tag gcc
 // @module-tag linux
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,6 +10,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { findBuiltImage } from '../../../src/images/built-image.js';
 import { openEngine } from '../../../src/engine/index.js';
+import { httpServerImage } from '../../support/http-server.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import {
   openImageRegistry,
@@ -32,9 +34,7 @@ const LOGIN = 'jane:s3cret';
 const NAMES = ['zookeeper', 'bitnami/zookeeper'];
 let registry: ImageRegistry;
 let folder: string;
-let reference: string;
 let env: Record<string, string>;
-let current: ServedImage;
 
 // Registered first, so it runs last: the ensembles are removed before their images.
 afterAll(async () => {
@@ -48,15 +48,10 @@ afterAll(async () => {
 const ensembles = useEnsembles();
 
 beforeAll(async () => {
-  [registry, folder, current] = await Promise.all([
-    openImageRegistry({ login: LOGIN }),
-    mkdtemp(join(tmpdir(), 'zkd-images-')),
-    savedImage(IMAGE),
-  ]);
+  [registry, folder] = await Promise.all([openImageRegistry({ login: LOGIN }), mkdtemp(join(tmpdir(), 'zkd-images-'))]);
   const auths = { [registry.host]: { auth: Buffer.from(LOGIN).toString('base64') } };
   await writeFile(join(folder, 'config.json'), JSON.stringify({ auths }));
   env = { DOCKER_CONFIG: folder };
-  reference = registry.serve('zookeeper:latest', official(current, '3.9.3'));
 });
 
 /** The image as it would be if `release` were in it. */
@@ -69,6 +64,8 @@ function official({ configuration, layers }: ServedImage, release: string): Serv
 }
 
 itInSoak('pull --always brings a patch release behind the same tag, and refuses an older ZooKeeper', async () => {
+  const current = await savedImage(IMAGE);
+  const reference = registry.serve('zookeeper:latest', official(current, '3.9.3'));
   const name = ensembles.name();
   const up = (...args: string[]) =>
     succeed<UpDocument>(['cluster', 'up', name, '--pull', 'always', '--yes', '--timeout', '120s', ...args], { env });
@@ -89,7 +86,8 @@ itInSoak('pull --always brings a patch release behind the same tag, and refuses 
 });
 
 it('an image with the layout of another vendor is refused before anything is made', async () => {
-  const { configuration, layers } = current;
+  // Only its variables count, so a small image will do.
+  const { configuration, layers } = await savedImage(await httpServerImage());
   const config = { ...configuration.config, Env: ['BITNAMI_APP_NAME=zookeeper'] };
   const other = registry.serve('bitnami/zookeeper:3.9', { configuration: { ...configuration, config }, layers });
   const name = ensembles.name();
