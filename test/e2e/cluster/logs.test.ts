@@ -216,6 +216,10 @@ describe('an export', () => {
     const digest = /superDigest=(\S+)/.exec(await docker('exec', container(1), 'cat', '/conf/zoo.cfg'))?.[1] ?? '';
     expect(credential.length).toBeGreaterThan(20);
     expect(digest.length).toBeGreaterThan(20);
+    const whole = join(folder, 'whole');
+    await succeed(['cluster', 'logs', name, '--export', whole]);
+    expect(await readFile(join(whole, 'member-2', 'mntr.txt'), 'utf8')).toContain('zk_server_state');
+
     await docker('kill', container(2));
     const dir = join(folder, 'bundle');
     const document = await succeed<{ dir: string; files: string[]; missing: { file: string; error: string }[] }>([
@@ -235,9 +239,6 @@ describe('an export', () => {
     expect(JSON.parse(await readFile(join(dir, 'status.json'), 'utf8'))).toMatchObject({ healthy: false });
     expect((await stat(dir)).mode & 0o777).toBe(0o700);
     expect(await readFile(join(dir, 'member-2', 'log.txt'), 'utf8')).toMatch(/ stdout .*binding to port/);
-    await start();
-    expect((await zkd(['cluster', 'logs', name, '--export', dir])).exitCode).toBe(0);
-    expect(await readFile(join(dir, 'member-2', 'mntr.txt'), 'utf8')).toContain('zk_server_state');
   });
 
   it('for which there is no room is exit 1, says so, and leaves nothing', { tags: ['root'] }, async () => {

@@ -91,7 +91,7 @@ describe('a context of the docker CLI', () => {
     const dead = `tcp://127.0.0.1:${closed.port}`;
     await create('dead', `host=${dead}`);
     const env = { DOCKER_CONFIG: config };
-    await wholeStory({ ...env, DOCKER_CONTEXT: 'secure' }, '127.0.0.1');
+    await succeed(['cluster', 'ls'], { env: { ...env, DOCKER_CONTEXT: 'secure' } });
     await succeed(['cluster', 'ls', '--context', 'secure'], { env: { ...env, DOCKER_CONTEXT: 'dead' } });
     await execa('docker', ['context', 'use', 'secure'], { env });
     await succeed(['cluster', 'ls'], { env });

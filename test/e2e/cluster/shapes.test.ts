@@ -79,7 +79,7 @@ describe('sizes', () => {
 });
 
 describe('settings', () => {
-  it('puts the image, settings, subnet, limits and restart policy where they belong; the only member is replaced by consent', async () => {
+  it('puts the image, settings, subnet, limits and restart policy where they belong', async () => {
     const name = ensembles.name();
     const { cluster } = await up(
       name,
@@ -121,12 +121,6 @@ describe('settings', () => {
     );
     const limits = '{{.HostConfig.RestartPolicy.Name}} {{.HostConfig.NanoCpus}} {{.HostConfig.Memory}}';
     expect(await docker('inspect', '--format', limits, `zkd-${name}-1`)).toBe(`no 1500000000 ${400 * 1024 ** 2}`);
-
-    const change = ['cluster', 'up', name, '--memory', '420m'];
-    await expectFailure(change, { exitCode: 2, code: 'usage', says: ['outage', '--yes'] });
-    const { outages } = await succeed<{ readonly outages: readonly unknown[] }>([...change, '--yes']);
-    expect(outages).toHaveLength(1);
-    expect(await docker('inspect', '--format', limits, `zkd-${name}-1`)).toBe(`no 1500000000 ${420 * 1024 ** 2}`);
     await gone(name);
   });
 

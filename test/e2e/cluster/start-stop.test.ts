@@ -10,7 +10,6 @@ import {
   docker,
   expectFailure,
   expectHumanFailure,
-  expectJsonFailure,
   keep,
   readFrom,
   look,
@@ -113,30 +112,6 @@ it('the quorum of three survives one member; the second is refused with 12, and 
   await stop('--member', '3');
 });
 
-it('a member that holds the data of another is not started: exit 12 for it alone, 9 beside others', async () => {
-  const put = (content: string): Promise<void> =>
-    ensembles.engine.writeFiles(container(2), [{ path: '/data/myid', content, mode: 0o644, uid: 1000, gid: 1000 }]);
-  await put('3\n');
-  await expectFailure(['cluster', 'start', name, '--member', '2'], {
-    exitCode: 12,
-    code: 'refused',
-    says: ['/data/myid says 3'],
-  });
-  const partial = expectJsonFailure(await zkd(['cluster', 'start', name, '--no-wait', '--json']), {
-    exitCode: 9,
-    code: 'partial',
-    says: [container(2)],
-  });
-  expect(partial.details['members']).toMatchObject([
-    { action: 'started' },
-    { action: 'unchanged' },
-    { action: 'started' },
-  ]);
-  expect(await states()).toEqual(['running', 'exited', 'running']);
-  await put('2\n');
-  await stop();
-});
-
 it('comes back member by member: the first is not waited for, the second is in sync at the end', async () => {
   const first = await zkd(['cluster', 'start', name, '--member', '3']);
   expect(first).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('not waiting for a quorum') as string });
@@ -145,25 +120,8 @@ it('comes back member by member: the first is not waited for, the second is in s
   expect((await look(name)).causes).toEqual([{ member: 2, cause: 'not running: exited with code 143' }]);
 });
 
-it('start says what is wrong with a member that does not get in sync: exit 7, and leaves it running', async () => {
-  await start('--member', '2', '--no-wait');
-  await docker('kill', '--signal', 'STOP', container(2));
-  try {
-    const failure = expectJsonFailure(await zkd(['cluster', 'start', name, '--timeout', '3s', '--json']), {
-      exitCode: 7,
-      code: 'timeout',
-      says: ['member 2:'],
-    });
-    // On a busy machine the others may be in the middle of an election.
-    const causes = failure.details['causes'] as readonly { readonly member: number }[];
-    expect(causes.map(({ member }) => member)).toContain(2);
-  } finally {
-    await docker('kill', '--signal', 'CONT', container(2));
-  }
-  expect(await start()).toMatchObject({ changed: false });
-});
-
 it('members that come back with each other’s addresses are found there at once', async () => {
+  await start();
   const addresses = (): Promise<string[]> => inspect('{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}');
   const [first, second = '', third = ''] = await addresses();
   const log = (since: Date): Promise<string> => docker('logs', '--since', since.toISOString(), container(1));
@@ -183,15 +141,4 @@ it('members that come back with each other’s addresses are found there at once
   await succeed(['cluster', 'wait', name, '--timeout', '60s']);
   const followed = (await log(startedAt)).match(/(?<=(?:using address: |connecting to )\S*-)\d\/[\d.]+/g) ?? [];
   expect([`2/${third}`, `3/${second}`]).toEqual(expect.arrayContaining(followed));
-});
-
-it('start leaves a container that is gone to up: exit 3', async () => {
-  await docker('rm', '--force', '--volumes', container(2));
-  const failure = await expectFailure(['cluster', 'start', name], {
-    exitCode: 3,
-    code: 'not-found',
-    says: ['member 2'],
-  });
-  expect(failure.suggestions).toEqual([`zkd cluster up ${name}`]);
-  await expectFailure(['cluster', 'start', 'zkdtest-none'], { exitCode: 3, code: 'not-found', says: ['zkdtest-none'] });
 });

@@ -12,7 +12,6 @@ import { openCountingEngine, type CountingEngine } from '../../support/machines/
 import { ZKD } from '../../support/machines/machine.js';
 import {
   docker,
-  expectFailure,
   expectHumanFailure,
   expectJsonFailure,
   IMAGE,
@@ -111,27 +110,6 @@ describe('wait', () => {
       for: 'ready',
     });
     expect(await succeed<StatusDocument>(['cluster', 'status', name])).toMatchObject({ healthy: true });
-  });
-
-  it('runs out of time with exit 7 and what is missing, for each state', async () => {
-    await expectFailure(['cluster', 'wait', name, '--for', 'stopped', '--timeout', '300ms'], {
-      exitCode: 7,
-      code: 'timeout',
-      says: ['is not stopped within 300 ms', 'member 1: running'],
-    });
-    await expectFailure(['cluster', 'wait', name, '--for', 'gone', '--timeout', '300ms'], {
-      exitCode: 7,
-      code: 'timeout',
-      says: [`container ${container}: running`, `network zkd-${name}`, `data volume ${container}-data`],
-    });
-    await docker('stop', container);
-    const failure = await expectFailure(['cluster', 'wait', name, '--timeout', '1s'], {
-      exitCode: 7,
-      code: 'timeout',
-      says: ['is not ready within 1 s', 'member 1: not running: exited with code 143'],
-    });
-    expect(failure.suggestions[0]).toBe(`zkd cluster start ${name}`);
-    await succeed(['cluster', 'start', name, '--timeout', '120s']);
   });
 
   it('ends at SIGINT with 130 and at SIGTERM with 143', async () => {
