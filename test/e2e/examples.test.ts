@@ -19,7 +19,9 @@ const ids = commandsWithExamples(/^(cluster|completion|help)\b/).filter(
 );
 
 it.each(ids)('%s: work as they stand', async (id) => {
-  for (const example of examplesOf(id)) {
+  // Each backup starts a server to check itself. The soak run has all of their examples.
+  const examples = id === 'cluster:backup' ? examplesOf(id).slice(0, 1) : examplesOf(id);
+  for (const example of examples) {
     const line = withNames(example, () => name);
     const { exitCode, said } = await typing.type(line);
     expect(exitCode, `${line}\n${said}`).toBe(0);

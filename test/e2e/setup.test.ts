@@ -11,6 +11,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } 
 import { ENGINE_SOCKET } from '../support/machines/machine.js';
 import { ENGINES, pretend, Sandbox } from '../support/machines/setup-sandbox.js';
 import { openTinyRegistry } from '../support/machines/tiny-registry.js';
+import { isSoak } from '../support/run/long-forms.js';
 
 /** An id that no account has. */
 const AS_USER = ['setpriv', '--reuid=64123', '--regid=64123', '--clear-groups', 'bash'];
@@ -362,7 +363,7 @@ for name in ${names}; do engine tag "$(tar -c -T /dev/null | engine import 'LABE
   });
 });
 
-describe.each(['3.8', '3.9'])('the image of ZooKeeper %s', (release) => {
+describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('the image of ZooKeeper %s', (release) => {
   const asUser = [
     '--user',
     '1000:1000',

@@ -2,4 +2,4 @@
 import { IMAGE_3_8 } from '../support/images.js';
 import { testResizing } from '../support/stories/resize-story.js';
 
-testResizing(IMAGE_3_8);
+testResizing(IMAGE_3_8, 5);

@@ -9,7 +9,7 @@ import { testSecuring } from '../support/stories/secure-story.js';
 import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
 
-describe('with ZooKeeper 3.8', () => testSecuring(IMAGE_3_8));
+describe('with ZooKeeper 3.8', () => testSecuring(IMAGE_3_8, 3));
 
 describe('a secure ensemble', () => {
   const ensembles = useEnsembles();

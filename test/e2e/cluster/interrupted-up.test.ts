@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import {
   belongingsOf,
   docker,
@@ -98,7 +99,7 @@ describe('up that is interrupted', () => {
     expect(await look(name)).toMatchObject({ healthy: true });
   });
 
-  it('while it repairs leaves members and data of before alone', async () => {
+  itInSoak('while it repairs leaves members and data of before alone', async () => {
     const { name } = (await ensembles.share(3)).cluster;
     await docker('rm', '--force', '--volumes', `zkd-${name}-2`);
     const before = await belongingsOf(name);

@@ -1,11 +1,12 @@
 /**
  * An ensemble grows and shrinks, on an image whose servers and zkCli.sh start as slowly as those of the official one.
- * The same on ZooKeeper 3.8: test/soak/resize.test.ts. Killed at every change of the engine, on a fake one:
- * test/unit/cluster/actions/resize-interrupted.test.ts.
+ * The soak run goes on to five members, also on ZooKeeper 3.8: test/soak/resize.test.ts. Killed at every change of the
+ * engine, on a fake one: test/unit/cluster/actions/resize-interrupted.test.ts.
  */
 // @module-tag curator
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { testEnsembleName } from '../../support/ensembles.js';
+import { isSoak } from '../../support/run/long-forms.js';
 import { testResizing } from '../../support/stories/resize-story.js';
 import { docker, IMAGE } from '../../support/story.js';
 import { buildWithoutArchives } from '../../support/without-archives.js';
@@ -21,4 +22,4 @@ it('the image of this scenario gives Java neither an archive nor a compiler opti
   expect(flags).not.toMatch(/SharedArchiveFile|TieredStopAtLevel/);
 });
 
-testResizing(image);
+testResizing(image, isSoak ? 5 : 3);

@@ -11,6 +11,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bridgeAddress } from '../../support/machines/bridge-address.js';
 import { openDoor } from '../../support/machines/engine-proxy.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import {
   expectFailure,
   expectJsonFailure,
@@ -59,7 +60,7 @@ const upOf = (name: string, ...flags: string[]): string[] => [
 ];
 
 describe('an engine over ssh', () => {
-  it('on this machine is as local', async () => {
+  itInSoak('on this machine is as local', async () => {
     const name = ensembles.name();
     const env = { PATH: local.path(), DOCKER_HOST: `ssh://127.0.0.1:${local.port}` };
     const { cluster } = await succeed<UpDocument>(upOf(name, '--size', '1', '--heap', '64m', '--tick-time', '500ms'), {

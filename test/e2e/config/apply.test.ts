@@ -10,6 +10,7 @@ import { readConfiguration } from '../../../src/configuration/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { digestId, openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { openKazoo, openZkCli } from '../../support/clients/foreign-clients.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import { docker, expectFailure, succeed, type Cluster, useEnsembles } from '../../support/story.js';
 import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
@@ -143,7 +144,7 @@ describe('an apply', () => {
     }
   });
 
-  it('that loses the ensemble says so, and finishes when it is run again', async () => {
+  itInSoak('that loses the ensemble says so, and finishes when it is run again', async () => {
     const file = await fileOf('lost', 'value');
     const [{ container } = { container: '' }] = cluster.members;
     const hit = startZkd(

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { templateSource } from '../../../src/configuration/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
+import { isSoak } from '../../support/run/long-forms.js';
 import { at, useBalancedServices } from '../../support/stories/balanced-services.js';
 import { deliveriesOf, LASTING, letGo } from '../../support/stories/deliveries.js';
 import { freePort } from '../../support/free-port.js';
@@ -73,12 +74,14 @@ it('makes a HAProxy follow its keys and services under load: no request fails, a
   expect((await fileIn(name, PROXY_FILE))?.match(/^# k/gm)).toHaveLength(1000);
   expect((await reloadsOf(name)) - before).toBe(1);
 
-  // Its session is over before it can look again.
-  watch.kill('SIGSTOP');
-  await set('proxy/color', 'white');
-  await sleep(6000);
-  watch.kill('SIGCONT');
-  await awaitColor('white');
+  if (isSoak) {
+    // Its session is over before it can look again.
+    watch.kill('SIGSTOP');
+    await set('proxy/color', 'white');
+    await sleep(6000);
+    watch.kill('SIGCONT');
+    await awaitColor('white');
+  }
 
   expect((await load.stop()).failures).toEqual([]);
   // Once it has run on for a while.
@@ -94,7 +97,7 @@ it('makes a HAProxy follow its keys and services under load: no request fails, a
     expect.stringMatching(/^failed: .* ended with exit code 1: .*; the old file is restored$/) as string,
   ]);
   expect(await fileIn(name, PROXY_FILE)).toContain('maxconn 500');
-  expect(await color()).toBe('white');
+  expect(await color()).toBe(isSoak ? 'white' : 'green');
   expect(await statusOf(name)).toMatchObject({ inStep: false });
 });
 

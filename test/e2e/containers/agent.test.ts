@@ -159,7 +159,7 @@ describe('what an agent registers', () => {
 });
 
 describe('an agent lives through', () => {
-  it('the end of its session', async () => {
+  itInSoak('the end of its session', async () => {
     const { serve, agent, list, shows } = story('expiry');
     const name = await serve('a', ...label('web'));
     const keeper = await agent('--session-timeout', '4s');

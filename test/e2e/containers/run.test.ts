@@ -10,6 +10,7 @@ import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { removeContainers } from '../../support/app-containers.js';
 import { freePort } from '../../support/free-port.js';
 import { openCountingEngine } from '../../support/machines/counting-engine.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import { examplesOf, useTyping } from '../../support/stories/help-examples.js';
 import { httpServerImage } from '../../support/http-server.js';
 import { listenElsewhere } from '../../support/listener.js';
@@ -326,7 +327,7 @@ describe('containers run --wait', () => {
     }
   });
 
-  it('tells what each of them lacks', async () => {
+  itInSoak('tells what each of them lacks', async () => {
     const service = named('lacking');
     const checked = await httpServerImage('checked');
     const health = ['--health-interval', '500ms', '--health-retries', '1', '--health-cmd'];

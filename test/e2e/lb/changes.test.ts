@@ -13,7 +13,7 @@ import { describe, expect, it } from 'vitest';
 import { change, look } from '../../../src/balancer/haproxy/inside.js';
 import type { SyncedBalancer } from '../../../src/balancer/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
-import { itInSoak } from '../../support/run/long-forms.js';
+import { isSoak, itInSoak } from '../../support/run/long-forms.js';
 import { at, HAPROXY, useBalancedServices } from '../../support/stories/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
@@ -81,11 +81,11 @@ describe('a change of the servers', () => {
     await load.hears([...servers, third].map((server) => server.name));
     // Other shapes, while the workers from before still have clients. One with many slots takes long to start, and
     // HAProxy 3 lists it before it answers.
-    const changes = [
+    const checks = [
       ['--check-path', '/slow?ms=1'],
       ['--check-path', 'none'],
-      ['--slots', '2000'],
     ];
+    const changes = [...(isSoak ? checks : []), ['--slots', '2000']];
     for (const change of changes) {
       expect(await here.up('shape', name, ...change)).toMatchObject({ changed: true, plan: ['reload HAProxy'] });
       await load.round();

@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { expect, it } from 'vitest';
 import { freePort } from '../../support/free-port.js';
 import { httpServerImage } from '../../support/http-server.js';
+import { isSoak } from '../../support/run/long-forms.js';
 import { useBalancedServices } from '../../support/stories/balanced-services.js';
 import { examplesOf } from '../../support/stories/help-examples.js';
 import { docker, succeed } from '../../support/story.js';
@@ -61,7 +62,8 @@ it('a drain waits for open connections, and a rollout keeps the settings', async
   const limits = ['--memory-swap=48m', '--memory-reservation=16m', '--cpu-shares=512', '--pids-limit=77'];
   await docker('update', '--restart=on-failure:4', ...limits, name);
   const before = await settings();
-  for (const example of examplesOf('containers:rollout')) {
+  // The first two are a dry run and a new image.
+  for (const example of examplesOf('containers:rollout').slice(0, isSoak ? undefined : 2)) {
     const words = example.replace('web', service).replace('nginx:1.28', next).split(' ').slice(2);
     expect(await containers(...words)).toMatchObject({ exitCode: 0 });
   }

@@ -6,6 +6,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { BalancerSummary } from '../../../src/balancer/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
+import { itInSoak } from '../../support/run/long-forms.js';
 import {
   at,
   HAPROXY,
@@ -132,18 +133,21 @@ describe('a balancer', () => {
   });
 
   // That this is so at every point is proven on the fake engine, and at more of them on a real one by the long tests.
-  it('is finished by the next zkd where one was killed, and leaves nothing where one was interrupted', async () => {
-    const args = ['lb', 'up', 'life', '--image', HAPROXY, '--publish', String(await freePort()), '--name'];
-    expect(await here.endAt(/^POST .*\/start$/, [...args, name], 'SIGKILL')).toBe(137);
-    await here.up('life', name, '--publish', String(port));
-    expect(await answers()).toEqual(namesOf(servers));
-    const other = here.balancerName();
-    expect(await here.endAt(/^POST \/containers\/create$/, [...args, other], 'SIGINT')).toBe(130);
-    const left = (await docker('ps', '--all', '--format', '{{.Names}}'))
-      .split('\n')
-      .filter((one) => one.startsWith(`${here.cluster.name}-lb-`));
-    expect(left).toEqual([name]);
-  });
+  itInSoak(
+    'is finished by the next zkd where one was killed, and leaves nothing where one was interrupted',
+    async () => {
+      const args = ['lb', 'up', 'life', '--image', HAPROXY, '--publish', String(await freePort()), '--name'];
+      expect(await here.endAt(/^POST .*\/start$/, [...args, name], 'SIGKILL')).toBe(137);
+      await here.up('life', name, '--publish', String(port));
+      expect(await answers()).toEqual(namesOf(servers));
+      const other = here.balancerName();
+      expect(await here.endAt(/^POST \/containers\/create$/, [...args, other], 'SIGINT')).toBe(130);
+      const left = (await docker('ps', '--all', '--format', '{{.Names}}'))
+        .split('\n')
+        .filter((one) => one.startsWith(`${here.cluster.name}-lb-`));
+      expect(left).toEqual([name]);
+    },
+  );
 
   it('is started again where it was stopped, and goes by force only while it runs', async () => {
     await docker('stop', '--time', '1', name);
@@ -178,7 +182,7 @@ it('a balancer is made for a service without an instance, with an odd name, and 
   expect(await ask(port)).toBe(server.name);
 });
 
-it('a server that is killed is bridged by the checks, and nobody notices when its record goes', async () => {
+itInSoak('a server that is killed is bridged by the checks, and nobody notices when its record goes', async () => {
   const name = here.balancerName();
   const port = await freePort();
   const servers = await here.serve('bridge', 3);

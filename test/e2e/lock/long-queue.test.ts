@@ -1,11 +1,12 @@
-/** A lock that ten thousand wait for. */
+/** A lock that thousands wait for. */
 import { randomUUID } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
+import { isSoak } from '../../support/run/long-forms.js';
 import { succeed, useEnsembles } from '../../support/story.js';
 import { endOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
 
-const WAITERS = 10_000;
+const WAITERS = isSoak ? 10_000 : 2000;
 const AT_A_TIME = 1000;
 const PATH = '/long/queue';
 
@@ -26,7 +27,7 @@ beforeAll(async () => {
 const enter = (session: ZooKeeperSession) =>
   session.create(`${PATH}/_c_${randomUUID()}-lock-`, Buffer.from('10.0.0.1'), { mode: 'ephemeral-sequential' });
 
-describe('a queue of ten thousand', () => {
+describe(`a queue of ${WAITERS}`, () => {
   it('is shown in its order; one that goes wakes the next one only, and the last one gets the lock when all have gone', async () => {
     const looking = await open();
     const waiting = await open();

@@ -1,4 +1,7 @@
-/** What kazoo and ZooKeeper's own `zkCli.sh` write zkd reads, and the other way round, on servers of both releases. */
+/**
+ * What kazoo and ZooKeeper's own `zkCli.sh` write zkd reads, and the other way round.
+ * The soak run adds ZooKeeper 3.8.
+ */
 // @module-tag kazoo
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -14,6 +17,7 @@ import {
   type NewNode,
 } from '../../support/clients/foreign-clients.js';
 import { imageOf } from '../../support/images.js';
+import { isSoak } from '../../support/run/long-forms.js';
 import { docker, succeed, up, useEnsembles, type Cluster } from '../../support/story.js';
 import { endOf, startZkd, zkd, type ZkdOptions } from '../../support/zkd.js';
 
@@ -61,7 +65,7 @@ interface Line {
   readonly stat: { readonly ephemeralOwner: string | null };
 }
 
-describe.each(['3.8', '3.9'])('on servers of ZooKeeper %s', (release) => {
+describe.each(isSoak ? ['3.8', '3.9'] : ['3.9'])('on servers of ZooKeeper %s', (release) => {
   const ensembles = useEnsembles();
   let cluster: Cluster;
   let folder: string;

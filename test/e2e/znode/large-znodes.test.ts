@@ -1,6 +1,7 @@
 /** Reading many large znodes does not harm the server. */
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
+import { isSoak } from '../../support/run/long-forms.js';
 import { docker, IMAGE, up, useEnsembles, WITHOUT_SYNC } from '../../support/story.js';
 import { zkd } from '../../support/zkd.js';
 
@@ -14,7 +15,8 @@ it('a server with the default heap survives walks through small znodes that larg
   await Promise.all(Array.from({ length: 2000 }, (_, index) => session.create(`/t/app/a${index}`, Buffer.from('x'))));
   for (let index = 0; index < 64; index += 1) await session.create(`/t/app/b${index}`, Buffer.alloc(900_000, 'y'));
   await session.close();
-  for (const command of ['znode find /t --data nothing', 'config ls --root /t', 'containers ls --root /t']) {
+  const further = isSoak ? ['config ls --root /t', 'containers ls --root /t'] : [];
+  for (const command of ['znode find /t --data nothing', ...further]) {
     const { exitCode, stderr } = await zkd([...command.split(' '), '--cluster', name, '--timeout', '60s']);
     expect(exitCode, `${command}: ${stderr}`).toBe(0);
   }

@@ -1,5 +1,6 @@
 /** Commands that write, on servers whose `jute.maxbuffer` is below or above its default. */
 import { beforeAll, describe, expect, it } from 'vitest';
+import { isSoak } from '../../support/run/long-forms.js';
 import { failureOf, IMAGE, run, succeed, up, useEnsembles, WITHOUT_SYNC } from '../../support/story.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
@@ -8,7 +9,7 @@ const ensembles = useEnsembles();
 const yamlOf = (app: string, count: number, bytes: number): string =>
   `${app}:\n${Array.from({ length: count }, (_, index) => `  k${index}: ${'v'.repeat(bytes)}\n`).join('')}`;
 
-describe.each([50_000, 2_000_000])('servers that take %i bytes', (limit) => {
+describe.each(isSoak ? [50_000, 2_000_000] : [50_000])('servers that take %i bytes', (limit) => {
   let given: (input?: string) => ZkdOptions;
   beforeAll(async () => {
     const settings = ['--set', `jute.maxbuffer=${limit}`, ...WITHOUT_SYNC];

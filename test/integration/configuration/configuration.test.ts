@@ -146,7 +146,7 @@ describe('the configuration', () => {
     expect([[...seen.keys.keys()], seen.denied]).toEqual([['app/bytes', 'app/text'], [`${root}/secret`]]);
   });
 
-  it('is followed through cut connections and the end of sessions', async () => {
+  itInSoak('is followed through cut connections and the end of sessions', async () => {
     const root = '/followed';
     const writer = await open();
     const proxy = await openServerProxy(servers);

@@ -10,14 +10,16 @@ async function serversOf(container: string): Promise<number[]> {
   return [...text.matchAll(/^server\.(\d+)=/gm)].map(([, id]) => Number(id)).sort((a, b) => a - b);
 }
 
-export function testResizing(image: string): void {
+/** On the way to five members, zkd is killed once. */
+export function testResizing(image: string, largest: 3 | 5): void {
   const ensembles = useEnsembles();
   const writers = useWriters(ensembles);
   const name = ensembles.name();
   const resize = (size: number, ...args: string[]): Promise<UpDocument> =>
     succeed<UpDocument>(['cluster', 'up', name, '--size', String(size), '--timeout', '120s', ...args]);
 
-  it('goes from one member to three, to five and back to one, and loses no acknowledged write', async () => {
+  const way = largest === 5 ? 'to three, to five' : 'to three';
+  it(`goes from one member ${way} and back to one, and loses no acknowledged write`, async () => {
     const small = ['--heap', '64m', '--tick-time', '500ms'];
     const { cluster } = await up(name, '--size', '1', '--client-port', 'auto', '--image', image, ...small);
     const writer = writers.start({ connect: cluster.connect, tracker: 'no-tracker', root: '/resize' });
@@ -34,21 +36,24 @@ export function testResizing(image: string): void {
 
     const grown = await resize(3, '--yes');
     expect(grown.cluster?.members.map(({ id }) => id)).toEqual([1, 2, 3]);
+    expect(await serversOf(`zkd-${name}-3`)).toEqual([1, 2, 3]);
     expect(grown.cluster?.connect.startsWith(`${cluster.connect},`)).toBe(true);
     await writes();
 
-    const joinerIsStarted = nth(1, /^POST \/containers\/\w+\/start$/);
-    expect(await killUp(name, joinerIsStarted, ['--size', '5', '--timeout', '120s'])).toBeDefined();
-    expect((await look(name)).cluster.leader).toBe(grown.cluster?.leader);
-    expect((await succeed<UpDocument>(['cluster', 'up', name, '--timeout', '120s'])).cluster?.size).toBe(5);
-    expect(await serversOf(`zkd-${name}-5`)).toEqual([1, 2, 3, 4, 5]);
-    expect(await look(name)).toMatchObject({ healthy: true, cluster: { members: { length: 5 } } });
-    await writes();
+    if (largest === 5) {
+      const joinerIsStarted = nth(1, /^POST \/containers\/\w+\/start$/);
+      expect(await killUp(name, joinerIsStarted, ['--size', '5', '--timeout', '120s'])).toBeDefined();
+      expect((await look(name)).cluster.leader).toBe(grown.cluster?.leader);
+      expect((await succeed<UpDocument>(['cluster', 'up', name, '--timeout', '120s'])).cluster?.size).toBe(5);
+      expect(await serversOf(`zkd-${name}-5`)).toEqual([1, 2, 3, 4, 5]);
+      expect(await look(name)).toMatchObject({ healthy: true, cluster: { members: { length: 5 } } });
+      await writes();
+    }
 
     await expectFailure(['cluster', 'up', name, '--size', '1'], {
       exitCode: 12,
       code: 'refused',
-      says: ['2, 3, 4, 5'],
+      says: [largest === 5 ? '2, 3, 4, 5' : '2, 3'],
     });
     const shrunk = await resize(1, '--yes');
     expect(shrunk.cluster?.members.map(({ id }) => id)).toEqual([1]);

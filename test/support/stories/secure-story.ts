@@ -20,9 +20,11 @@ import { docker, run, status, succeed, up, useEnsembles, WITHOUT_SYNC, type Clus
 import { zkd } from '../zkd.js';
 import { startSidecar } from './sidecar-recipe.js';
 
-export function testSecuring(image: string): void {
+/** With one member, the conversion has outages, and a second member joins at the end. */
+export function testSecuring(image: string, size: 1 | 3): void {
   const ensembles = useEnsembles();
   const writers = useWriters(ensembles);
+  const consent = size === 1 ? ['--yes'] : [];
   let name: string;
   let cluster: Cluster;
   let folder: string;
@@ -51,7 +53,9 @@ export function testSecuring(image: string): void {
     name = ensembles.name();
     folder = await mkdtemp(join(tmpdir(), 'zkd-secure-'));
     ensembles.later(() => rm(folder, { recursive: true }));
-    ({ cluster } = await up(name, '--image', image, '--client-port', 'auto', '--heap', '96m', ...WITHOUT_SYNC));
+    const shape = size === 1 ? ['--size', '1', '--growable'] : [];
+    const settings = ['--image', image, '--client-port', 'auto', '--heap', '96m', ...WITHOUT_SYNC];
+    ({ cluster } = await up(name, ...shape, ...settings));
   });
 
   it('halfway, plain clients and users work side by side, and no write is lost', { timeout: 400_000 }, async () => {
@@ -62,10 +66,10 @@ export function testSecuring(image: string): void {
       2,
       expect.stringMatching(/sessions now: 0x\w+ from /),
     ]);
-    expect((await up(name, '--secure', '--allow-plain')).cluster.security).toBe('converting');
+    expect((await up(name, '--secure', '--allow-plain', ...consent)).cluster.security).toBe('converting');
     const added = await user('add', 'shop', 'bob', '--out', join(folder, 'users'));
     // The image of 3.8 is older than 3.8.5, which is the first to reload.
-    expect(added).toMatchObject({ outages: { length: image === IMAGE_3_8 ? 3 : 0 } });
+    expect(added).toMatchObject({ outages: { length: image === IMAGE_3_8 ? size : 0 } });
     secureWriter = writers.start({
       connect: cluster.connect,
       tracker: 'no-tracker',
@@ -169,12 +173,23 @@ export function testSecuring(image: string): void {
     const shop = await connect(await tlsOf('shop'));
     const bob = await connect(await tlsOf('bob'));
     ensembles.later(() => Promise.all([shop.close(), bob.close()]));
-    await user('rm', 'bob');
+    await user('rm', 'bob', ...consent);
     expect(bob.state).not.toBe('connected');
     expect((await failureOf(connect(await tlsOf('bob')))).message).toContain('removed or expired');
     expect(await shop.exists('/secure')).not.toBeNull();
     await Promise.all([shop.close(), bob.close()]);
   });
+
+  if (size === 1)
+    it('a new member gets the data over TLS', async () => {
+      const { members } = (await up(name, '--observers', '1', '--yes')).cluster;
+      expect(members).toMatchObject([{ mode: 'leader' }, { mode: 'observer' }]);
+      const servers = parseConnectString(members[1]?.address ?? '').servers;
+      const shop = await openSession({ servers, tls: await tlsOf('shop'), timeoutMs: 60_000 });
+      ensembles.later(() => shop.close());
+      expect(await shop.exists('/secure')).not.toBeNull();
+      await shop.close();
+    });
 
   it('no private key is in a label, an argument, a variable, a log, its export or a backup', async () => {
     await succeed(['cluster', 'logs', name, '--export', join(folder, 'logs')]);
