@@ -22,6 +22,7 @@ const FOLDERS = {
     'actions',
     'logs',
     'apply',
+    'gather',
     'plan',
     'placement',
     'member',

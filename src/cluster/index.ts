@@ -66,7 +66,8 @@ export {
 } from './health/status/status.js';
 export { stopMembers } from './actions/stop.js';
 export { AS_STORED, bringUp, type UpResult } from './actions/up.js';
-export type { UpContext, UpRequest } from './plan/up-request.js';
+export type { UpRequest } from './plan/up-request.js';
+export type { UpContext } from './gather/up-context.js';
 export { WAIT_STATES, waitFor, waitForServers, type WaitResult } from './actions/wait.js';
 export { watchStatus, type StatusUpdate } from './health/status/watch-status.js';
 export { ZOOKEEPER_UID } from './member/files.js';

@@ -3,13 +3,13 @@ import { dirname, resolve } from 'node:path';
 import { ZkdError } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
+import type { UpContext } from '../gather/up-context.js';
 import type { Identity } from '../model/keys.js';
 import { describeUnfinishedRenewal, newestOf } from '../model/renewal.js';
 import { withCaGeneration } from '../model/rotation.js';
 import type { UserCertificate } from '../model/security.js';
 import { readEnvironment } from '../observe/environment.js';
 import { demandKeys } from '../observe/security/keys.js';
-import type { UpContext } from '../plan/up-request.js';
 import { checkFolderOwner, type FolderTarget } from './folder-owner.js';
 import { UserFolder } from './user-folder.js';
 import {

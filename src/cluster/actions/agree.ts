@@ -4,8 +4,8 @@ import type { Question } from '../../runtime/consent.js';
 import { differences } from '../model/differences.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { withoutSessions } from '../plan/plan-security.js';
-import type { Resize } from '../plan/prepare-resize.js';
-import type { UpContext } from '../plan/up-request.js';
+import type { UpContext } from '../gather/up-context.js';
+import type { Resize } from '../plan/resize-stage.js';
 
 type Confirmed = UpContext['confirmed'];
 

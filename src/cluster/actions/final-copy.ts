@@ -11,6 +11,7 @@ import { ZkdError } from '../../errors.js';
 import { withRollback } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { endContainer } from '../apply/stop-container.js';
+import type { UpContext } from '../gather/up-context.js';
 import { nameMembers, quorumOf, wantedMembers } from '../model/members.js';
 import type { RestoreMark, StoppedMembers } from '../model/record.js';
 import { viewAfterElection } from '../health/await-election.js';
@@ -22,7 +23,6 @@ import { judge } from '../health/readiness.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { withFilesContainer } from '../placement/files-container.js';
 import { placementOf } from '../placement/placement-of.js';
-import type { UpContext } from '../plan/up-request.js';
 import { removeMark, setMark } from './restore-mark.js';
 
 export interface FinalCopy {

@@ -2,9 +2,9 @@
 import { X509Certificate } from 'node:crypto';
 import { ZkdError } from '../../errors.js';
 import { formatServer, parseConnectString, type ServerAddress } from '../../zookeeper/index.js';
+import type { UpContext } from '../gather/up-context.js';
 import type { UserCertificate } from '../model/security.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
-import type { UpContext } from '../plan/up-request.js';
 import type { UserFolder } from './user-folder.js';
 
 /** The ensemble that the files are written for. */

@@ -5,13 +5,14 @@ import type { Outage } from '../apply/roll.js';
 import { rollingStepsOf } from '../apply/rolling-steps.js';
 import { createStartGate } from '../apply/start-gate.js';
 import { afterFailure, noQuorumBeforeRecreation } from '../apply/up-failure.js';
+import { withoutPort, type UpContext } from '../gather/up-context.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import type { Cluster } from '../health/status/describe.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { suggestUndo } from '../plan/change.js';
 import { disputedSync } from '../plan/dispute-guard.js';
 import type { MembersStage } from '../plan/stages.js';
-import { suggestContinuation, withoutPort, type UpContext, type UpRequest } from '../plan/up-request.js';
+import { suggestContinuation, type UpRequest } from '../plan/up-request.js';
 import { awaitAnswer, awaitMembers, currentCluster, readyCluster } from './up-waits.js';
 
 export async function makeWhole(

@@ -11,9 +11,10 @@ import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view
 import { refuseBlind } from '../observe/addresses.js';
 import { demandHosts } from '../placement/regroup.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
-import { keepSecure, warnOfRecordProblem } from '../plan/recover-record.js';
-import { refuseUnsavedRescue } from '../plan/unsaved-guards.js';
-import type { UpContext } from '../plan/up-request.js';
+import { warnOfRecordProblem } from '../gather/recover-record.js';
+import { refuseUnsavedRescue } from '../gather/unfit-data.js';
+import type { UpContext } from '../gather/up-context.js';
+import { keepSecure } from '../plan/lost-record.js';
 import { lookWhenQuiet } from './await-quiet.js';
 import { mostRecent, readSurvivor, unknownSurvivor, type Survivor } from './survivors.js';
 

@@ -2,6 +2,7 @@
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { saveRecord } from '../apply/save-record.js';
+import type { UpContext } from '../gather/up-context.js';
 import { nameMembers, quorumOf } from '../model/members.js';
 import { refuseRemovalOfOld } from '../model/renewal.js';
 import { isRotationDue } from '../model/rotation.js';
@@ -10,7 +11,6 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { readTrust, unreachableMembers } from '../observe/security/trust.js';
 import { isRemoval, userStates } from '../observe/security/user-states.js';
 import type { LockOutPlan } from '../plan/plan-lock-out.js';
-import type { UpContext } from '../plan/up-request.js';
 import { lockOut, prepareLockOut, type LockOutRequest, type PreparedLockOut } from './lock-out.js';
 import { changeUsers, noSuchUser, observeSecure, shown, type UserChange, type UserRequest } from './users.js';
 import { topologyOf } from '../topology/topology-of.js';

@@ -10,7 +10,6 @@ import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } f
 import { placementOf } from '../placement/placement-of.js';
 import { aroundOne, shrinkWarnings } from '../placement/regroup.js';
 import { planOperations } from '../plan/plan-operations.js';
-import type { UpContext } from '../plan/up-request.js';
 import { applyPlan } from '../apply/apply.js';
 import { membersQuestions } from './agree.js';
 import { saveRecord } from '../apply/save-record.js';
@@ -20,6 +19,7 @@ import { mostRecent, readSurvivor, type Survivor } from './survivors.js';
 import { AS_STORED, bringUp, type UpResult } from './up.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
+import type { UpContext } from '../gather/up-context.js';
 import { describeLoss, isAsConfirmed, planRescue, type RescuePlan } from './plan-rescue.js';
 import { unfinishedError } from './unfinished.js';
 

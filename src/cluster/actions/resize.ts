@@ -20,16 +20,9 @@ import { correctMembers } from '../health/served-members.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { addressOf } from '../observe/addresses.js';
 import { formatPlan } from '../plan/plan.js';
-import { prepareResize, type Resize } from '../plan/prepare-resize.js';
+import { prepareResize } from '../gather/resize.js';
 import { type ResizePlan } from '../plan/resize-plan.js';
-import {
-  changeOptionsOf,
-  sayOtherPorts,
-  suggestContinuation,
-  withoutPort,
-  type UpContext,
-  type UpRequest,
-} from '../plan/up-request.js';
+import { suggestContinuation, type UpRequest } from '../plan/up-request.js';
 import { applyPlan, takenAway } from '../apply/apply.js';
 import type { JoinWaits } from '../apply/join-member.js';
 import type { Outage } from '../apply/roll.js';
@@ -38,6 +31,8 @@ import { anotherIsChanging } from '../apply/name-reservation.js';
 import { isOutdated, refuseOutdated, saveRecord } from '../apply/save-record.js';
 import type { ServerListWaits } from '../apply/server-list.js';
 import { afterFailure, notReady } from '../apply/up-failure.js';
+import { changeOptionsOf, sayOtherPorts, withoutPort, type UpContext } from '../gather/up-context.js';
+import type { Resize } from '../plan/resize-stage.js';
 import { resizeQuestions } from './agree.js';
 
 /** The record as if all of these were its members, to ask them for their state. */

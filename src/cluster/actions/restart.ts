@@ -23,7 +23,7 @@ import { saveProgress } from '../health/checks/check-progress.js';
 import { checkShutdown } from './remember.js';
 import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, refuseBlind } from '../observe/addresses.js';
-import { readClusterHealth } from '../plan/cluster-health.js';
+import { readClusterHealth } from '../gather/cluster-health.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';

@@ -16,9 +16,9 @@ import { observe, type ObservedEnsemble, type ObservedRestore } from '../observe
 import { placementOf } from '../placement/placement-of.js';
 import { shrinkWarnings } from '../placement/regroup.js';
 import type { Plan } from '../plan/plan.js';
-import { makePlan } from '../plan/make-plan.js';
-import { keepSecure, warnOfRecordProblem } from '../plan/recover-record.js';
-import type { MemberData, UpContext, UpRequest } from '../plan/up-request.js';
+import { makePlan } from '../gather/members.js';
+import { warnOfRecordProblem } from '../gather/recover-record.js';
+import type { UpRequest } from '../plan/up-request.js';
 import { membersQuestions } from './agree.js';
 import { lookWhenQuiet } from './await-quiet.js';
 import { endContainer } from '../apply/stop-container.js';
@@ -26,12 +26,14 @@ import { takeFinalCopy, type FinalCopy } from './final-copy.js';
 import { removeMark, setMark } from './restore-mark.js';
 import { bringUp, type UpResult } from './up.js';
 import { unfinishedError } from './unfinished.js';
-import { planUp } from '../plan/up-plan.js';
-import { currentImage } from '../plan/plan-image.js';
+import { currentImage } from '../gather/image.js';
 import { refuseBlind } from '../observe/addresses.js';
 import type { Question } from '../../runtime/consent.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { rollBack } from '../../runtime/rollback.js';
+import type { MemberData, UpContext } from '../gather/up-context.js';
+import { planUp } from '../gather/up.js';
+import { keepSecure } from '../plan/lost-record.js';
 
 export interface RestoreTarget {
   /** Id of the ensemble that has this name now, if there is one. */

@@ -3,6 +3,7 @@ import { withCleanup } from '../../runtime/rollback.js';
 import { createContainer, anotherIsChanging } from '../apply/name-reservation.js';
 import { endStep } from '../apply/roll.js';
 import { refuseOutdated, saveRecord } from '../apply/save-record.js';
+import type { UpContext } from '../gather/up-context.js';
 import { membershipOf, wantedMembers } from '../model/members.js';
 import { networkName, rollName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -11,7 +12,6 @@ import { demandKeys } from '../observe/security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { findOtherKeys } from '../observe/security/rotation.js';
 import { placementOf } from '../placement/placement-of.js';
-import type { UpContext } from '../plan/up-request.js';
 
 /** Requires that all members have taken the previous step. Does nothing if another zkd has finished the rotation. */
 export async function advanceRotation(name: string, isRequested: boolean, context: UpContext): Promise<void> {

@@ -11,8 +11,9 @@ import { DEFAULT_SETTINGS } from '../model/settings.js';
 import { readEnvironment, type Environment } from '../observe/environment.js';
 import { observe } from '../observe/observe.js';
 import { describeSelf, isProvenDead, type ProcessOwner } from '../observe/process-owner.js';
-import { findImage } from '../plan/plan-image.js';
-import type { UpContext, UpRequest } from '../plan/up-request.js';
+import { findImage } from '../gather/image.js';
+import type { UpContext } from '../gather/up-context.js';
+import type { UpRequest } from '../plan/up-request.js';
 import { issueRunUser, removeRunFiles, withRunFiles } from './run-user.js';
 
 export const nameForRun = (): string => `run-${randomBytes(4).toString('hex')}`;

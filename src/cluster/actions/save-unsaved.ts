@@ -1,11 +1,12 @@
 /** The steps of `up` that get data from the servers' memory onto disk, and record the progress. */
 import { hasCode } from '../../errors.js';
 import { forceSnapshots } from '../apply/force-snapshots.js';
+import type { UpContext } from '../gather/up-context.js';
 import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../health/checks/check-progress.js';
 import type { Cluster, Member } from '../health/status/describe.js';
 import { observe } from '../observe/observe.js';
 import { withComparison } from '../health/checks/record-comparison.js';
-import type { UpContext, UpRequest } from '../plan/up-request.js';
+import type { UpRequest } from '../plan/up-request.js';
 import { viewQuickly, warnOfProblems } from './remember.js';
 
 export interface SaveContext extends UpContext {

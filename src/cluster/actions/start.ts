@@ -5,7 +5,6 @@ import { actOnMembers, type ActionResult } from './member-actions.js';
 import { recordProgress } from './remember.js';
 import { quorumOf, type WantedMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import { checkDisputedSync } from '../plan/dispute-guard.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planStart, type StartPlan } from '../plan/start-plan.js';
 import { refuseEmptied } from '../apply/unfit-data.js';
@@ -13,6 +12,7 @@ import { createStartGate } from '../apply/start-gate.js';
 import { notReady } from '../apply/up-failure.js';
 import { membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
+import { checkDisputedSync } from '../gather/disputes.js';
 
 export interface StartRequest {
   readonly name: string;

@@ -3,6 +3,7 @@ import type { Engine } from '../../engine/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { takenAway } from '../apply/apply.js';
 import { notReady } from '../apply/up-failure.js';
+import type { UpContext } from '../gather/up-context.js';
 import type { WantedMember } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { describeCluster, type Cluster } from '../health/status/describe.js';
@@ -10,7 +11,7 @@ import { isAnswering } from '../observe/servers/probe-member.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
 import { addressOf } from '../observe/addresses.js';
-import type { UpContext, UpRequest } from '../plan/up-request.js';
+import type { UpRequest } from '../plan/up-request.js';
 
 /** Waits until the ensemble, or only these members, are in sync, and shows the reasons for waiting. */
 export async function awaitMembers(

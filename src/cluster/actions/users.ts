@@ -8,9 +8,10 @@ import type { User, UserCertificate } from '../model/security.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
 import { readTrust } from '../observe/security/trust.js';
 import { userStates, type UserState } from '../observe/security/user-states.js';
-import type { UpContext, UpRequest } from '../plan/up-request.js';
+import type { UpRequest } from '../plan/up-request.js';
 import { AS_STORED, bringUp, type UpResult } from './up.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import type { UpContext } from '../gather/up-context.js';
 
 export type { User };
 

@@ -2,12 +2,12 @@
 import type { Engine } from '../../engine/index.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
+import type { MemberData } from '../gather/up-context.js';
 import type { Secrets } from '../member/secrets.js';
 import type { WantedMember } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Placement } from '../placement/placement.js';
 import type { OperationPlan } from '../plan/operations.js';
-import type { MemberData } from '../plan/up-request.js';
 import type { JoinWaits } from './join-member.js';
 import type { ReadAhead } from './read-ahead.js';
 import type { RollingSteps } from './roll.js';

@@ -7,6 +7,7 @@ import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
+import type { UpContext } from '../gather/up-context.js';
 import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
 import { nameMembers } from '../model/members.js';
 import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../health/checks/check-progress.js';
@@ -14,7 +15,7 @@ import { observe } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import { formatSaving } from '../plan/preparation.js';
-import type { UpContext, UpRequest } from '../plan/up-request.js';
+import type { UpRequest } from '../plan/up-request.js';
 
 const WRITES_AT_ONCE = 5000;
 const WRITES_TIMEOUT_MS = 30_000;

@@ -1,8 +1,8 @@
 /** Takes a member's data away without destroying it: the files move to a volume of their own. */
 import { isUp } from '../../engine/index.js';
+import type { UpContext } from '../gather/up-context.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { formatRemoval, type Removal } from '../plan/plan-removal.js';
-import type { UpContext } from '../plan/up-request.js';
 import { keepRecord } from './save-record.js';
 import { endContainer } from './stop-container.js';
 import { placementOf } from '../placement/placement-of.js';

@@ -1,5 +1,6 @@
 /** Holds late starters back until a quorum of the other members has shown that its leader can be trusted. */
 import { Lazy } from '../../runtime/async/lazy.js';
+import type { UpContext } from '../gather/up-context.js';
 import { nameMembers } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
@@ -8,7 +9,6 @@ import { judge } from '../health/readiness.js';
 import { membersOf, reachFrom } from '../observe/addresses.js';
 import { mayCopyDisputedData, syncingMembers } from '../plan/dispute-guard.js';
 import type { OperationPlan } from '../plan/operations.js';
-import type { UpContext } from '../plan/up-request.js';
 import type { StartGate } from './apply-context.js';
 import { notReady } from './up-failure.js';
 

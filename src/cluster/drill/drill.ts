@@ -11,7 +11,6 @@ import { readEnvironment } from '../observe/environment.js';
 import { observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { describeSelf, isProvenDead } from '../observe/process-owner.js';
 import { addressOf, membersOf, refuseBlind } from '../observe/addresses.js';
-import type { UpContext } from '../plan/up-request.js';
 import { runScenario, type Ground } from './run-scenario.js';
 import { hasHadFault, notRun, type Scenario, type ScenarioResult } from './scenarios.js';
 import { Writers } from './writers.js';
@@ -19,6 +18,7 @@ import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { rollBack } from '../../runtime/rollback.js';
 import { checkStart } from '../actions/start.js';
+import type { UpContext } from '../gather/up-context.js';
 
 interface DrillRequest extends Pick<Ground, 'timeoutMs' | 'maxOutageMs' | 'tested' | 'waitsForReady'> {
   readonly name: string;

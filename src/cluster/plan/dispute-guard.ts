@@ -4,14 +4,11 @@
  */
 import { ZkdError } from '../../errors.js';
 import { nameMembers, quorumOf } from '../model/members.js';
-import { viewAfterElection } from '../health/await-election.js';
 import { curesFor } from '../health/fixes/cures.js';
 import { isVoter, type MemberView } from '../health/member-view.js';
-import type { ObservedEnsemble } from '../observe/observe.js';
 import { judge } from '../health/readiness.js';
-import { PROBE_TIMEOUT_MS, type EnsembleView } from '../health/view.js';
+import type { EnsembleView } from '../health/view.js';
 import type { Operation } from './operations.js';
-import type { UpContext } from './up-request.js';
 
 /** The operations after which a member syncs with the leader. */
 const SYNCING: readonly Operation['kind'][] = [
@@ -47,18 +44,6 @@ export const syncingMembers = (operations: readonly Operation[]): number[] =>
 export function refuseDisputedSync(view: EnsembleView, operations: readonly Operation[]): void {
   const endangered = syncingMembers(operations).filter((id) => mayCopyDisputedData(view.members, [id]));
   if (endangered.length > 0) throw disputedSync(view, endangered);
-}
-
-/** Compares the running members if the operations start any, and then checks like {@link refuseDisputedSync}. */
-export async function checkDisputedSync(
-  observed: ObservedEnsemble,
-  operations: readonly Operation[],
-  { engine, probe, observer, signal }: Pick<UpContext, 'engine' | 'probe' | 'observer' | 'signal'>,
-): Promise<void> {
-  const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
-  if (running.length < 2 || syncingMembers(operations).length === 0) return;
-  const view = await viewAfterElection(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
-  refuseDisputedSync(view, operations);
 }
 
 /** Exit 12, with the differences and their fix. */

@@ -1,8 +1,9 @@
 /** Finds the name by which zkd reaches the engine's host, which the members' certificates have to include. Pure. */
+import type { UpContext } from '../gather/up-context.js';
 import { DEFAULT_SETTINGS } from '../model/settings.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { publishedBy, reachOf } from '../observe/reach.js';
-import type { UpContext, UpRequest } from './up-request.js';
+import type { UpRequest } from './up-request.js';
 
 /**
  * Returns the host of a remote engine, or the gateway of the container in which zkd runs. A gateway counts only for a

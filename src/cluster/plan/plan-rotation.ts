@@ -1,34 +1,17 @@
 /** Adds the rotation of a secure ensemble's keys to the plan of `up`. It comes last, so that it delays no recovery. */
-import { ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
+import { pathLengthWarnings } from '../gather/rotation.js';
+import type { UpContext } from '../gather/up-context.js';
 import { memberIds } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { caGenerationsInUse, keyChanges, keyStateOf, nextKeyState, usersBeyondChain } from '../model/rotation.js';
+import { keyChanges, keyStateOf, nextKeyState, usersBeyondChain } from '../model/rotation.js';
 import type { KeyState, Security } from '../model/security.js';
-import { keysOf } from '../observe/security/keys.js';
 import { lostHosts } from '../topology/lost-hosts.js';
-import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
-import { isRotationUnfinished, oldCaWarnings } from '../observe/security/rotation.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { oldCaWarnings } from '../observe/security/rotation.js';
 import { describeOutage } from './plan-roll.js';
 import { remainderOf, withQuestions, type Stage, type UpPlan } from './stages.js';
-import type { UpContext, UpRequest } from './up-request.js';
-
-/** Returns the request with `rotateKeys` only if a new rotation has to begin: a repeated command finishes its own. */
-export async function checkRotation(
-  request: UpRequest,
-  observed: ObservedEnsemble,
-  { engine }: UpContext,
-): Promise<UpRequest> {
-  const { name, record } = observed;
-  if (!request.rotateKeys) return request;
-  if (!record) throw noSuchEnsemble(name);
-  if (!record.security)
-    throw new ZkdError('refused', `Ensemble "${name}" is not secure, so it has no keys to rotate`, {
-      suggestions: [cmd`zkd cluster up ${name} --secure`],
-      details: { cluster: name },
-    });
-  return { ...request, rotateKeys: !(await isRotationUnfinished(engine, observed)) };
-}
+import type { UpRequest } from './up-request.js';
 
 /** Returns the plan with the steps of a rotation that is requested or due. */
 export async function withRotation(
@@ -71,16 +54,6 @@ export async function withRotation(
     lines: [...plan.lines, ...formatSteps(states, plan.lines.length > 0)],
     warnings: [...plan.warnings, ...oldCaWarnings(name, security, generation), ...ofGo],
   };
-}
-
-/** Warns of the clients that cannot follow a link from the present CA (docs/adr/0032). */
-async function pathLengthWarnings(observed: ObservedEnsemble, { engine }: UpContext): Promise<string[]> {
-  const security = observed.record?.security;
-  const keys = await keysOf(engine, observed);
-  if (!security || !keys || !caGenerationsInUse(security).has(keys.generation)) return [];
-  const { limitsPathLength } = await import('../member/certificates.js');
-  if (!limitsPathLength(keys.authority)) return [];
-  return ["clients that use Go's TLS library are an exception: they cannot connect until they have the new ca.pem"];
 }
 
 /** Returns the record that the stages leave. */

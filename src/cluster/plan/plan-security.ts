@@ -1,20 +1,12 @@
 /** Plans TLS: for a new ensemble, the next step of a conversion, other users, and certificates that are due. */
-import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { imageVersion } from '../model/image-version.js';
 import { membershipOf } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { keyChanges, keyStateOf } from '../model/rotation.js';
-import { isDue, TLS_STEPS, userChanges, type Security, type TlsStep } from '../model/security.js';
-import { hasBadCertificate } from '../observe/servers/probe-member.js';
+import { TLS_STEPS, userChanges, type Security, type TlsStep } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { findOtherKeys } from '../observe/security/rotation.js';
-import { findOtherUsers } from '../observe/security/trust.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type ViewOptions } from '../health/view.js';
-import { addressOf, membersOf } from '../observe/addresses.js';
-import { findEngineName } from './engine-name.js';
-import { planUserUpdates, withRemovals, type UserUpdate } from './plan-users.js';
-import type { UpContext, UpRequest } from './up-request.js';
+import type { UserUpdate } from './plan-users.js';
+import type { UpRequest } from './up-request.js';
 import { isLoopback } from '../../runtime/loopback.js';
 
 export interface SecurityPlan {
@@ -26,38 +18,8 @@ export interface SecurityPlan {
   readonly questions: readonly string[];
 }
 
-/** Undefined for a plain ensemble. */
-export async function planSecurity(
-  request: UpRequest,
-  observed: ObservedEnsemble,
-  context: UpContext,
-): Promise<SecurityPlan | undefined> {
-  const { engine, probe: ask, signal } = context;
-  const { record } = observed;
-  const security = nextSecurity(request, observed, findEngineName(request, observed, context));
-  if (!security || !record) return security && { security, restarts: new Map(), questions: [] };
-  if (!record.security) refuseVersion(request.name, imageVersion(await engine.findImage(record.image.id)));
-  const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
-  const isClosing = security.goal === 'only' && record.security?.goal !== 'only';
-  const [{ members }, behind, questions] = await Promise.all([
-    viewMembers(engine, observed, probe),
-    record.security ? findOtherUsers(engine, observed, security) : [],
-    isClosing ? closingQuestions(engine, observed, probe) : [],
-  ]);
-  const due = members.filter(
-    ({ health }) => hasBadCertificate(health) || (health.expiresAt && isDue(health.expiresAt)),
-  );
-  const withOldKeys = record.settings.ephemeral ? await findOtherKeys(engine, observed) : [];
-  const restarts = new Map([
-    ...withOldKeys.map((id) => [id, 'rotate the keys'] as const),
-    ...due.map(({ id }) => [id, 'a new certificate'] as const),
-  ]);
-  const userUpdates = planUserUpdates(observed, security, record.hosts ? [] : behind, members);
-  return { security: withRemovals(observed, security, behind), restarts, userUpdates, questions };
-}
-
 /** Goes one step further only when every member has taken the one before. Pure. */
-function nextSecurity(
+export function nextSecurity(
   { name, given, allowPlain, users = (same) => same }: UpRequest,
   { record, members }: ObservedEnsemble,
   engineName: string | null,
@@ -87,7 +49,7 @@ function nextSecurity(
 }
 
 /** Later releases close the plain port at another moment, and earlier ones were not tried. */
-function refuseVersion(name: string, version: string | null): void {
+export function refuseVersion(name: string, version: string | null): void {
   if (version === null || /^3\.[89](\.|$)/.test(version)) return;
   throw new ZkdError('refused', `Ensemble "${name}" runs ZooKeeper ${version}: only 3.8 and 3.9 can be converted`, {
     suggestions: ['Restore a backup of it into a new ensemble, with --secure'],
@@ -95,29 +57,7 @@ function refuseVersion(name: string, version: string | null): void {
   });
 }
 
-const SESSIONS_NAMED = 10;
-
-/** Servers do not say which of their clients are plain, so all are named. */
-async function closingQuestions(
-  engine: Engine,
-  observed: ObservedEnsemble,
-  { probe: ask, ...how }: ViewOptions,
-): Promise<string[]> {
-  const answers = await Promise.all(
-    membersOf(observed).map(async (member) => {
-      const address = await addressOf(engine, observed, member);
-      return address && ask(address, 'cons', how).catch(() => undefined);
-    }),
-  );
-  const sessions = Array.from(
-    answers.join('\n').matchAll(/\/(\S+):\d+\[.*\bsid=(0x[\da-f]+)/g),
-    ([, from, id]) => `${id} from ${from}`,
-  );
-  const more = sessions.length > SESSIONS_NAMED ? [`${sessions.length - SESSIONS_NAMED} more`] : [];
-  const named =
-    [...sessions.slice(0, SESSIONS_NAMED), ...more].join(', ') || (answers.every(Boolean) ? 'none' : 'unknown');
-  return [`that clients without a certificate are locked out, unless --allow-plain is given (sessions now: ${named})`];
-}
+export const SESSIONS_NAMED = 10;
 
 /** Removes the list of sessions from a question. It changes all the time, and is not part of what is confirmed. */
 export const withoutSessions = (question: string): string => question.replace(/ \(sessions now: .*\)$/, '');

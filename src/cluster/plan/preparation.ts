@@ -7,13 +7,10 @@ import { nameCut, type Cut } from '../model/fault.js';
 import { nameMembers } from '../model/members.js';
 import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
 import type { ProgressCheck, Unsaved } from '../health/checks/check-progress.js';
-import { activeCut } from '../observe/faults.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
-import { planRebuild, type Rebuild } from './plan-rebuild.js';
-import { formatRemoval, planRemoval, type Removal } from './plan-removal.js';
+import type { Rebuild } from './plan-rebuild.js';
+import { formatRemoval, type Removal } from './plan-removal.js';
 import { reinstalledHost } from './replace-host.js';
-import { checkEmptied } from './unfit-data.js';
-import type { UpContext, UpRequest } from './up-request.js';
 
 export interface Preparation {
   /** The fault that is ended. */
@@ -28,34 +25,6 @@ export interface Preparation {
   readonly running?: ProgressCheck;
   /** The member whose host was installed again, and the record that places it there. */
   readonly moved?: ReturnType<typeof reinstalledHost>;
-}
-
-/** Changes nothing of the ensemble. Throws if data must not be set aside. */
-export async function planPreparation(
-  request: UpRequest,
-  observed: ObservedEnsemble,
-  context: UpContext,
-): Promise<Preparation> {
-  if (request.mode === 'run') return { removals: [] };
-  const { dryRun, acceptDataLoss } = request;
-  const rebuild = await planRebuild(request, observed, context);
-  const cut = activeCut(observed);
-  if (!observed.record) return { cut, removals: [] };
-  const data = await checkEmptied(observed, context, { acceptDataLoss, mayCreate: !dryRun });
-  const unfit = rebuild ? rebuild.ids : data.emptied;
-  const moved = reinstalledHost(request, observed);
-  const affected = new Set(moved ? [...unfit, moved.id] : unfit);
-  // Otherwise the data is saved at the end.
-  const savesFirst = data.hasQuorum && !rebuild && !data.acceptedLoss;
-  return {
-    cut,
-    rebuild,
-    removals: [...affected].flatMap((id) => planRemoval(observed, id) ?? []),
-    moved,
-    unsaved: savesFirst ? data.running.unsaved.filter(({ id }) => !affected.has(id)) : [],
-    acceptsLoss: data.acceptedLoss !== undefined,
-    running: data.running,
-  };
 }
 
 export const formatSaving = (unsaved: readonly Unsaved[]): string =>

@@ -1,7 +1,7 @@
 /** The stages of `up`, which run one after the other. */
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import type { Plan } from './plan.js';
-import type { Resize } from './prepare-resize.js';
+import type { Resize } from './resize-stage.js';
 import type { UpRequest } from './up-request.js';
 
 /** Creates, starts and replaces the members that the ensemble has now. */

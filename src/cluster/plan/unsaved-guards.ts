@@ -1,14 +1,11 @@
 /** Rejects changes that would end a server whose data is only in its memory. */
-import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { nameMembers } from '../model/members.js';
-import { checkProgress } from '../health/checks/check-progress.js';
-import type { EnsembleView } from '../health/view.js';
 import type { Preparation } from './preparation.js';
 import type { UpPlan } from './stages.js';
 
-const onlyInMemory = (name: string, ids: readonly number[], suggestions: readonly Suggestion[]): ZkdError =>
+export const onlyInMemory = (name: string, ids: readonly number[], suggestions: readonly Suggestion[]): ZkdError =>
   new ZkdError('refused', `The data of ${nameMembers(ids)} of ensemble "${name}" is only in memory`, {
     suggestions,
     details: { cluster: name, unsaved: ids },
@@ -25,16 +22,5 @@ export function refuseUnsavedRoll(name: string, { running, unsaved = [], removal
     'Start the other members, and save the data first:',
     cmd`zkd cluster start ${name}`,
     cmd`zkd cluster up ${name}`,
-  ]);
-}
-
-/** A rescue restarts the members that are left. */
-export async function refuseUnsavedRescue(engine: Engine, view: EnsembleView): Promise<void> {
-  const { name } = view.observed;
-  const ids = (await checkProgress(engine, view)).unsaved.map(({ id }) => id);
-  if (ids.length === 0) return;
-  throw onlyInMemory(name, ids, [
-    'This passes it on without a restart:',
-    cmd`zkd cluster up ${name} --accept-data-loss`,
   ]);
 }

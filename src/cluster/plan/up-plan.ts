@@ -1,29 +1,15 @@
 /** Plans all that `up` does, as stages that run one after the other. */
 import { memberIds, membershipOf } from '../model/members.js';
-import { lostHosts } from '../topology/lost-hosts.js';
-import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
-import { mayMove } from '../placement/one-engine.js';
-import { checkDisputedSync } from './dispute-guard.js';
-import { makePlan } from './make-plan.js';
-import { withJmxWarning } from './jmx-warning.js';
 import type { Operation } from './operations.js';
-import { checkAliasConflicts } from './plan-alias.js';
 import { describeOutage } from './plan-roll.js';
-import { checkRotation, withRotation } from './plan-rotation.js';
 import { laterSteps } from './plan-security.js';
-import { formatPlan, sizeWarnings, type Plan } from './plan.js';
-import { prepareResize, type Resize } from './prepare-resize.js';
+import type { Plan } from './plan.js';
+import type { Resize } from './resize-stage.js';
 import { remainderOf, withQuestions, type MembersStage, type UpPlan } from './stages.js';
-import type { UpContext, UpRequest } from './up-request.js';
-
-export async function planUp(wanted: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
-  const request = await checkRotation(wanted, observed, context);
-  const planned = await planMembers(request, observed, context);
-  return withJmxWarning(await withRotation(withConversion(planned, request), request, observed, context), observed);
-}
+import type { UpRequest } from './up-request.js';
 
 /** Returns the plan with the remaining steps of a conversion to TLS. */
-function withConversion(planned: UpPlan, request: UpRequest): UpPlan {
+export function withConversion(planned: UpPlan, request: UpRequest): UpPlan {
   const [first, ...others] = planned.stages;
   const { record } = first.plan;
   const later = laterSteps(record);
@@ -45,32 +31,11 @@ function withConversion(planned: UpPlan, request: UpRequest): UpPlan {
   };
 }
 
-async function planMembers(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
-  const { record } = observed;
-  if (request.replaceHost && !record) throw noSuchEnsemble(request.name);
-  const away = lostHosts(observed).map(({ member }) => member.id);
-  // Lost hosts are replaced one by one, so the others are not waited for.
-  const skipped = request.replaceHost ? away : [];
-  const plan = without(away, await makePlan(request, observed, context));
-  await checkAliasConflicts(plan, observed, context);
-  const resize = record && (await prepareResize(request, observed, plan.record, context));
-  await checkDisputedSync(observed, [...plan.operations, ...(resize?.operations ?? [])], context);
-  const isMovable = mayMove(observed) && typeof request.given.clientPort !== 'number';
-  const awaited = request.wait ? except(skipped, memberIds(plan.record)) : undefined;
-  const first = { kind: 'members', plan, awaited, isMovable } as const;
-  if (!resize) return { stages: [first], lines: formatPlan(plan), warnings: plan.warnings };
-  const { size } = resize.result.settings;
-  return {
-    stages: stagesAround({ ...resize, lost: [...resize.lost, ...skipped] }, first, request),
-    lines: [plan, resize].flatMap(formatPlan),
-    warnings: [...plan.warnings, ...(size === record.settings.size ? [] : sizeWarnings(size))],
-  };
-}
-
-const except = (left: readonly number[], ids: readonly number[]): number[] => ids.filter((id) => !left.includes(id));
+export const except = (left: readonly number[], ids: readonly number[]): number[] =>
+  ids.filter((id) => !left.includes(id));
 
 /** No member can be created or started on a lost host. Waiting for it then names the cure. */
-const without = (ids: readonly number[], plan: Plan): Plan => ({
+export const without = (ids: readonly number[], plan: Plan): Plan => ({
   ...plan,
   operations: plan.operations.flatMap((operation): Operation[] => {
     if (operation.kind === 'await-quorum')
@@ -80,7 +45,7 @@ const without = (ids: readonly number[], plan: Plan): Plan => ({
 });
 
 /** Members join and leave an ensemble that is whole and ready. */
-function stagesAround(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
+export function stagesAround(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
   const awaited = except(resize.lost, memberIds(plan.record));
   // A roll waits until all other members are ready. One whose host is lost never is, so it is replaced before.
   const operations = plan.operations.filter((operation) => !('position' in operation) || !request.replaceHost);

@@ -3,7 +3,6 @@ import dns from 'node:dns/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { RestoreRequest } from '../../../../src/backup/restore-request.js';
-import type { UpContext } from '../../../../src/cluster/plan/up-request.js';
 import { rescue } from '../../../../src/backup/index.js';
 import { listClusters, listMembers, readStatus } from '../../../../src/cluster/index.js';
 import type { SwarmHost } from '../../../../src/engine/index.js';
@@ -18,6 +17,7 @@ import { createWorld, type World } from '../../../support/worlds/ensemble-world.
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { AS_STORED, bringUp } from '../../../../src/cluster/actions/up.js';
+import type { UpContext } from '../../../../src/cluster/gather/up-context.js';
 import type { UpRequest } from '../../../../src/cluster/plan/up-request.js';
 
 useFakeHostPorts();

@@ -3,7 +3,7 @@ import { awaitReady, type AwaitOptions } from '../health/await-ready.js';
 import type { Engine } from '../../engine/index.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import type { ClusterHealth } from './plan-roll.js';
+import type { ClusterHealth } from '../plan/plan-roll.js';
 import { judge, type ReadinessResult } from '../health/readiness.js';
 import { isElecting, viewAfterElection } from '../health/await-election.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';

@@ -5,7 +5,8 @@ import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { membersOf } from '../observe/addresses.js';
 import { DEFAULT_IMAGE, chooseImage, type ImageChoice } from '../../images/index.js';
-import type { UpContext, UpRequest } from './up-request.js';
+import type { UpRequest } from '../plan/up-request.js';
+import type { UpContext } from './up-context.js';
 
 /** The given image, or the default. A dry run pulls nothing. */
 export async function findImage(

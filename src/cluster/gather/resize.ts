@@ -1,21 +1,15 @@
 /** Collects the input for a change of the members: which the servers count on, and places for new ones. */
-import { membershipOf, type MemberEntry, type WantedMember } from '../model/members.js';
+import { membershipOf, type MemberEntry } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { findLeader } from '../health/leader.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
+import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { placementOf } from '../placement/placement-of.js';
-import { refuseConflicts } from './plan-guards.js';
-import { replaceMemberOn } from './replace-host.js';
-import { changeMembership, planResize, type ResizePlan } from './resize-plan.js';
-import type { UpContext, UpRequest } from './up-request.js';
-
-export interface Resize extends ResizePlan {
-  /** What the user has to confirm. */
-  readonly questions: readonly string[];
-  /** Members that are replaced because their host is lost. They never become ready. */
-  readonly lost: readonly number[];
-}
+import { refuseConflicts } from '../plan/plan-guards.js';
+import { replaceMemberOn } from '../plan/replace-host.js';
+import { changeMembership, planResize } from '../plan/resize-plan.js';
+import { membersToCreate, listedBy, questionsOf, type Resize } from '../plan/resize-stage.js';
+import type { UpRequest } from '../plan/up-request.js';
+import type { UpContext } from './up-context.js';
 
 /** Plans the change; undefined if the ensemble has the members that it should have. */
 export async function prepareResize(
@@ -51,24 +45,4 @@ export async function prepareResize(
   return replaceHost
     ? { ...plan, questions: [], lost: plan.removed.map(({ id }) => id) }
     : { ...plan, questions: questionsOf(plan), lost: [] };
-}
-
-const membersToCreate = ({ operations }: ResizePlan): WantedMember[] =>
-  operations.flatMap((operation) => (operation.kind === 'create-member' ? [operation.member] : []));
-
-/** The ids in the configuration that the servers use; undefined if none tells. */
-function listedBy({ members }: EnsembleView): ReadonlySet<number> | undefined {
-  const telling = members.filter(({ health }) => health.servers !== null && health.status?.mode);
-  const first = findLeader(telling) ?? telling[0];
-  return first?.health.servers ? new Set(first.health.servers.keys()) : undefined;
-}
-
-function questionsOf({ removed, restarted }: Pick<ResizePlan, 'removed' | 'restarted'>): string[] {
-  const ids = removed.map(({ id }) => id).join(', ');
-  return [
-    ...(removed.length > 0
-      ? [`that member${removed.length > 1 ? 's' : ''} ${ids} leave${removed.length > 1 ? '' : 's'} it`]
-      : []),
-    ...(restarted ? ['an outage of a few seconds: its only voter restarts, so that others can join'] : []),
-  ];
 }

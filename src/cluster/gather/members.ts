@@ -6,18 +6,17 @@ import { placementOf } from '../placement/placement-of.js';
 import { compareVersions, imageVersion, upgradeQuestions } from '../model/image-version.js';
 import { type ObservedEnsemble } from '../observe/observe.js';
 import { activeCut } from '../observe/faults.js';
-import { currentImage, findImage } from './plan-image.js';
-import { planSecurity } from './plan-security.js';
-import { needsHealth, planEnsemble, type Plan, type PlanRequest } from './plan.js';
+import { currentImage, findImage } from './image.js';
+import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/plan.js';
 import { type EnsembleRecord } from '../model/record.js';
-import { outOfReach, publishedBy, reachOf, sayHowToReach, unreachable } from '../observe/reach.js';
-import type { Vantage } from '../topology/vantage.js';
-import { DEFAULT_SETTINGS, checkSettings, withGiven, type Settings } from '../model/settings.js';
+import { DEFAULT_SETTINGS, checkSettings, withGiven } from '../model/settings.js';
 import { settingWarning } from '../model/server-settings.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
-import type { UpContext, UpRequest } from './up-request.js';
+import type { UpRequest } from '../plan/up-request.js';
 import { type EnsembleView } from '../health/view.js';
+import { refuseUnreachableCreation } from '../plan/reach-guards.js';
 import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
+import { planSecurity } from './security.js';
+import type { UpContext } from './up-context.js';
 
 /**
  * Makes the plan for the members that the ensemble has; others join later. If some have to be replaced, checks their
@@ -100,36 +99,4 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
     creation: { ensemble: randomBytes(8).toString('hex'), image, ...places, owner: request.owner },
     consent: questions,
   };
-}
-
-/**
- * Refuses to create an ensemble that zkd cannot reach, because it could not see it become ready. On a remote engine,
- * the user must also give the address to publish on.
- */
-function refuseUnreachableCreation(
-  { name, given, wait }: UpRequest,
-  settings: Settings,
-  { endpoint, ownContainer }: Vantage,
-  observer: StepObserver,
-): void {
-  const reach = reachOf({ endpoint, ownContainer }, publishedBy(name, settings));
-  if (reach.kind !== 'none') return;
-  const isBindMissing = endpoint.remoteHost !== null && given.bind === undefined;
-  if (isBindMissing || wait) throw sayHowToReach(name, reach, { endpoint, ownContainer });
-  observer.warn(`Its members ${outOfReach(reach)}`);
-}
-
-/** Refuses to change an existing ensemble that zkd cannot reach, if the change has to wait for its members. */
-export function refuseUnreachableChange(
-  { name, wait }: Pick<UpRequest, 'name' | 'wait'>,
-  plan: Plan,
-  vantage: Vantage,
-): void {
-  const reach = reachOf(vantage, publishedBy(name, plan.record.settings));
-  const mustAsk =
-    wait ||
-    plan.operations.some(({ kind }) =>
-      ['await-answer', 'await-quorum', 'roll-member', 'restart-member'].includes(kind),
-    );
-  if (reach.kind === 'none' && mustAsk) throw unreachable(name, reach);
 }

@@ -1,0 +1,19 @@
+/** Compares the data of the running members before other members start. */
+import { viewAfterElection } from '../health/await-election.js';
+import { PROBE_TIMEOUT_MS } from '../health/view.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { syncingMembers, refuseDisputedSync } from '../plan/dispute-guard.js';
+import type { Operation } from '../plan/operations.js';
+import type { UpContext } from './up-context.js';
+
+/** Compares the running members if the operations start any, and then checks like {@link refuseDisputedSync}. */
+export async function checkDisputedSync(
+  observed: ObservedEnsemble,
+  operations: readonly Operation[],
+  { engine, probe, observer, signal }: Pick<UpContext, 'engine' | 'probe' | 'observer' | 'signal'>,
+): Promise<void> {
+  const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
+  if (running.length < 2 || syncingMembers(operations).length === 0) return;
+  const view = await viewAfterElection(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
+  refuseDisputedSync(view, operations);
+}

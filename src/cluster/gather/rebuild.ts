@@ -1,0 +1,43 @@
+/** Reads the state of the members that pass their data on to those that the user wants to rebuild. */
+import type { Engine } from '../../engine/index.js';
+import { viewAfterElection } from '../health/await-election.js';
+import { explainTrouble } from '../health/checks/examine.js';
+import { isVoter } from '../health/member-view.js';
+import { judge } from '../health/readiness.js';
+import { PROBE_TIMEOUT_MS, type EnsembleView } from '../health/view.js';
+import { quorumOf } from '../model/members.js';
+import { membersOf, refuseBlind } from '../observe/addresses.js';
+import { noSuchMember } from '../observe/choose-members.js';
+import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
+import { disputedSync, mayCopyDisputedData } from '../plan/dispute-guard.js';
+import { isValidChoice, noSources, type Rebuild } from '../plan/plan-rebuild.js';
+import type { UpRequest } from '../plan/up-request.js';
+import type { UpContext } from './up-context.js';
+
+/** Returns undefined if no member is to be rebuilt. Throws `refused` if the others may have the wrong data. */
+export async function planRebuild(
+  { rebuild: ids = [], acceptDataLoss }: UpRequest,
+  observed: ObservedEnsemble,
+  { engine, probe, observer, signal }: UpContext,
+): Promise<Rebuild | undefined> {
+  if (ids.length === 0) return undefined;
+  if (!observed.record) throw noSuchEnsemble(observed.name);
+  for (const id of ids) if (membersOf(observed).every((member) => member.id !== id)) throw noSuchMember(observed, id);
+  refuseBlind(engine, observed);
+  const detailed = await observe(engine, observed.name, { details: true });
+  const view = await viewAfterElection(engine, detailed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
+  if (acceptDataLoss && isValidChoice(await explainTrouble(engine, view), ids)) return { ids, sources: undefined };
+  const sources = await requireSources(engine, view, ids);
+  if (mayCopyDisputedData(view.members, ids)) throw disputedSync(view, ids);
+  return { ids, sources };
+}
+
+/** Returns the other voting members that have the same data. Throws `refused` if they are no quorum. */
+export async function requireSources(engine: Engine, view: EnsembleView, ids: readonly number[]): Promise<number[]> {
+  const voters = view.members.filter(isVoter).map(({ id }) => id);
+  const sources = judge(view.members).verdicts.filter(
+    ({ id, sameData }) => sameData && voters.includes(id) && !ids.includes(id),
+  );
+  if (sources.length >= quorumOf(voters.length)) return sources.map(({ id }) => id);
+  throw noSources(await explainTrouble(engine, view), ids);
+}

@@ -1,0 +1,36 @@
+/** Reads what the plan of a key rotation needs to know about the current keys. */
+import { ZkdError } from '../../errors.js';
+import { cmd } from '../../runtime/text/suggestion.js';
+import { caGenerationsInUse } from '../model/rotation.js';
+import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
+import { keysOf } from '../observe/security/keys.js';
+import { isRotationUnfinished } from '../observe/security/rotation.js';
+import type { UpRequest } from '../plan/up-request.js';
+import type { UpContext } from './up-context.js';
+
+/** Returns the request with `rotateKeys` only if a new rotation has to begin: a repeated command finishes its own. */
+export async function checkRotation(
+  request: UpRequest,
+  observed: ObservedEnsemble,
+  { engine }: UpContext,
+): Promise<UpRequest> {
+  const { name, record } = observed;
+  if (!request.rotateKeys) return request;
+  if (!record) throw noSuchEnsemble(name);
+  if (!record.security)
+    throw new ZkdError('refused', `Ensemble "${name}" is not secure, so it has no keys to rotate`, {
+      suggestions: [cmd`zkd cluster up ${name} --secure`],
+      details: { cluster: name },
+    });
+  return { ...request, rotateKeys: !(await isRotationUnfinished(engine, observed)) };
+}
+
+/** Warns of the clients that cannot follow a link from the present CA (docs/adr/0032). */
+export async function pathLengthWarnings(observed: ObservedEnsemble, { engine }: UpContext): Promise<string[]> {
+  const security = observed.record?.security;
+  const keys = await keysOf(engine, observed);
+  if (!security || !keys || !caGenerationsInUse(security).has(keys.generation)) return [];
+  const { limitsPathLength } = await import('../member/certificates.js');
+  if (!limitsPathLength(keys.authority)) return [];
+  return ["clients that use Go's TLS library are an exception: they cannot connect until they have the new ca.pem"];
+}

@@ -1,0 +1,39 @@
+/** Rejects plans whose result zkd could not verify, because it cannot reach the members. */
+import type { StepObserver } from '../../runtime/step-observer.js';
+import type { Settings } from '../model/settings.js';
+import { outOfReach, publishedBy, reachOf, sayHowToReach, unreachable } from '../observe/reach.js';
+import type { Vantage } from '../topology/vantage.js';
+import type { Plan } from './plan.js';
+import type { UpRequest } from './up-request.js';
+
+/**
+ * Refuses to create an ensemble that zkd cannot reach, because it could not see it become ready. On a remote engine,
+ * the user must also give the address to publish on.
+ */
+export function refuseUnreachableCreation(
+  { name, given, wait }: UpRequest,
+  settings: Settings,
+  { endpoint, ownContainer }: Vantage,
+  observer: StepObserver,
+): void {
+  const reach = reachOf({ endpoint, ownContainer }, publishedBy(name, settings));
+  if (reach.kind !== 'none') return;
+  const isBindMissing = endpoint.remoteHost !== null && given.bind === undefined;
+  if (isBindMissing || wait) throw sayHowToReach(name, reach, { endpoint, ownContainer });
+  observer.warn(`Its members ${outOfReach(reach)}`);
+}
+
+/** Refuses to change an existing ensemble that zkd cannot reach, if the change has to wait for its members. */
+export function refuseUnreachableChange(
+  { name, wait }: Pick<UpRequest, 'name' | 'wait'>,
+  plan: Plan,
+  vantage: Vantage,
+): void {
+  const reach = reachOf(vantage, publishedBy(name, plan.record.settings));
+  const mustAsk =
+    wait ||
+    plan.operations.some(({ kind }) =>
+      ['await-answer', 'await-quorum', 'roll-member', 'restart-member'].includes(kind),
+    );
+  if (reach.kind === 'none' && mustAsk) throw unreachable(name, reach);
+}
