@@ -1,13 +1,12 @@
 /** Reads the names of the other containers on an ensemble's network. */
 import type { ContainerDetails, Engine } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { hasAlias } from '../model/alias.js';
 import { LABEL } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';
-import { dnsNamesOf, isAliasInUse } from '../plan/plan-alias.js';
+import { evaluateAliases } from '../plan/plan-alias.js';
 
 const MAX_CONCURRENT_INSPECTIONS = 8;
 
@@ -17,25 +16,14 @@ const MAX_CONCURRENT_INSPECTIONS = 8;
  * still be repaired.
  */
 export async function checkAliasConflicts(
-  { record, network }: OperationPlan,
+  plan: OperationPlan,
   observed: ObservedEnsemble,
   { engine, observer }: { readonly engine: Engine; readonly observer: StepObserver },
 ): Promise<void> {
+  const { record, network } = plan;
   if (!hasAlias(record.settings)) return;
   const neighbours = await listNeighbours(engine, record.cluster, network);
-  for (const alias of record.settings.alias) {
-    const other = neighbours.find((container) => dnsNamesOf(container, network).includes(alias));
-    if (!other) continue;
-    const message = `"${alias}" on network "${network}" is also a name of container "${other.name}", so clients would reach either that container or ensemble "${record.cluster}"`;
-    if (isAliasInUse(alias, observed)) {
-      observer.warn(`the alias ${message}`);
-      continue;
-    }
-    throw new ZkdError('conflict', `The alias ${message}`, {
-      suggestions: ['Choose another --alias, or remove that container from the network'],
-      details: { cluster: record.cluster, alias, container: other.name, network },
-    });
-  }
+  for (const warning of evaluateAliases(plan, observed, neighbours)) observer.warn(warning);
 }
 
 /** Lists the containers on the network that do not belong to the ensemble. Stopped ones count: they may start again. */

@@ -6,7 +6,7 @@ import { syncingMembers, refuseDisputedSync } from '../plan/dispute-guard.js';
 import type { Operation } from '../plan/operations.js';
 import type { UpContext } from './up-context.js';
 
-/** Compares the running members if the operations start any, and then checks like {@link refuseDisputedSync}. */
+/** Compares the running members if the operations start any, and then checks like `refuseDisputedSync`. */
 export async function checkDisputedSync(
   observed: ObservedEnsemble,
   operations: readonly Operation[],

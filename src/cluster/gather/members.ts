@@ -86,7 +86,8 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
   }
   const settings = withGiven(DEFAULT_SETTINGS, given);
   checkSettings(settings);
-  refuseUnreachableCreation(request, settings, { endpoint: engine.endpoint, ownContainer }, observer);
+  const reachWarnings = refuseUnreachableCreation(request, settings, { endpoint: engine.endpoint, ownContainer });
+  for (const warning of reachWarnings) observer.warn(warning);
   // Check ports first, so that a port conflict is reported before a long pull.
   const { questions, warnings, ...places } = await placement.placeNew(
     { name, settings, given: request.given, usualPort },

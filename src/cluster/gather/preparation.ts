@@ -1,9 +1,7 @@
 /** Checks the members' data for the stages of `up` that come before all others. */
 import { activeCut } from '../observe/faults.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { planRemoval } from '../plan/plan-removal.js';
-import type { Preparation } from '../plan/preparation.js';
-import { reinstalledHost } from '../plan/replace-host.js';
+import { buildPreparation, type Preparation } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { planRebuild } from './rebuild.js';
 import { checkEmptied } from './unfit-data.js';
@@ -21,18 +19,5 @@ export async function planPreparation(
   const cut = activeCut(observed);
   if (!observed.record) return { cut, removals: [] };
   const data = await checkEmptied(observed, context, { acceptDataLoss, mayCreate: !dryRun });
-  const unfit = rebuild ? rebuild.ids : data.emptied;
-  const moved = reinstalledHost(request, observed);
-  const affected = new Set(moved ? [...unfit, moved.id] : unfit);
-  // Otherwise the data is saved at the end.
-  const savesFirst = data.hasQuorum && !rebuild && !data.acceptedLoss;
-  return {
-    cut,
-    rebuild,
-    removals: [...affected].flatMap((id) => planRemoval(observed, id) ?? []),
-    moved,
-    unsaved: savesFirst ? data.running.unsaved.filter(({ id }) => !affected.has(id)) : [],
-    acceptsLoss: data.acceptedLoss !== undefined,
-    running: data.running,
-  };
+  return buildPreparation(request, observed, { cut, rebuild, data });
 }

@@ -1,13 +1,18 @@
 /** Collects the input for a change of the members: which the servers count on, and places for new ones. */
+import type { Engine } from '../../engine/index.js';
 import { membershipOf, type MemberEntry } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { placementOf } from '../placement/placement-of.js';
-import { refuseConflicts } from '../plan/plan-guards.js';
-import { replaceMemberOn } from '../plan/replace-host.js';
-import { changeMembership, planResize } from '../plan/resize-plan.js';
-import { membersToCreate, listedBy, questionsOf, type Resize } from '../plan/resize-stage.js';
+import {
+  findMemberToReplace,
+  findStartedReplacement,
+  planReplacement,
+  type Replacement,
+} from '../plan/replace-host.js';
+import { changeMembership } from '../plan/resize-plan.js';
+import { listedBy, buildResize, type Resize } from '../plan/resize-stage.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
@@ -19,7 +24,7 @@ export async function prepareResize(
   { engine, probe, signal, refusedPorts }: Pick<UpContext, 'engine' | 'probe' | 'signal' | 'refusedPorts'>,
 ): Promise<Resize | undefined> {
   const { members, leaving } = membershipOf(record);
-  const replaced = replaceHost && (await replaceMemberOn(engine, record, replaceHost));
+  const replaced = replaceHost && (await gatherReplacement(engine, record, replaceHost));
   if (!replaced && !changeMembership(record, given, new Set([...members, ...leaving].map(({ id }) => id))))
     return undefined;
   const view = await viewMembers(engine, { ...observed, record }, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
@@ -38,11 +43,19 @@ export async function prepareResize(
     (unpublished.length > 0
       ? await placementOf(engine, record.settings).placeFurther(record, unpublished, refusedPorts)
       : { ports: {} });
-  const isStandalone = view.members.some(({ health }) => health.status?.mode === 'standalone');
-  const plan = planResize({ observed, record, next, places, listed, isStandalone });
-  refuseConflicts(record.cluster, record, membersToCreate(plan), observed);
-  // Naming the lost host is the consent.
-  return replaceHost
-    ? { ...plan, questions: [], lost: plan.removed.map(({ id }) => id) }
-    : { ...plan, questions: questionsOf(plan), lost: [] };
+  return buildResize({ observed, record, next, places, listed }, view, replaceHost);
+}
+
+/** Plans the replacement of a lost host, if it is not done yet. Lists the swarm's hosts only to start a new one. */
+async function gatherReplacement(
+  engine: Engine,
+  record: EnsembleRecord,
+  replaceHost: NonNullable<UpRequest['replaceHost']>,
+): Promise<Replacement | undefined> {
+  const old = findMemberToReplace(record, replaceHost);
+  if (!old) return undefined;
+  const started = findStartedReplacement(record, replaceHost.to);
+  if (started) return started;
+  const swarmHosts = await engine.swarm.listHosts();
+  return planReplacement(record, old, replaceHost.to, swarmHosts);
 }

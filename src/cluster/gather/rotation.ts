@@ -5,6 +5,8 @@ import { caGenerationsInUse } from '../model/rotation.js';
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
 import { keysOf } from '../observe/security/keys.js';
 import { isRotationUnfinished } from '../observe/security/rotation.js';
+import { planRotation } from '../plan/plan-rotation.js';
+import type { UpPlan } from '../plan/stages.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
@@ -25,8 +27,21 @@ export async function checkRotation(
   return { ...request, rotateKeys: !(await isRotationUnfinished(engine, observed)) };
 }
 
+/** Returns the plan with the steps of a rotation that is requested or due. Reads the current CA if it is replaced. */
+export async function withRotation(
+  planned: UpPlan,
+  request: UpRequest,
+  observed: ObservedEnsemble,
+  context: UpContext,
+): Promise<UpPlan> {
+  const { plan, hasNewCa } = planRotation(planned, request, observed);
+  if (!hasNewCa) return plan;
+  const warnings = await pathLengthWarnings(observed, context);
+  return { ...plan, warnings: [...plan.warnings, ...warnings] };
+}
+
 /** Warns of the clients that cannot follow a link from the present CA (docs/adr/0032). */
-export async function pathLengthWarnings(observed: ObservedEnsemble, { engine }: UpContext): Promise<string[]> {
+async function pathLengthWarnings(observed: ObservedEnsemble, { engine }: UpContext): Promise<string[]> {
   const security = observed.record?.security;
   const keys = await keysOf(engine, observed);
   if (!security || !keys || !caGenerationsInUse(security).has(keys.generation)) return [];

@@ -2,15 +2,18 @@
 import type { Engine } from '../../engine/index.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type ViewOptions } from '../health/view.js';
 import { imageVersion } from '../model/image-version.js';
-import { isDue } from '../model/security.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { findOtherKeys } from '../observe/security/rotation.js';
 import { findOtherUsers } from '../observe/security/trust.js';
-import { hasBadCertificate } from '../observe/servers/probe-member.js';
 import { findEngineName } from '../plan/engine-name.js';
-import { nextSecurity, refuseVersion, SESSIONS_NAMED, type SecurityPlan } from '../plan/plan-security.js';
-import { planUserUpdates, withRemovals } from '../plan/plan-users.js';
+import {
+  nextSecurity,
+  refuseVersion,
+  SESSIONS_NAMED,
+  buildSecurityPlan,
+  type SecurityPlan,
+} from '../plan/plan-security.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
@@ -22,7 +25,8 @@ export async function planSecurity(
 ): Promise<SecurityPlan | undefined> {
   const { engine, probe: ask, signal } = context;
   const { record } = observed;
-  const security = nextSecurity(request, observed, findEngineName(request, observed, context));
+  const engineName = findEngineName(request, observed, engine.endpoint, context.writesUserFiles ?? false);
+  const security = nextSecurity(request, observed, engineName);
   if (!security || !record) return security && { security, restarts: new Map(), questions: [] };
   if (!record.security) refuseVersion(request.name, imageVersion(await engine.findImage(record.image.id)));
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
@@ -32,16 +36,8 @@ export async function planSecurity(
     record.security ? findOtherUsers(engine, observed, security) : [],
     isClosing ? closingQuestions(engine, observed, probe) : [],
   ]);
-  const due = members.filter(
-    ({ health }) => hasBadCertificate(health) || (health.expiresAt && isDue(health.expiresAt)),
-  );
   const withOldKeys = record.settings.ephemeral ? await findOtherKeys(engine, observed) : [];
-  const restarts = new Map([
-    ...withOldKeys.map((id) => [id, 'rotate the keys'] as const),
-    ...due.map(({ id }) => [id, 'a new certificate'] as const),
-  ]);
-  const userUpdates = planUserUpdates(observed, security, record.hosts ? [] : behind, members);
-  return { security: withRemovals(observed, security, behind), restarts, userUpdates, questions };
+  return buildSecurityPlan(record, observed, security, { members, behind, withOldKeys, questions });
 }
 
 /** Servers do not say which of their clients are plain, so all are named. */

@@ -1,5 +1,5 @@
 /** Finds the name by which zkd reaches the engine's host, which the members' certificates have to include. Pure. */
-import type { UpContext } from '../gather/up-context.js';
+import type { EngineEndpoint } from '../../engine/index.js';
 import { DEFAULT_SETTINGS } from '../model/settings.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { publishedBy, reachOf } from '../observe/reach.js';
@@ -12,7 +12,8 @@ import type { UpRequest } from './up-request.js';
 export function findEngineName(
   { name, given }: UpRequest,
   { record, ownContainer }: ObservedEnsemble,
-  { engine: { endpoint }, writesUserFiles = false }: UpContext,
+  endpoint: EngineEndpoint,
+  writesUserFiles: boolean,
 ): string | null {
   if (endpoint.remoteHost !== null) return endpoint.remoteHost;
   // A new name replaces the containers, and an ephemeral ensemble would lose its data.

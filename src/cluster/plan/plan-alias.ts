@@ -4,6 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { ALIAS_PORT, hasAlias } from '../model/alias.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
+import type { OperationPlan } from './operations.js';
 
 /** Returns what the user has to confirm before an existing ensemble gets its first alias. Pure. */
 export function aliasQuestions(before: EnsembleRecord | undefined, after: EnsembleRecord): string[] {
@@ -25,8 +26,32 @@ export function refuseAliasRemoval(before: EnsembleRecord | undefined, after: En
   );
 }
 
-export const dnsNamesOf = ({ name, hostname, networkAliases }: ContainerDetails, network: string): string[] =>
+/**
+ * Yields a warning for each alias in use that another container has too. Throws `conflict` at the first new alias of
+ * that kind, so the caller gets the earlier warnings before the error.
+ */
+export function* evaluateAliases(
+  { record, network }: OperationPlan,
+  observed: ObservedEnsemble,
+  neighbours: readonly ContainerDetails[],
+): Generator<string> {
+  for (const alias of record.settings.alias) {
+    const other = neighbours.find((container) => dnsNamesOf(container, network).includes(alias));
+    if (!other) continue;
+    const message = `"${alias}" on network "${network}" is also a name of container "${other.name}", so clients would reach either that container or ensemble "${record.cluster}"`;
+    if (isAliasInUse(alias, observed)) {
+      yield `the alias ${message}`;
+      continue;
+    }
+    throw new ZkdError('conflict', `The alias ${message}`, {
+      suggestions: ['Choose another --alias, or remove that container from the network'],
+      details: { cluster: record.cluster, alias, container: other.name, network },
+    });
+  }
+}
+
+const dnsNamesOf = ({ name, hostname, networkAliases }: ContainerDetails, network: string): string[] =>
   [name, hostname, ...(networkAliases[network] ?? [])].map((one) => one.toLowerCase());
 
-export const isAliasInUse = (alias: string, { members }: ObservedEnsemble): boolean =>
+const isAliasInUse = (alias: string, { members }: ObservedEnsemble): boolean =>
   [...members.values()].some(({ container }) => readRecord(container.labels)?.settings.alias.includes(alias));

@@ -1,7 +1,5 @@
 /** Adds the rotation of a secure ensemble's keys to the plan of `up`. It comes last, so that it delays no recovery. */
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { pathLengthWarnings } from '../gather/rotation.js';
-import type { UpContext } from '../gather/up-context.js';
 import { memberIds } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { keyChanges, keyStateOf, nextKeyState, usersBeyondChain } from '../model/rotation.js';
@@ -13,30 +11,30 @@ import { describeOutage } from './plan-roll.js';
 import { remainderOf, withQuestions, type Stage, type UpPlan } from './stages.js';
 import type { UpRequest } from './up-request.js';
 
-/** Returns the plan with the steps of a rotation that is requested or due. */
-export async function withRotation(
-  plan: UpPlan,
-  request: UpRequest,
-  observed: ObservedEnsemble,
-  context: UpContext,
-): Promise<UpPlan> {
+interface RotationPlan {
+  readonly plan: UpPlan;
+  /** Whether the added steps create a new CA. */
+  readonly hasNewCa: boolean;
+}
+
+/** Adds the steps of a rotation that is requested or due to the plan. */
+export function planRotation(plan: UpPlan, request: UpRequest, observed: ObservedEnsemble): RotationPlan {
   const { name, rotateKeys: isRequested = false } = request;
   const record = resultOf(plan);
   const { security } = record;
-  if (!security) return plan;
+  if (!security) return { plan, hasNewCa: false };
   const states = remainingStates(keyStateOf(security), isRequested);
   const isUrgent = request.users !== undefined || (request.rebuild ?? []).length > 0;
-  if (states.length === 1 || (isUrgent && !isRequested)) return plan;
+  if (states.length === 1 || (isUrgent && !isRequested)) return { plan, hasNewCa: false };
   if (request.replaceHost && hasLostHost(record, observed)) {
     const status = cmd`zkd cluster status ${name}`;
     const warning = advice`the keys are rotated when the last lost host is replaced, and stay valid until then: ${status}`;
-    return { ...plan, warnings: [...plan.warnings, warning] };
+    return { plan: { ...plan, warnings: [...plan.warnings, warning] }, hasNewCa: false };
   }
   const outage = describeOutage(record.settings.size);
   const generation = Math.max(...states.map((state) => state.generation));
   const hasNewCa = generation > keyStateOf(security).generation;
   const lockout = hasNewCa ? describeLockout(security) : [];
-  const ofGo = hasNewCa ? await pathLengthWarnings(observed, context) : [];
   // Naming the lost host is the consent to an outage.
   const [first, ...others] = withConsequences(plan.stages, request.replaceHost ? lockout : [...outage, ...lockout]);
   const rest = {
@@ -49,11 +47,12 @@ export async function withRotation(
         stage.kind === 'plan-again' ? { ...stage, implied: [...stage.implied, ...outage] } : stage,
       )
     : [...others.map((stage) => withWait(stage, record)), { kind: 'rotate-keys', isRequested }, rest];
-  return {
+  const rotating: UpPlan = {
     stages: [{ ...first, awaited: first.awaited ?? memberIds(first.plan.record) }, ...later],
     lines: [...plan.lines, ...formatSteps(states, plan.lines.length > 0)],
-    warnings: [...plan.warnings, ...oldCaWarnings(name, security, generation), ...ofGo],
+    warnings: [...plan.warnings, ...oldCaWarnings(name, security, generation)],
   };
+  return { plan: rotating, hasNewCa };
 }
 
 /** Returns the record that the stages leave. */

@@ -3,11 +3,14 @@ import { ZkdError } from '../../errors.js';
 import { membershipOf } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { keyChanges, keyStateOf } from '../model/rotation.js';
-import { TLS_STEPS, userChanges, type Security, type TlsStep } from '../model/security.js';
+import { TLS_STEPS, userChanges, isDue, type Security, type TlsStep } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import type { UserUpdate } from './plan-users.js';
+import { planUserUpdates, withRemovals, type UserUpdate } from './plan-users.js';
 import type { UpRequest } from './up-request.js';
 import { isLoopback } from '../../runtime/loopback.js';
+import type { MemberView } from '../health/member-view.js';
+import { hasBadCertificate } from '../observe/servers/probe-member.js';
+import type { MemberTrust } from '../topology/member-trust.js';
 
 export interface SecurityPlan {
   readonly security: Security;
@@ -99,4 +102,32 @@ export function plainWarnings(
 ): string[] {
   if (security || isLoopback(bind) || before?.settings.bind === bind) return [];
   return [`every machine that reaches the ports on ${bind} can read and write all data: --secure lets only users in`];
+}
+
+/** What was read from the members of an existing ensemble. */
+interface SecurityInput {
+  readonly members: readonly MemberView[];
+  /** The members that trust other users than they should. */
+  readonly behind: readonly MemberTrust[];
+  /** The ids of the members whose keys are out of date. */
+  readonly withOldKeys: readonly number[];
+  readonly questions: SecurityPlan['questions'];
+}
+
+/** Decides which members of an existing ensemble have to restart or reload their users. */
+export function buildSecurityPlan(
+  record: EnsembleRecord,
+  observed: ObservedEnsemble,
+  security: Security,
+  { members, behind, withOldKeys, questions }: SecurityInput,
+): SecurityPlan {
+  const due = members.filter(
+    ({ health }) => hasBadCertificate(health) || (health.expiresAt && isDue(health.expiresAt)),
+  );
+  const restarts = new Map([
+    ...withOldKeys.map((id) => [id, 'rotate the keys'] as const),
+    ...due.map(({ id }) => [id, 'a new certificate'] as const),
+  ]);
+  const userUpdates = planUserUpdates(observed, security, record.hosts ? [] : behind, members);
+  return { security: withRemovals(observed, security, behind), restarts, userUpdates, questions };
 }

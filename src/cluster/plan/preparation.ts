@@ -9,8 +9,10 @@ import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
 import type { ProgressCheck, Unsaved } from '../health/checks/check-progress.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 import type { Rebuild } from './plan-rebuild.js';
-import { formatRemoval, type Removal } from './plan-removal.js';
+import { formatRemoval, planRemoval, type Removal } from './plan-removal.js';
 import { reinstalledHost } from './replace-host.js';
+import type { DataCheck } from './unfit-data.js';
+import type { UpRequest } from './up-request.js';
 
 export interface Preparation {
   /** The fault that is ended. */
@@ -25,6 +27,33 @@ export interface Preparation {
   readonly running?: ProgressCheck;
   /** The member whose host was installed again, and the record that places it there. */
   readonly moved?: ReturnType<typeof reinstalledHost>;
+}
+
+/** What was found out about an existing ensemble. */
+interface PreparationInput extends Pick<Preparation, 'cut' | 'rebuild'> {
+  readonly data: DataCheck;
+}
+
+/** Decides which members lose their data and which ones save it first. */
+export function buildPreparation(
+  request: UpRequest,
+  observed: ObservedEnsemble,
+  { cut, rebuild, data }: PreparationInput,
+): Preparation {
+  const unfit = rebuild ? rebuild.ids : data.emptied;
+  const moved = reinstalledHost(request, observed);
+  const affected = new Set(moved ? [...unfit, moved.id] : unfit);
+  // Otherwise the data is saved at the end.
+  const savesFirst = data.hasQuorum && !rebuild && !data.acceptedLoss;
+  return {
+    cut,
+    rebuild,
+    removals: [...affected].flatMap((id) => planRemoval(observed, id) ?? []),
+    moved,
+    unsaved: savesFirst ? data.running.unsaved.filter(({ id }) => !affected.has(id)) : [],
+    acceptsLoss: data.acceptedLoss !== undefined,
+    running: data.running,
+  };
 }
 
 export const formatSaving = (unsaved: readonly Unsaved[]): string =>

@@ -1,5 +1,4 @@
 /** Rejects plans whose result zkd could not verify, because it cannot reach the members. */
-import type { StepObserver } from '../../runtime/step-observer.js';
 import type { Settings } from '../model/settings.js';
 import { outOfReach, publishedBy, reachOf, sayHowToReach, unreachable } from '../observe/reach.js';
 import type { Vantage } from '../topology/vantage.js';
@@ -8,19 +7,18 @@ import type { UpRequest } from './up-request.js';
 
 /**
  * Refuses to create an ensemble that zkd cannot reach, because it could not see it become ready. On a remote engine,
- * the user must also give the address to publish on.
+ * the user must also give the address to publish on. Returns a warning instead if the command does not wait.
  */
 export function refuseUnreachableCreation(
   { name, given, wait }: UpRequest,
   settings: Settings,
   { endpoint, ownContainer }: Vantage,
-  observer: StepObserver,
-): void {
+): string[] {
   const reach = reachOf({ endpoint, ownContainer }, publishedBy(name, settings));
-  if (reach.kind !== 'none') return;
+  if (reach.kind !== 'none') return [];
   const isBindMissing = endpoint.remoteHost !== null && given.bind === undefined;
   if (isBindMissing || wait) throw sayHowToReach(name, reach, { endpoint, ownContainer });
-  observer.warn(`Its members ${outOfReach(reach)}`);
+  return [`Its members ${outOfReach(reach)}`];
 }
 
 /** Refuses to change an existing ensemble that zkd cannot reach, if the change has to wait for its members. */

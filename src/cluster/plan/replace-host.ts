@@ -2,7 +2,7 @@
  * Plans a new member in place of one whose host is lost for good. It gets an id of its own: if the old host comes back,
  * its member is none any more.
  */
-import type { Engine, SwarmHost } from '../../engine/index.js';
+import type { SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { membershipOf, wantedMembers, type MemberEntry, type Membership, type Places } from '../model/members.js';
@@ -19,32 +19,54 @@ export interface Replacement {
   readonly places: Places;
 }
 
-/** Undefined if it is done already. Throws `not-found` or `refused` for hosts that it cannot be. */
-export async function replaceMemberOn(
-  engine: Engine,
+/**
+ * Returns the member on the lost host, or undefined if it has been replaced already. Throws `not-found` if the host has
+ * no member, and `refused` if the ensemble does not run on a swarm.
+ */
+export function findMemberToReplace(
   record: EnsembleRecord,
   { from, to }: NonNullable<UpRequest['replaceHost']>,
-): Promise<Replacement | undefined> {
-  const { cluster, hosts, ports } = record;
+): MemberEntry | undefined {
+  const { cluster, hosts } = record;
   if (!hosts) throw new ZkdError('refused', `Ensemble "${cluster}" does not run on a swarm`, { details: { cluster } });
-  const { members, joining, leaving, nextId } = membershipOf(record);
-  const isOn = (name: string) => (member: MemberEntry) => hosts[member.id]?.name === name;
-  const old = [...members, ...leaving].find(isOn(from));
-  const begun = joining.find(isOn(to));
+  const { members, leaving } = membershipOf(record);
+  const old = findOnHost(record, [...members, ...leaving], from);
   // Under the same name the member keeps its id: see `reinstalledHost`.
-  if ((!old || from === to) && members.some(isOn(to))) return undefined;
+  if ((!old || from === to) && findOnHost(record, members, to)) return undefined;
   if (!old) throw noMember(record, from);
-  if (begun) return { next: { members, joining, leaving, nextId }, places: { ports: {} } };
-  const host = freeHost(record, await engine.swarm.listHosts(), to, members.some(isOn(to)));
+  return old;
+}
+
+/** Returns the replacement that an earlier command has started on the new host, if there is one. */
+export function findStartedReplacement(record: EnsembleRecord, to: string): Replacement | undefined {
+  const { members, joining, leaving, nextId } = membershipOf(record);
+  if (!findOnHost(record, joining, to)) return undefined;
+  return { next: { members, joining, leaving, nextId }, places: { ports: {} } };
+}
+
+/** Plans a member on the host `to` in place of `old`. Throws `not-found` or `refused` if that host cannot take it. */
+export function planReplacement(
+  record: EnsembleRecord,
+  old: MemberEntry,
+  to: string,
+  swarmHosts: readonly SwarmHost[],
+): Replacement {
+  const { members, joining, leaving, nextId } = membershipOf(record);
+  const isTaken = findOnHost(record, members, to) !== undefined;
+  const host = freeHost(record, swarmHosts, to, isTaken);
   return {
     next: {
-      members: members.filter((member) => member !== old),
+      members: members.filter(({ id }) => id !== old.id),
       joining: [...joining, { id: nextId, role: old.role }],
-      leaving: [...leaving.filter((member) => member !== old), old],
+      leaving: [...leaving.filter(({ id }) => id !== old.id), old],
       nextId: nextId + 1,
     },
-    places: { ports: { [nextId]: ports[old.id] ?? 0 }, hosts: { [nextId]: memberHost(host) } },
+    places: { ports: { [nextId]: record.ports[old.id] ?? 0 }, hosts: { [nextId]: memberHost(host) } },
   };
+}
+
+function findOnHost({ hosts }: EnsembleRecord, members: readonly MemberEntry[], name: string): MemberEntry | undefined {
+  return members.find(({ id }) => hosts?.[id]?.name === name);
 }
 
 /**

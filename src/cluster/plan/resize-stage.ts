@@ -2,7 +2,9 @@
 import { findLeader } from '../health/leader.js';
 import type { EnsembleView } from '../health/view.js';
 import type { WantedMember } from '../model/members.js';
-import type { ResizePlan } from './resize-plan.js';
+import { refuseConflicts } from './plan-guards.js';
+import { planResize, type ResizePlan, type ResizeRequest } from './resize-plan.js';
+import type { UpRequest } from './up-request.js';
 
 export interface Resize extends ResizePlan {
   /** What the user has to confirm. */
@@ -11,7 +13,23 @@ export interface Resize extends ResizePlan {
   readonly lost: readonly number[];
 }
 
-export const membersToCreate = ({ operations }: ResizePlan): WantedMember[] =>
+/** Plans the operations and the questions. Throws `conflict` if the name of a new member is taken. */
+export function buildResize(
+  request: Omit<ResizeRequest, 'isStandalone'>,
+  view: EnsembleView,
+  replaceHost: UpRequest['replaceHost'],
+): Resize {
+  const { observed, record } = request;
+  const isStandalone = view.members.some(({ health }) => health.status?.mode === 'standalone');
+  const plan = planResize({ ...request, isStandalone });
+  refuseConflicts(record.cluster, record, membersToCreate(plan), observed);
+  // Naming the lost host is the consent.
+  return replaceHost
+    ? { ...plan, questions: [], lost: plan.removed.map(({ id }) => id) }
+    : { ...plan, questions: questionsOf(plan), lost: [] };
+}
+
+const membersToCreate = ({ operations }: ResizePlan): WantedMember[] =>
   operations.flatMap((operation) => (operation.kind === 'create-member' ? [operation.member] : []));
 
 /** The ids in the configuration that the servers use; undefined if none tells. */
@@ -21,7 +39,7 @@ export function listedBy({ members }: EnsembleView): ReadonlySet<number> | undef
   return first?.health.servers ? new Set(first.health.servers.keys()) : undefined;
 }
 
-export function questionsOf({ removed, restarted }: Pick<ResizePlan, 'removed' | 'restarted'>): string[] {
+function questionsOf({ removed, restarted }: Pick<ResizePlan, 'removed' | 'restarted'>): string[] {
   const ids = removed.map(({ id }) => id).join(', ');
   return [
     ...(removed.length > 0

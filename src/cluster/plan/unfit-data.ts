@@ -1,8 +1,14 @@
 /** Decides which members have files that must be set aside, and whether the other members can pass their data on. */
 import type { ProgressCheck } from '../health/checks/check-progress.js';
+import type { Emptied } from '../health/checks/emptied.js';
+import { lostVoters } from '../health/checks/examine.js';
 import { hasQuorum } from '../health/checks/member-files.js';
+import type { EnsembleView } from '../health/view.js';
+import { quorumOf } from '../model/members.js';
 import type { Progress } from '../model/progress.js';
+import { membersOf } from '../observe/addresses.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
+import { chooseSetAside, refuseDataLoss, refuseEarlierLoss } from './data-loss.js';
 
 export interface DataCheck {
   /** The members whose files have to be set aside. */
@@ -15,4 +21,35 @@ export interface DataCheck {
 }
 
 /** Otherwise its members have no data yet, or are getting that of a backup. */
-export const hasOwnData = (observed: ObservedEnsemble): boolean => !observed.restore && !isNeverStarted(observed);
+const hasOwnData = (observed: ObservedEnsemble): boolean => !observed.restore && !isNeverStarted(observed);
+
+/** What was read from the members. */
+interface DataInput {
+  readonly view: EnsembleView;
+  readonly running: ProgressCheck;
+  readonly emptied: Emptied;
+}
+
+/** Chooses the members whose files are set aside. Throws `refused` if data would be lost without the user's consent. */
+export function evaluateData(
+  observed: ObservedEnsemble,
+  { view, running, emptied }: DataInput,
+  acceptDataLoss: boolean,
+): DataCheck {
+  const { name } = observed;
+  const acceptedLoss = [running.progress, emptied.progress].find((progress) => progress?.loss);
+  if (!acceptDataLoss) refuseEarlierLoss(name, acceptedLoss);
+  const found = { running, acceptedLoss, hasQuorum: hasQuorum(view) };
+  const lost = [...emptied.members.map(({ id }) => id), ...lostVoters(view)];
+  const members = membersOf(observed);
+  const voters = members.filter(({ role }) => role === 'participant');
+  const withoutData = voters.filter(({ id }) => lost.includes(id));
+  if (!acceptDataLoss && emptied.members.length > 0)
+    refuseDataLoss(name, members, withoutData, { emptied, unsaved: running.unsaved });
+  const intact = voters.map(({ id }) => id).filter((id) => !lost.includes(id));
+  const quorum = quorumOf(voters.length);
+  const startsFromLess = acceptDataLoss && intact.length < quorum && hasOwnData(observed);
+  // An observer with more data than its leader would be overwritten, or could not follow it.
+  const observers = startsFromLess ? members.filter(({ role }) => role === 'observer').map(({ id }) => id) : [];
+  return { ...found, emptied: [...chooseSetAside(emptied, intact, quorum), ...observers] };
+}

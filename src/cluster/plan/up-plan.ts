@@ -1,9 +1,11 @@
-/** Plans all that `up` does, as stages that run one after the other. */
+/** Orders all that `up` does into stages that run one after the other. */
 import { memberIds, membershipOf } from '../model/members.js';
+import type { ObservedEnsemble } from '../observe/observe.js';
+import { lostHosts } from '../topology/lost-hosts.js';
 import type { Operation } from './operations.js';
 import { describeOutage } from './plan-roll.js';
 import { laterSteps } from './plan-security.js';
-import type { Plan } from './plan.js';
+import { formatPlan, sizeWarnings, type Plan } from './plan.js';
 import type { Resize } from './resize-stage.js';
 import { remainderOf, withQuestions, type MembersStage, type UpPlan } from './stages.js';
 import type { UpRequest } from './up-request.js';
@@ -31,8 +33,32 @@ export function withConversion(planned: UpPlan, request: UpRequest): UpPlan {
   };
 }
 
-export const except = (left: readonly number[], ids: readonly number[]): number[] =>
-  ids.filter((id) => !left.includes(id));
+/** The plans from which the stages are built. */
+interface StagesInput extends Pick<MembersStage, 'plan' | 'isMovable'> {
+  readonly resize: Resize | undefined;
+}
+
+/** Orders the changes of the current members and the change of size, and decides which members each stage waits for. */
+export function buildStages(
+  request: UpRequest,
+  observed: ObservedEnsemble,
+  { plan, resize, isMovable }: StagesInput,
+): UpPlan {
+  const { record } = observed;
+  // Lost hosts are replaced one by one, so the others are not waited for.
+  const skipped = request.replaceHost ? lostHosts(observed).map(({ member }) => member.id) : [];
+  const awaited = request.wait ? except(skipped, memberIds(plan.record)) : undefined;
+  const first = { kind: 'members', plan, awaited, isMovable } as const;
+  if (!record || !resize) return { stages: [first], lines: formatPlan(plan), warnings: plan.warnings };
+  const { size } = resize.result.settings;
+  return {
+    stages: stagesAround({ ...resize, lost: [...resize.lost, ...skipped] }, first, request),
+    lines: [plan, resize].flatMap(formatPlan),
+    warnings: [...plan.warnings, ...(size === record.settings.size ? [] : sizeWarnings(size))],
+  };
+}
+
+const except = (left: readonly number[], ids: readonly number[]): number[] => ids.filter((id) => !left.includes(id));
 
 /** No member can be created or started on a lost host. Waiting for it then names the cure. */
 export const without = (ids: readonly number[], plan: Plan): Plan => ({
@@ -45,7 +71,7 @@ export const without = (ids: readonly number[], plan: Plan): Plan => ({
 });
 
 /** Members join and leave an ensemble that is whole and ready. */
-export function stagesAround(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
+function stagesAround(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
   const awaited = except(resize.lost, memberIds(plan.record));
   // A roll waits until all other members are ready. One whose host is lost never is, so it is replaced before.
   const operations = plan.operations.filter((operation) => !('position' in operation) || !request.replaceHost);
