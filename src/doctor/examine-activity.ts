@@ -4,15 +4,15 @@
  */
 import type { InsightOptions } from '../connection/index.js';
 import { pause } from '../runtime/async/pause.js';
+import { hostOf, identifyConnection, measureSessions, readClients } from '../sessions/index.js';
 import {
-  hostOf,
-  identifyConnection,
-  measureSessions,
+  measureInterval,
+  Metrics,
+  parseServerStatus,
   parseConnections,
-  readClients,
+  type ServerStatus,
   type ClientConnection,
-} from '../sessions/index.js';
-import { measureInterval, Metrics, parseServerStatus, type ServerStatus } from '../zookeeper/index.js';
+} from '../zookeeper/index.js';
 import type { Activity, BusyClient } from './server-facts.js';
 
 const INTERVAL_MS = 1000;

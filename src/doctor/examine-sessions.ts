@@ -1,7 +1,6 @@
 /** Reads the ephemeral znodes of all sessions. */
 import { pause } from '../runtime/async/pause.js';
-import { parseDump } from '../sessions/index.js';
-import type { Address, ZooKeeperSession } from '../zookeeper/index.js';
+import { parseDump, type Address, type ZooKeeperSession } from '../zookeeper/index.js';
 import { askWord, type Examination } from './examine-server.js';
 import type { Facts } from './facts.js';
 import { wireBytes } from './survey-tree.js';

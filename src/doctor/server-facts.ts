@@ -1,7 +1,6 @@
 /** What the doctor has found out about one server. Whatever is undefined could not be read. */
 import type { ContainerDetails } from '../engine/index.js';
-import type { ClientConnection } from '../sessions/index.js';
-import type { Metrics, MetricsInterval, ServerStatus } from '../zookeeper/index.js';
+import type { Metrics, MetricsInterval, ServerStatus, ClientConnection } from '../zookeeper/index.js';
 import type { ServerLog } from './examine-log.js';
 import type { CauseKind } from '../cluster/index.js';
 

@@ -3,7 +3,7 @@
  * the difference belongs to a session only if it is zero, or if no other session is connected to that server.
  */
 import { loadServerInsight, type DistinctServer } from '../connection/index.js';
-import { adviseWhitelist, Metrics } from '../zookeeper/index.js';
+import { adviseWhitelist, Metrics, parseConnections } from '../zookeeper/index.js';
 import {
   completeReport,
   readOwners,
@@ -12,7 +12,6 @@ import {
   type SessionReport,
   type WordInquiry,
 } from './inquiry.js';
-import { parseConnections } from './parse-words.js';
 
 type SendWord = (server: DistinctServer, word: string) => Promise<string>;
 

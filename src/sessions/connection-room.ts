@@ -1,10 +1,9 @@
 /** Finds out whether the servers take a session and a four-letter word from one host at the same time. */
 import { loadServerInsight } from '../connection/index.js';
 import { hasReason } from '../errors.js';
-import { parsePairs, type Address } from '../zookeeper/index.js';
+import { parsePairs, parseConnections, type Address } from '../zookeeper/index.js';
 import { hostOf } from './identify-owner.js';
 import type { WordInquiry } from './inquiry.js';
-import { parseConnections } from './parse-words.js';
 
 const TIMEOUT_MS = 1000;
 const NEEDED_CONNECTIONS = 2;

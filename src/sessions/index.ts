@@ -8,7 +8,6 @@ export { watchedPathsOf, type SessionEntry } from './list-sessions.js';
 export type { DeclaredOwner, Owner } from './owner.js';
 export { type SessionsView } from './read-sessions.js';
 export { readOwners, reportSessions, type Inquiry, type Owners, type SessionReport } from './inquiry.js';
-export { parseConnections, parseDump, type Connection as ClientConnection } from './parse-words.js';
 export { readSessionWords, reportSessionWords, type SessionWords } from './child-watches.js';
 export { mayLackRoom } from './connection-room.js';
 export { measureSessions, type SessionActivity } from './measure-sessions.js';

@@ -1,15 +1,18 @@
 /** Measures the activity of sessions from two answers to `cons` of one server. Pure. */
-import type { Connection } from './parse-words.js';
+import type { ClientConnection } from '../zookeeper/index.js';
 
-export interface SessionActivity extends Connection {
+export interface SessionActivity extends ClientConnection {
   /** The requests between the two answers, including pings. */
   readonly requests: number;
 }
 
 /** Returns the connections of the later answer, the busiest first. Connections that ended in between are not seen. */
-export function measureSessions(earlier: readonly Connection[], later: readonly Connection[]): SessionActivity[] {
+export function measureSessions(
+  earlier: readonly ClientConnection[],
+  later: readonly ClientConnection[],
+): SessionActivity[] {
   // The counters belong to the connection: they start at zero when a session reconnects.
-  const keyOf = ({ session, address }: Connection): string => `${session} ${address}`;
+  const keyOf = ({ session, address }: ClientConnection): string => `${session} ${address}`;
   const before = new Map(earlier.map((connection) => [keyOf(connection), connection.received ?? 0]));
   const activities = later.flatMap((connection) => {
     if (connection.received === undefined) return [];

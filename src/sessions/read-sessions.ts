@@ -1,10 +1,16 @@
 /** Asks every ensemble member for its connections and sessions. */
 import type { DistinctServer, ServerInsight } from '../connection/index.js';
 import { hasReason, messageOf } from '../errors.js';
-import { parseServerConfiguration } from '../zookeeper/index.js';
-import { parseConnections, parseDump, parseWatches, type Connection, type SessionDump } from './parse-words.js';
+import {
+  parseServerConfiguration,
+  parseConnections,
+  parseDump,
+  parseWatches,
+  type ClientConnection,
+  type SessionDump,
+} from '../zookeeper/index.js';
 
-export interface MemberConnection extends Connection {
+export interface MemberConnection extends ClientConnection {
   /** The member's id; null if it does not report one. */
   readonly member: number | null;
 }

@@ -1,7 +1,13 @@
 /** Takes the samples of one server. It sends one word at a time, so it needs only one connection. */
 import { hasReason, ZkdError } from '../errors.js';
-import { parseConnections, type ClientConnection } from '../sessions/index.js';
-import { KEEPER_VERSION, Metrics, parseServerStatus, type ServerStatus } from '../zookeeper/index.js';
+import {
+  KEEPER_VERSION,
+  Metrics,
+  parseServerStatus,
+  parseConnections,
+  type ServerStatus,
+  type ClientConnection,
+} from '../zookeeper/index.js';
 
 /** Sends a word to the server. */
 type SendWord = (word: string) => Promise<string>;

@@ -59,6 +59,7 @@ export {
   nextSequenceOf,
   SEQUENCE_NUMBER,
 } from './sequence-numbers.js';
+export { parseConnections, parseDump, parseWatches, type ClientConnection, type SessionDump } from './session-words.js';
 export { checkPath, joinPath, nodeName, parentPath } from './paths.js';
 
 export type { RoundTrip, RoundTripOptions };

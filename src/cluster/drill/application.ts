@@ -2,8 +2,7 @@
  * Watches the sessions of the application during one scenario. The servers do not know which process owns a session,
  * so every client counts except the drill's own writers and probes.
  */
-import { parseConnections } from '../../sessions/index.js';
-import { measureInterval, Metrics } from '../../zookeeper/index.js';
+import { measureInterval, Metrics, parseConnections } from '../../zookeeper/index.js';
 import type { Writers } from './writers.js';
 
 /** Sends a four-letter word to the members, except those in `skipped`. Returns the answers that arrive. */

@@ -1,9 +1,9 @@
 /** The sessions that are connected to the members. */
-import { parseConnections, type ClientConnection } from '../../sessions/index.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
+import { parseConnections, type ClientConnection } from '../../zookeeper/index.js';
 
 export interface Client extends ClientConnection {
   readonly member: number;

@@ -3,7 +3,7 @@ import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { hostOf, parseDump } from '../../sessions/index.js';
+import { hostOf } from '../../sessions/index.js';
 import { endCuts } from '../apply/cut.js';
 import { activeCut, observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { addressesOf, cutInForce, cutMembers, demandPerl, endOfCuts, livingMembers, timeIn } from './cut-members.js';
@@ -12,6 +12,7 @@ import type { FaultResult } from './hit-members.js';
 import { chooseTargets, type FaultContext } from './targets.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { withCleanup } from '../../runtime/rollback.js';
+import { parseDump } from '../../zookeeper/index.js';
 
 interface ExpireRequest {
   readonly name: string;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { measureSessions, parseConnections } from '../../../src/sessions/index.js';
+import { measureSessions } from '../../../src/sessions/index.js';
+import { parseConnections } from '../../../src/zookeeper/index.js';
 
 const cons = (...lines: [port: number, session: number, received: number][]) =>
   parseConnections(

@@ -6,7 +6,7 @@
  */
 
 /** One connection of a session. `cons` lists only the connections of the server that answers. */
-export interface Connection {
+export interface ClientConnection {
   /** Lower-case hex with `0x`. */
   readonly session: string;
   /** `ip:port`, IPv6 in brackets. */
@@ -27,7 +27,7 @@ export interface Connection {
 const LINE = /^\s*(?:[^\s/]*\/)?(\S+?)(?:\[[\da-f]+\])?\((.*)\)\s*$/;
 
 /** Leaves out connections without a session, such as the one that sends this request. */
-export function parseConnections(text: string): Connection[] {
+export function parseConnections(text: string): ClientConnection[] {
   return text.split('\n').flatMap((line) => {
     const [, address = '', list = ''] = LINE.exec(line) ?? [];
     const facts = new Map(
