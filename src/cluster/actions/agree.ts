@@ -3,18 +3,19 @@ import { ZkdError } from '../../errors.js';
 import type { Question } from '../../runtime/consent.js';
 import { differences } from '../model/differences.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { withoutSessions } from '../plan/plan-security.js';
 import type { UpContext } from '../gather/up-context.js';
+import { formatConsequence, isSameConsequence, type Consequence } from '../plan/consequence.js';
 import type { Resize } from '../plan/resize-stage.js';
 
 type Confirmed = UpContext['confirmed'];
 
 const suggestions = ['The same command with --yes'];
 
-/** Returns the consequences that the user has not confirmed yet. */
-function unconfirmed(consequences: readonly string[], confirmed: Confirmed = []): string[] {
-  const known = confirmed.map(withoutSessions);
-  return consequences.filter((consequence) => !known.includes(withoutSessions(consequence)));
+/** Returns the texts of the consequences that the user has not confirmed yet. */
+function unconfirmed(consequences: readonly Consequence[], confirmed: Confirmed = []): string[] {
+  const isConfirmed = (consequence: Consequence): boolean =>
+    confirmed.some((other) => isSameConsequence(other, consequence));
+  return consequences.filter((consequence) => !isConfirmed(consequence)).map(formatConsequence);
 }
 
 /** Returns the texts of a question. One that comes after the first change must not claim that nothing has changed. */
@@ -36,7 +37,11 @@ function textsOf(
 }
 
 /** Returns the question about a change of the present members, if one is needed. */
-export function membersQuestions(name: string, consequences: readonly string[], confirmed?: Confirmed): Question[] {
+export function membersQuestions(
+  name: string,
+  consequences: readonly Consequence[],
+  confirmed?: Confirmed,
+): Question[] {
   const questions = unconfirmed(consequences, confirmed);
   if (questions.length === 0) return [];
   const { meaning, declined } = textsOf(name, questions, confirmed);

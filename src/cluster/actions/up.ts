@@ -20,6 +20,7 @@ import { formatPreparation, stateAfter, type Preparation } from '../plan/prepara
 import { recoverRecord } from '../gather/recover-record.js';
 import { changeOptionsOf, sayOtherPorts, withoutPort, type UpContext } from '../gather/up-context.js';
 import { planUp } from '../gather/up.js';
+import { formatConsequence, type Consequence } from '../plan/consequence.js';
 import { refuseUnreachableChange } from '../plan/reach-guards.js';
 import { refuseUnsavedRoll } from '../plan/unsaved-guards.js';
 import type { Stage, UpPlan } from '../plan/stages.js';
@@ -89,7 +90,7 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
   const preview = (): Outcome => {
     const hint = request.yes ? '' : '. It needs --yes';
     for (const consequence of consequencesOf(plan))
-      context.observer.warn(`this change of ensemble "${request.name}" means ${consequence}${hint}`);
+      context.observer.warn(`this change of ensemble "${request.name}" means ${formatConsequence(consequence)}${hint}`);
     return { cluster: null, changed: steps.length > 0, plan: steps, outages: [] };
   };
   const apply = async (): Promise<Outcome> => {
@@ -141,10 +142,10 @@ async function planStages(request: UpRequest, observed: ObservedEnsemble, contex
   return plan;
 }
 
-const consequencesOf = ({ stages }: UpPlan): string[] =>
+const consequencesOf = ({ stages }: UpPlan): Consequence[] =>
   stages.flatMap((stage) => ('plan' in stage ? stage.plan.questions : []));
 
-const withConfirmed = (context: UpContext, consequences: readonly string[]): UpContext => ({
+const withConfirmed = (context: UpContext, consequences: readonly Consequence[]): UpContext => ({
   ...context,
   confirmed: [...(context.confirmed ?? []), ...consequences],
 });

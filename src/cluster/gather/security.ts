@@ -6,12 +6,13 @@ import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { findOtherKeys } from '../observe/security/rotation.js';
 import { findOtherUsers } from '../observe/security/trust.js';
+import type { Consequence } from '../plan/consequence.js';
 import { findEngineName } from '../plan/engine-name.js';
 import {
   nextSecurity,
   refuseVersion,
-  SESSIONS_NAMED,
   buildSecurityPlan,
+  describeClosing,
   type SecurityPlan,
 } from '../plan/plan-security.js';
 import type { UpRequest } from '../plan/up-request.js';
@@ -45,19 +46,12 @@ async function closingQuestions(
   engine: Engine,
   observed: ObservedEnsemble,
   { probe: ask, ...how }: ViewOptions,
-): Promise<string[]> {
+): Promise<Consequence[]> {
   const answers = await Promise.all(
     membersOf(observed).map(async (member) => {
       const address = await addressOf(engine, observed, member);
       return address && ask(address, 'cons', how).catch(() => undefined);
     }),
   );
-  const sessions = Array.from(
-    answers.join('\n').matchAll(/\/(\S+):\d+\[.*\bsid=(0x[\da-f]+)/g),
-    ([, from, id]) => `${id} from ${from}`,
-  );
-  const more = sessions.length > SESSIONS_NAMED ? [`${sessions.length - SESSIONS_NAMED} more`] : [];
-  const named =
-    [...sessions.slice(0, SESSIONS_NAMED), ...more].join(', ') || (answers.every(Boolean) ? 'none' : 'unknown');
-  return [`that clients without a certificate are locked out, unless --allow-plain is given (sessions now: ${named})`];
+  return [describeClosing(answers)];
 }

@@ -4,6 +4,7 @@ import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
 import type { ChangeOptions } from '../../runtime/change.js';
 import type { RefusedPorts } from '../placement/port-choice.js';
+import type { Consequence } from '../plan/consequence.js';
 import type { UpRequest } from '../plan/up-request.js';
 
 /** Data that the members of a new ensemble begin with. */
@@ -23,7 +24,7 @@ export interface UpContext extends ActionContext {
   /** Shows the plan before the first question. */
   readonly showPlan?: ((steps: readonly string[]) => void) | undefined;
   /** Set once `up` has begun its changes: the consequences that the user has confirmed. */
-  readonly confirmed?: readonly string[] | undefined;
+  readonly confirmed?: readonly Consequence[] | undefined;
   /** The image of an earlier plan of the same command, so that it stays the same and is not pulled twice. */
   readonly plannedImage?: ImageChoice | undefined;
   /** Called after all checks and questions, before the first change. Called again if `up` plans again. */

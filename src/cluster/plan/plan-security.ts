@@ -8,9 +8,11 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { planUserUpdates, withRemovals, type UserUpdate } from './plan-users.js';
 import type { UpRequest } from './up-request.js';
 import { isLoopback } from '../../runtime/loopback.js';
+import { parseConnections, type ClientConnection } from '../../zookeeper/index.js';
 import type { MemberView } from '../health/member-view.js';
 import { hasBadCertificate } from '../observe/servers/probe-member.js';
 import type { MemberTrust } from '../topology/member-trust.js';
+import type { Consequence } from './consequence.js';
 
 export interface SecurityPlan {
   readonly security: Security;
@@ -18,7 +20,7 @@ export interface SecurityPlan {
   readonly restarts: ReadonlyMap<number, string>;
   /** Members on one engine whose files have other users. On a swarm, their labels show that. */
   readonly userUpdates?: ReadonlyMap<number, UserUpdate>;
-  readonly questions: readonly string[];
+  readonly questions: readonly Consequence[];
 }
 
 /** Goes one step further only when every member has taken the one before. Pure. */
@@ -60,10 +62,29 @@ export function refuseVersion(name: string, version: string | null): void {
   });
 }
 
-export const SESSIONS_NAMED = 10;
+const SESSIONS_NAMED = 10;
 
-/** Removes the list of sessions from a question. It changes all the time, and is not part of what is confirmed. */
-export const withoutSessions = (question: string): string => question.replace(/ \(sessions now: .*\)$/, '');
+/** Describes what closing the plain ports means. `answers` has each member's answer to `cons`, if it gave one. */
+export function describeClosing(answers: readonly (string | undefined)[]): Consequence {
+  return {
+    text: 'that clients without a certificate are locked out, unless --allow-plain is given',
+    details: `sessions now: ${formatSessions(answers)}`,
+  };
+}
+
+function formatSessions(answers: readonly (string | undefined)[]): string {
+  const connections = answers.flatMap((answer) => parseConnections(answer ?? ''));
+  if (connections.length === 0) return answers.every(Boolean) ? 'none' : 'unknown';
+  const shown = connections.slice(0, SESSIONS_NAMED).map(formatSession);
+  const omitted = connections.length - shown.length;
+  if (omitted > 0) shown.push(`${omitted} more`);
+  return shown.join(', ');
+}
+
+function formatSession({ session, address }: ClientConnection): string {
+  const host = address.slice(0, address.lastIndexOf(':'));
+  return `${session} from ${host}`;
+}
 
 const STEPS: Readonly<Record<TlsStep, string>> = {
   prepared: 'accept TLS',

@@ -16,6 +16,7 @@ import { existsAlready, refuseEphemeralLoss, refusePortChange, refuseConflicts }
 import { outageQuestions, type ClusterHealth } from './plan-roll.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { DEFAULT_SETTINGS, SETTINGS, checkSettings, withGiven, type GivenSettings } from '../model/settings.js';
+import type { Consequence } from './consequence.js';
 import { plainWarnings, type SecurityPlan } from './plan-security.js';
 
 export interface PlanRequest {
@@ -43,7 +44,7 @@ export interface Plan extends OperationPlan {
   /** Settings of the existing ensemble that change. */
   readonly differences: readonly SettingDifference[];
   /** What the user has to confirm first. */
-  readonly questions: readonly string[];
+  readonly questions: readonly Consequence[];
   readonly warnings: readonly Suggestion[];
 }
 

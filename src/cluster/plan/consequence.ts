@@ -1,0 +1,23 @@
+/** Describes what a change means for the user, who has to confirm it. */
+
+/** A consequence with details that vary over time, such as a list of sessions. They are shown, but not confirmed. */
+interface DetailedConsequence {
+  readonly text: string;
+  readonly details: string;
+}
+
+/** The text completes the sentence "This change means ...". */
+export type Consequence = string | DetailedConsequence;
+
+export function formatConsequence(consequence: Consequence): string {
+  return typeof consequence === 'string' ? consequence : `${consequence.text} (${consequence.details})`;
+}
+
+/** Returns whether two consequences are the same, apart from their details. */
+export function isSameConsequence(a: Consequence, b: Consequence): boolean {
+  return textOf(a) === textOf(b);
+}
+
+function textOf(consequence: Consequence): string {
+  return typeof consequence === 'string' ? consequence : consequence.text;
+}
