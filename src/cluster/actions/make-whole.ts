@@ -24,7 +24,7 @@ export async function makeWhole(
   const { engine, observer, signal } = context;
   const { name, timeoutMs } = request;
   const order = plan.operations.flatMap((operation) => ('position' in operation ? [operation.member.id] : []));
-  const ways = [suggestContinuation(request), ...suggestUndo(name, plan.differences)];
+  const ways = [suggestContinuation(request), ...suggestUndo(name, plan.differences, observed.record?.settings)];
   const rollingSteps = rollingStepsOf({ name, timeoutMs, verb: 'replaced', order, ways, isForced: false }, context);
   // A member that does not start keeps its container, through which a lock-out reaches its users.
   const made: Made = { containers: [], networks: [], isKept: request.users !== undefined && !plan.isCreation };

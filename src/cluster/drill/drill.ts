@@ -12,7 +12,7 @@ import { observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { describeSelf, isProvenDead } from '../observe/process-owner.js';
 import { addressOf, membersOf, refuseBlind } from '../observe/addresses.js';
 import { runScenario, type Ground } from './run-scenario.js';
-import { hasHadFault, notRun, type Scenario, type ScenarioResult } from './scenarios.js';
+import { hasHadFault, notRun, needsSeveralVoters, type Scenario, type ScenarioResult } from './scenarios.js';
 import { Writers } from './writers.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ChangePlan } from '../../runtime/change.js';
@@ -161,7 +161,7 @@ async function tryScenario(
   context: FaultContext,
 ): Promise<Omit<ScenarioResult, 'warnings'>> {
   const { observed } = ground;
-  if (observed.record.settings.size === 1 && /^isolate|follower$/.test(scenario.name))
+  if (observed.record.settings.size === 1 && needsSeveralVoters(scenario))
     return notRun(scenario, 'the ensemble has one voting member');
   try {
     if (scenario.kind === 'isolate' || scenario.kind === 'expire') await demandPerl(context.engine, observed);

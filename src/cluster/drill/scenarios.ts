@@ -34,6 +34,12 @@ export function chooseScenarios(names: readonly string[], hasCommand: boolean): 
   });
 }
 
+/** Returns whether the scenario cannot run on an ensemble with one voting member. */
+export function needsSeveralVoters(scenario: Scenario): boolean {
+  if (scenario.kind === 'expire') return false;
+  return scenario.kind === 'isolate' || scenario.target === 'follower';
+}
+
 export interface ScenarioResult {
   readonly name: string;
   readonly status: 'passed' | 'failed' | 'not-run';

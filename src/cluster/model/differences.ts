@@ -37,6 +37,12 @@ function setDifferences(given: Settings['set'], living: Settings['set']): Settin
   });
 }
 
+/** Returns the zoo.cfg key that differs, or undefined if the difference is in another setting. */
+export function zooCfgKeyOf({ setting }: SettingDifference): string | undefined {
+  const prefix = `${SETTINGS.set.flag} `;
+  return setting.startsWith(prefix) ? setting.slice(prefix.length) : undefined;
+}
+
 function isSame(key: keyof GivenSettings, given: GivenSettings, record: EnsembleRecord): boolean {
   if (key === 'clientPort') return given.clientPort === 'auto' || given.clientPort === firstPort(record);
   // If the ensemble runs a fallback image, both its name and the requested one count as unchanged.

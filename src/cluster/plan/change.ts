@@ -7,7 +7,7 @@ import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { hasAlias } from '../model/alias.js';
-import type { SettingDifference } from '../model/differences.js';
+import { zooCfgKeyOf, type SettingDifference } from '../model/differences.js';
 import { isSecretKey } from '../model/further-settings.js';
 import { ignoredByFirstRelease, isOfFirstRelease } from '../model/ignored-settings.js';
 import { internalPortOf, membershipOf, type WantedMember } from '../model/members.js';
@@ -21,6 +21,7 @@ import {
   settingsThat,
   withGiven,
   type GivenSettings,
+  type Settings,
 } from '../model/settings.js';
 import { digestAlgorithm } from '../model/server-settings.js';
 import { securityChanges, type SecurityPlan } from './plan-security.js';
@@ -163,26 +164,44 @@ export function outdatedMembers(
 }
 
 /**
- * Suggests how to undo a change, for the error of a roll that stopped. Returns nothing if the image or security was
- * changed too, or if the ensemble gets its first alias.
+ * Suggests how to return to the `previous` settings, for the error of a roll that stopped. Returns nothing if the image
+ * or security was changed too, or if the ensemble gets its first alias.
  */
-export function suggestUndo(name: string, found: readonly SettingDifference[]): Suggestion[] {
-  if (found.length === 0) return [];
-  if (found.some(({ setting }) => [SETTINGS.image.flag, SETTINGS.secure.flag].includes(setting))) return [];
-  if (found.some(({ setting, is }) => setting === SETTINGS.alias.flag && is === 'none')) return [];
-  const command = cmd`zkd cluster up ${name} ${found.filter((one) => !mayBeSecret(one)).flatMap(undoFlags)}`;
-  const hidden = found.filter(mayBeSecret).map(({ setting }) => `--${setting}`);
-  if (hidden.length === 0) return [command];
+export function suggestUndo(
+  name: string,
+  found: readonly SettingDifference[],
+  previous: Settings | undefined,
+): Suggestion[] {
+  if (!previous || found.length === 0) return [];
+  const isChanged = (key: keyof Settings): boolean => found.some(({ setting }) => setting === SETTINGS[key].flag);
+  if (isChanged('image') || isChanged('secure')) return [];
+  if (isChanged('alias') && !hasAlias(previous)) return [];
+  const secret = found.filter((difference) => mayBeSecret(difference, previous));
+  const shown = found.filter((difference) => !secret.includes(difference));
+  const flags = shown.flatMap((difference) => undoFlags(difference, previous));
+  const command = cmd`zkd cluster up ${name} ${flags}`;
+  if (secret.length === 0) return [command];
+  const hidden = secret.map(({ setting }) => `--${setting}`);
   return [advice`To undo the change, add the previous value of ${hidden.join(' and ')} to: ${command}`];
 }
 
-/** Whether the previous value of a setting may contain a secret. */
-function mayBeSecret({ setting, is }: SettingDifference): boolean {
-  return is !== 'none' && (setting === SETTINGS.javaOptions.flag || isSecretKey(setting));
+/** Returns whether the previous value of a setting may contain a secret. */
+function mayBeSecret(difference: SettingDifference, previous: Settings): boolean {
+  if (difference.setting === SETTINGS.javaOptions.flag) return previous.javaOptions !== null;
+  const key = zooCfgKeyOf(difference);
+  return key !== undefined && isSecretKey(key) && Object.hasOwn(previous.set, key);
 }
 
-function undoFlags({ setting, is }: SettingDifference): string[] {
-  const [flag = '', key] = setting.split(' ');
-  if (key === undefined) return [`--${flag}`, is.startsWith('heap +') ? 'none' : is];
-  return [`--${flag}`, `${key}=${is === 'none' ? '' : is}`];
+/** Returns the flag and the value that restore a setting. */
+function undoFlags(difference: SettingDifference, previous: Settings): string[] {
+  const { setting, is } = difference;
+  const key = zooCfgKeyOf(difference);
+  if (key !== undefined) {
+    // An empty value removes the key.
+    const value = Object.hasOwn(previous.set, key) ? is : '';
+    return [`--${SETTINGS.set.flag}`, `${key}=${value}`];
+  }
+  // The default memory limit is displayed as a formula, which the flag does not accept.
+  const isDefaultMemory = setting === SETTINGS.memoryBytes.flag && previous.memoryBytes === null;
+  return [`--${setting}`, isDefaultMemory ? 'none' : is];
 }

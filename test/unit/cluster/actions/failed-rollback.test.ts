@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { readStatus } from '../../../../src/cluster/index.js';
 import { settingsVolumeName } from '../../../../src/cluster/model/names.js';
+import { DEFAULT_SETTINGS } from '../../../../src/cluster/model/settings.js';
 import { suggestUndo } from '../../../../src/cluster/plan/change.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { LOG } from '../../../fakes/fake-data.js';
@@ -95,7 +96,20 @@ it('the suggestion to undo a roll does not print Java options', () => {
     { setting: 'heap', is: '256m', wanted: '512m' },
     { setting: 'java-options', is: '-Dkey=hunter2', wanted: 'none' },
   ];
-  expect(suggestUndo('zk', found)).toEqual([
+  const previous = { ...DEFAULT_SETTINGS, javaOptions: '-Dkey=hunter2' };
+  expect(suggestUndo('zk', found, previous)).toEqual([
     'To undo the change, add the previous value of --java-options to: zkd cluster up zk --heap 256m',
+  ]);
+});
+
+it('the suggestion to undo a roll resets the settings that had no value', () => {
+  const previous = { ...DEFAULT_SETTINGS, set: { audit: 'none' } };
+  const found = [
+    { setting: 'memory', is: 'heap + 256m', wanted: '2g' },
+    { setting: 'set snapCount', is: 'none', wanted: '500' },
+    { setting: 'set audit', is: 'none', wanted: 'all' },
+  ];
+  expect(suggestUndo('zk', found, previous)).toEqual([
+    'zkd cluster up zk --memory none --set snapCount= --set audit=none',
   ]);
 });
