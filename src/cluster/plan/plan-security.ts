@@ -13,6 +13,7 @@ import type { MemberView } from '../health/member-view.js';
 import { hasBadCertificate } from '../observe/servers/probe-member.js';
 import type { MemberTrust } from '../topology/member-trust.js';
 import type { Consequence } from './consequence.js';
+import { topologyOf } from '../topology/topology-of.js';
 
 export interface SecurityPlan {
   readonly security: Security;
@@ -38,10 +39,8 @@ export function nextSecurity(
   if (allowPlain && !given.secure) throw new ZkdError('usage', '--allow-plain can be given only with --secure');
   const goal = given.secure ? (allowPlain ? 'both' : 'only') : before?.goal;
   if (!goal) return undefined;
-  const isOnOneHost = !(record?.settings ?? given).swarm;
-  const engineNames = [
-    ...new Set([...(before?.engineNames ?? []), ...(engineName && isOnOneHost ? [engineName] : [])]),
-  ];
+  const newNames = engineName ? topologyOf(record?.settings ?? given).certificateNamesFor(engineName) : [];
+  const engineNames = [...new Set([...(before?.engineNames ?? []), ...newNames])];
   if (!before) return { step: record ? 'prepared' : goal, goal, engineNames, users: users([]) };
   const { members: staying, joining, leaving } = membershipOf(record);
   const isTaken =
@@ -93,18 +92,17 @@ const STEPS: Readonly<Record<TlsStep, string>> = {
 };
 
 /** How a member's security differs from the record's. */
-export function securityChanges(
-  { security: own }: EnsembleRecord,
-  { security, settings, hosts }: EnsembleRecord,
-): string[] {
+export function securityChanges({ security: own }: EnsembleRecord, { security, settings }: EnsembleRecord): string[] {
   if (!security) return [];
+  // If zkd can write the files, a change of users does not replace the container.
+  const { hasFileAccess } = topologyOf(settings);
   return [
     ...(own?.step === security.step ? [] : [STEPS[security.step]]),
     ...(settings.ephemeral ? [] : keyChanges(keyStateOf(own), keyStateOf(security))),
     ...(own
       ? security.engineNames.filter((name) => !own.engineNames.includes(name)).map((name) => `tls-name ${name}`)
       : []),
-    ...(hosts ? userChanges(own?.users ?? [], security.users) : []),
+    ...(hasFileAccess ? [] : userChanges(own?.users ?? [], security.users)),
   ];
 }
 
@@ -149,6 +147,7 @@ export function buildSecurityPlan(
     ...withOldKeys.map((id) => [id, 'rotate the keys'] as const),
     ...due.map(({ id }) => [id, 'a new certificate'] as const),
   ]);
-  const userUpdates = planUserUpdates(observed, security, record.hosts ? [] : behind, members);
+  const updatableInPlace = topologyOf(record.settings).hasFileAccess ? behind : [];
+  const userUpdates = planUserUpdates(observed, security, updatableInPlace, members);
   return { security: withRemovals(observed, security, behind), restarts, userUpdates, questions };
 }
