@@ -60,7 +60,7 @@ export class InvalidValueError extends ZkdError {
 
 /** Returns the error for a value that is not valid. `expected` describes the valid ones, such as "a number". */
 export function invalidValue(subject: string, value: string, expected: string, options?: ZkdErrorOptions): ZkdError {
-  return new InvalidValueError(subject, value, `is not valid: give ${expected}`, options);
+  return new InvalidValueError(subject, value, `is not valid: use ${expected}`, options);
 }
 
 export const hasCode = (error: unknown, ...codes: readonly ExitCodeName[]): boolean =>

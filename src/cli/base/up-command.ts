@@ -82,7 +82,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       async parse(input) {
         const [, from, to] = /^([^=\s]+)=([^=\s]+)$/.exec(input) ?? [];
         if (from !== undefined && to !== undefined) return { from, to };
-        const words = `Hosts ${JSON.stringify(input)} are not valid: give OLD=NEW, with names as in docker node ls`;
+        const words = `Hosts ${JSON.stringify(input)} are not valid: use OLD=NEW, with names as in docker node ls`;
         throw new ZkdError('usage', words);
       },
     })(),

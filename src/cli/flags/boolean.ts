@@ -22,7 +22,7 @@ export function settleBooleanVariables(flags: Readonly<Record<string, Flag>>, en
     if (value === undefined)
       throw new ZkdError(
         'usage',
-        `${variable}="${text}" is not valid: give 1 or 0, true or false, yes or no, on or off`,
+        `${variable}="${text}" is not valid: use 1 or 0, true or false, yes or no, on or off`,
       );
     env[variable] = String(value);
   }

@@ -192,7 +192,7 @@ function pair(word: string, what: string, allowed: string): [string, string | un
 }
 
 function wrong(what: string, input: string, allowed: string): ZkdError {
-  return new ZkdError('usage', `${what} ${JSON.stringify(input)} is not valid: give ${allowed}`);
+  return new ZkdError('usage', `${what} ${JSON.stringify(input)} is not valid: use ${allowed}`);
 }
 
 const PUBLISH = 'PORT, HOST:PORT or ADDRESS:HOST:PORT, such as 8080:80';

@@ -133,6 +133,6 @@ function parseOwner(input: string): { readonly uid: number; readonly gid: number
   if (uid !== undefined) return { uid: Number(uid), gid: Number(gid) };
   throw new ZkdError(
     'usage',
-    `Owner ${JSON.stringify(input)} is not valid: give numeric IDs such as 1000:1000, because the container has its own user names`,
+    `Owner ${JSON.stringify(input)} is not valid: use numeric IDs such as 1000:1000, because the container has its own user names`,
   );
 }

@@ -70,6 +70,6 @@ export function parseMode(input: string): number {
   if (/^[0-7]{3,4}$/.test(input)) return Number.parseInt(input, 8);
   throw new ZkdError(
     'usage',
-    `Mode ${JSON.stringify(input)} is not valid: give three or four octal digits, such as 0640`,
+    `Mode ${JSON.stringify(input)} is not valid: use three or four octal digits, such as 0640`,
   );
 }

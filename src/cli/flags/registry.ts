@@ -118,7 +118,7 @@ export function factsOf({ tag, metadata }: FactFlagValues): {
 
 function parseHost(input: string): string {
   if (/^[\w.:-]+$/.test(input)) return input;
-  throw new ZkdError('usage', `Address ${JSON.stringify(input)} is not valid: give a host name or an IP address`);
+  throw new ZkdError('usage', `Address ${JSON.stringify(input)} is not valid: use a host name or an IP address`);
 }
 
 function parseTag(input: string): string {
@@ -129,14 +129,14 @@ function parseTag(input: string): string {
 function parsePort(input: string): number {
   const port = Number(input);
   if (!/^\d+$/.test(input) || port < 1 || port > 65_535)
-    throw new ZkdError('usage', `Port ${JSON.stringify(input)} is not valid: give a number from 1 to 65535`);
+    throw new ZkdError('usage', `Port ${JSON.stringify(input)} is not valid: use a number from 1 to 65535`);
   return port;
 }
 
 function parseWeight(input: string): number {
   const weight = Number(input);
   if (!/^\d+(\.\d+)?$/.test(input))
-    throw new ZkdError('usage', `Weight ${JSON.stringify(input)} is not valid: give 0 or a positive number`);
+    throw new ZkdError('usage', `Weight ${JSON.stringify(input)} is not valid: use 0 or a positive number`);
   return weight;
 }
 
@@ -144,7 +144,7 @@ function parseMetadata(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     pairs.map((pair) => {
       const cut = pair.indexOf('=');
-      if (cut < 1) throw new ZkdError('usage', `Metadata ${JSON.stringify(pair)} is not valid: give KEY=VALUE`);
+      if (cut < 1) throw new ZkdError('usage', `Metadata ${JSON.stringify(pair)} is not valid: use KEY=VALUE`);
       return [pair.slice(0, cut), pair.slice(cut + 1)];
     }),
   );

@@ -37,7 +37,7 @@ export const intervalFlag = (options: { readonly default: string; readonly meani
     parse: (input) => {
       const intervalMs = parseDurationMs(input, 'Interval');
       if (intervalMs < SHORTEST_INTERVAL_MS)
-        throw new ZkdError('usage', `Interval "${input}" is not valid: give 100ms or more`);
+        throw new ZkdError('usage', `Interval "${input}" is not valid: use 100ms or more`);
       return intervalMs;
     },
   }),

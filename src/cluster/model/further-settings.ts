@@ -62,7 +62,7 @@ export function parseJavaOptions(input: string): string | null {
   if (text === '' || text === 'none') return null;
   const wrong = text.split(/\s+/).find((option) => !option.startsWith('-'));
   if (wrong !== undefined || /["'\\]/.test(text))
-    throw new ZkdError('usage', 'Java options are not valid: give options that begin with "-", without quotes');
+    throw new ZkdError('usage', 'Java options are not valid: use options that begin with "-", without quotes');
   if (SECRET_KEY.test(text))
     throw new ZkdError(
       'usage',

@@ -72,7 +72,7 @@ export class InvalidClusterNameError extends InvalidValueError {}
 export function parseClusterName(input: string): string {
   if (!CLUSTER_NAME.test(input)) {
     const expected = '1-32 lower-case letters, digits and dashes, no dash at either end';
-    throw new InvalidClusterNameError('Ensemble name', maskValue(input), `is not valid: give ${expected}`);
+    throw new InvalidClusterNameError('Ensemble name', maskValue(input), `is not valid: use ${expected}`);
   }
   return input;
 }

@@ -80,6 +80,6 @@ export function parseUserName(input: string): string {
   if (/^[A-Za-z0-9][\w.@-]{0,63}$/.test(input)) return input;
   throw new ZkdError(
     'usage',
-    `User name ${JSON.stringify(input)} is not valid: give up to 64 letters, digits, ".", "_", "@" and "-"`,
+    `User name ${JSON.stringify(input)} is not valid: use up to 64 letters, digits, ".", "_", "@" and "-"`,
   );
 }

@@ -36,7 +36,7 @@ export function parseTarget(input: string): NamedTarget {
   if (cut < 1 || !/^[\w.-]+$/.test(container))
     throw new ZkdError(
       'usage',
-      `Target ${JSON.stringify(input)} is not valid: give CONTAINER:PATH, as web-1:/etc/app.conf`,
+      `Target ${JSON.stringify(input)} is not valid: use CONTAINER:PATH, as web-1:/etc/app.conf`,
     );
   return { container, path: parseFilePath(path) };
 }
@@ -47,7 +47,7 @@ export function parseFilePath(input: string): string {
   if (path.startsWith('/') && !path.endsWith('/') && !/\p{Cc}/u.test(path)) return path;
   throw new ZkdError(
     'usage',
-    `Path ${JSON.stringify(input)} is not valid: give the absolute path of a file in the container, as /etc/app.conf`,
+    `Path ${JSON.stringify(input)} is not valid: use the absolute path of a file in the container, as /etc/app.conf`,
   );
 }
 

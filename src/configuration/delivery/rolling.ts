@@ -12,7 +12,7 @@ export function parseMaxUnavailable(input: string): MaxUnavailable {
   try {
     return { percent: parseWholeNumber(input.slice(0, -1), what, 1, 100) };
   } catch {
-    throw new ZkdError('usage', `${what} "${input}" is not valid: give 1 or more, or 1% to 100%`);
+    throw new ZkdError('usage', `${what} "${input}" is not valid: use 1 or more, or 1% to 100%`);
   }
 }
 

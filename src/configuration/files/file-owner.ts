@@ -14,7 +14,7 @@ export interface FileOwner {
  */
 export async function findOwner(text: string): Promise<FileOwner> {
   const [, user = '', group] = /^([^:]+)(?::([^:]+))?$/.exec(text) ?? [];
-  if (user === '') throw new ZkdError('usage', `Owner ${JSON.stringify(text)} is not valid: give USER or USER:GROUP`);
+  if (user === '') throw new ZkdError('usage', `Owner ${JSON.stringify(text)} is not valid: use USER or USER:GROUP`);
   const uid = isNumber(user) ? { id: Number(user), gid: null } : await lookUp('/etc/passwd', user);
   if (group === undefined) return { uid: uid.id, gid: uid.gid };
   return { uid: uid.id, gid: isNumber(group) ? Number(group) : (await lookUp('/etc/group', group)).id };

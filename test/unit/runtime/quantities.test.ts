@@ -30,12 +30,12 @@ describe('durations', () => {
     'rejects %j, naming what is allowed',
     (input) =>
       expect(() => parseDurationMs(input, 'Timeout')).toThrow(
-        `Timeout ${JSON.stringify(input)} is not valid: give a duration such as`,
+        `Timeout ${JSON.stringify(input)} is not valid: use a duration such as`,
       ),
   );
 
   it('asks for the unit of a number', () => {
-    expect(() => parseDurationMs('90', 'Timeout')).toThrow('"90" is not valid: give its unit, such as 90s or 90ms');
+    expect(() => parseDurationMs('90', 'Timeout')).toThrow('"90" is not valid: use its unit, such as 90s or 90ms');
   });
 
   it('never answers what a timer cannot wait for', () => {
@@ -79,7 +79,7 @@ describe('sizes', () => {
 
   it('names the range it accepts', () => {
     expect(() => parseBytes('1m', 'Heap', 32 * 1024 ** 2, 1024 ** 3)).toThrow(
-      'Heap "1m" is not valid: give a size from 32m to 1g',
+      'Heap "1m" is not valid: use a size from 32m to 1g',
     );
     expect(() => parseBytes('2g', 'Heap', 32 * 1024 ** 2, 1024 ** 3)).toThrow('from 32m to 1g');
   });

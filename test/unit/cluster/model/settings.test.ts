@@ -94,7 +94,7 @@ describe('reading a value', () => {
     const failure = await failureOf(() => SETTINGS[key].parse(input));
     expect(failure.code).toBe('usage');
     expect(failure.message).toContain(input);
-    expect(failure.message).toMatch(/".*" is not valid: give /);
+    expect(failure.message).toMatch(/".*" is not valid: use /);
   });
 
   it('says why a network must be user-defined, and what is wrong with an address in a network', async () => {

@@ -148,18 +148,18 @@ describe('a wrong file', () => {
       'line 3: "set.dataDir" cannot be given: zkd sets it itself',
       'line 4: "set.b": give one value, as in zoo.cfg',
       'line 5: "set.c": give one value, as in zoo.cfg',
-      'line 6: "set.d" is not valid: give key=value on one line, as in zoo.cfg',
-      'line 7: "set._e" is not valid: give key=value on one line, as in zoo.cfg',
+      'line 6: "set.d" is not valid: use key=value on one line, as in zoo.cfg',
+      'line 7: "set._e" is not valid: use key=value on one line, as in zoo.cfg',
     ]);
   });
 
   it('names a field once, and the value as it was written', async () => {
     expect(await problemsOf('name: -x\nsize: 010\nobservers: 0x1\ngrowable: maybe\nnetwork: host\n')).toEqual([
-      expect.stringMatching(/^line 1: "name": "-x" is not valid: give 1-32 /),
-      'line 2: "size": "010" is not valid: give a whole number from 1 to 9',
-      'line 3: "observers": "0x1" is not valid: give a whole number from 0 to 9',
-      'line 4: "growable": "maybe" is not valid: give true or false',
-      expect.stringMatching(/^line 5: "network": "host" is not valid: give .* user-defined network/),
+      expect.stringMatching(/^line 1: "name": "-x" is not valid: use 1-32 /),
+      'line 2: "size": "010" is not valid: use a whole number from 1 to 9',
+      'line 3: "observers": "0x1" is not valid: use a whole number from 0 to 9',
+      'line 4: "growable": "maybe" is not valid: use true or false',
+      expect.stringMatching(/^line 5: "network": "host" is not valid: use .* user-defined network/),
     ]);
   });
 
