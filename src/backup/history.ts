@@ -1,6 +1,6 @@
 /** The changes of a znode or a tree, from transaction logs. */
 import { readDeclaration, type DeclaredOwner } from '../sessions/index.js';
-import { COUNTER_CHILD, isWithin } from '../znodes/index.js';
+import { COUNTER_CHILD_NAME, isWithin } from '../znodes/index.js';
 import { formatHex, type AclEntry, type NodeKind } from '../zookeeper/index.js';
 import { DeletionTracker, type Deletion } from './deletions.js';
 import { changesOf, type LoggedChange } from './formats/changes.js';
@@ -105,7 +105,7 @@ export class History {
       if (declared) this.#declared.set(session, declared);
       if (recursive ? !isWithin(path, change.path) : change.path !== path) continue;
       // Thousands of these raise a sequence counter, and none outlives its transaction.
-      if (type === OP.multi && change.path.endsWith(`/${COUNTER_CHILD}`)) continue;
+      if (type === OP.multi && change.path.endsWith(`/${COUNTER_CHILD_NAME}`)) continue;
       this.#noteOwner(change);
       if (this.#isLate(transaction)) continue;
       const isListed = !this.#isEarly(transaction);

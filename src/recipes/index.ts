@@ -1,18 +1,18 @@
 /** Locks and elections in ZooKeeper. Commands and other modules import only from this file. */
 export type { ContenderKind } from './hold/contender-kind.js';
 export type { Contender, ElectionState, LockState, MinimumHold } from './inspect/contender.js';
-export { commandWork } from './hold/command-work.js';
-export { beginMinimumHold } from './hold/minimum-hold.js';
-export { hold } from './hold/holding.js';
-export { ownName, REVOKED } from './inspect/contender.js';
-export { fencingToken, type RunEnd } from './hold/run-holding.js';
+export { createCommandWork } from './hold/command-work.js';
+export { startMinimumHold } from './hold/minimum-hold.js';
+export { keepLock } from './hold/holding.js';
+export { contenderName, REVOKE_REQUEST } from './inspect/contender.js';
+export { fencingToken, type RunOutcome } from './hold/run-holding.js';
 
 /** Reads and finds locks and elections of other clients; loaded at first use. */
-export const loadLooking = () => import('./inspect/looking.js');
-export { lockFacts, type Holder, type LockGrant } from './hold/holder.js';
+export const loadInspection = () => import('./inspect/looking.js');
+export { lockReportFields, type HolderContext, type LockGrant } from './hold/holder.js';
 export { takeLock } from './hold/take-lock.js';
-export { lostError } from './hold/lost-error.js';
-export { lead } from './hold/lead.js';
+export { lockLostError } from './hold/lost-error.js';
+export { runAsLeader } from './hold/lead.js';
 export type { GraphResult } from './inspect/reports.js';
 /** Containers that follow a leader; the engine client is loaded with them. */
 export const loadLedContainers = () => import('./hold/container-work.js');

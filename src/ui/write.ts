@@ -1,6 +1,6 @@
 /** The changes that the page can make. */
 import { ZkdError } from '../errors.js';
-import { checkSameNode, contentOf, makeNode, refuseToRemove } from '../znodes/index.js';
+import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
 import { checkPath, isWholeAcl, parentPath } from '../zookeeper/index.js';
 import type { Ground } from './ground.js';
 
@@ -21,7 +21,7 @@ export async function write(
       const { acl } = await session.getAcl(parentPath(checkPath(path)) ?? '/');
       if (!isWholeAcl(acl))
         throw new ZkdError('denied', 'No permission to read the whole ACL of the parent, which the new znode gets');
-      await makeNode(session, { path, data: Buffer.from(text), acl, parents: false });
+      await createNode(session, { path, data: Buffer.from(text), acl, parents: false });
       return;
     }
     // To ZooKeeper, -1 means any version.
@@ -29,9 +29,11 @@ export async function write(
       throw new ZkdError('usage', 'A change needs the version that was read');
     await checkSameNode(session, checkPath(path), czxid);
     if (kind === 'set')
-      await session.set(path, contentOf(path, (await session.get(path)).data).pack(Buffer.from(text)), { version });
+      await session.set(path, decompress(path, (await session.get(path)).data).compress(Buffer.from(text)), {
+        version,
+      });
     else {
-      refuseToRemove(path, session.chroot);
+      checkRemovable(path, session.chroot);
       await session.delete(path, { version });
     }
   } finally {

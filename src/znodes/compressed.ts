@@ -8,15 +8,15 @@ const LARGEST_MB = 32;
 /** By the two bits in a zlib header. Solr knows its data by that header. */
 const LEVELS = [1, 5, 6, 9];
 
-export interface Content {
+export interface DecompressedData {
   readonly data: Buffer;
   /** Gives other data the same form. */
-  readonly pack: (data: Buffer) => Buffer;
+  readonly compress: (data: Buffer) => Buffer;
 }
 
 /** Other data, also damaged data, stays as it is. Throws `refused` beyond the limit. */
-export function contentOf(path: string, stored: Buffer): Content {
-  const plain: Content = { data: stored, pack: (data) => data };
+export function decompress(path: string, stored: Buffer): DecompressedData {
+  const plain: DecompressedData = { data: stored, compress: (data) => data };
   const header = stored.length > 2 ? stored.readUInt16BE() : 0;
   const isGzip = header === 0x1f8b;
   if (!isGzip && (header >> 8 !== 0x78 || header % 31 !== 0)) return plain;
@@ -30,7 +30,7 @@ export function contentOf(path: string, stored: Buffer): Content {
     if (engine.bytesWritten < stored.length) return plain;
     return {
       data: buffer,
-      pack: (data) => (isGzip ? gzipSync(data) : deflateSync(data, { level: LEVELS[(header >> 6) & 3] })),
+      compress: (data) => (isGzip ? gzipSync(data) : deflateSync(data, { level: LEVELS[(header >> 6) & 3] })),
     };
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ERR_BUFFER_TOO_LARGE') return plain;

@@ -7,7 +7,7 @@ import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { executeChange, type ChangeOptions } from '../runtime/change.js';
 import type { Stat, ZooKeeperSession } from '../zookeeper/index.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
-import { contentOf } from './compressed.js';
+import { decompress } from './compressed.js';
 import { previewWrite } from './write.js';
 
 export interface EditContext extends ChangeOptions {
@@ -33,7 +33,7 @@ export interface EditResult {
  */
 export async function editNode(path: string, context: EditContext): Promise<EditResult> {
   const stored = await inSession(context, (session) => session.get(path));
-  const before = { ...stored, ...contentOf(path, stored.data) };
+  const before = { ...stored, ...decompress(path, stored.data) };
   if (!isUtf8(before.data)) {
     throw new ZkdError('usage', `The data of "${path}" is not text`, {
       suggestions: [
@@ -65,7 +65,7 @@ export async function editNode(path: string, context: EditContext): Promise<Edit
     await discard(file);
     return { path, changed: false, stat: before.stat };
   }
-  const packed = before.pack(after);
+  const packed = before.compress(after);
   const { czxid, version } = before.stat;
   const dataFile = packed === after ? file : `${file}.compressed`;
   const saveText = async (): Promise<void> => {

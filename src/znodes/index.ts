@@ -7,7 +7,7 @@ export { findNodes, type FoundNode } from './tree/find.js';
 export { holdNode } from './hold.js';
 export { importTree } from './transfer/import.js';
 export { listChildren, listTree, type ListedNode, type TreeNode } from './tree/list.js';
-export { makeNode } from './make.js';
+export { createNode } from './make.js';
 export type { NodeAction } from './transfer/write-tree-node.js';
 export type { WriteTreeMode, WriteTreeOptions, WriteTreeResult } from './transfer/write-tree-options.js';
 export type { MissingParent } from './transfer/parents.js';
@@ -16,7 +16,7 @@ export { readTree } from './transfer/read-tree.js';
 export type { TreeRecord } from './transfer/record-format.js';
 export { checkNodeRemoval, planTreeRemoval, type RemovalPlan } from './tree/plan-removal.js';
 export { checkVersion } from './tree/revision.js';
-export { refuseToRemove, removeTree } from './tree/remove-tree.js';
+export { checkRemovable, removeTree } from './tree/remove-tree.js';
 export { planTreeAcl, setTreeAcl } from './tree/set-tree-acl.js';
 export { viewTree, type TreeView, type TreeViewNode } from './tree/tree-view.js';
 export { countUsage, measureUsage, type Usage, type UsageEntry } from './tree/usage.js';
@@ -26,15 +26,15 @@ export { watchTree } from './watch/watch.js';
 export { previewWrite, writeNode, type WriteResult } from './write.js';
 export { absolutePath, comparePaths, isReserved, isWithin, relativePath } from './tree/tree-path.js';
 export {
-  COUNTER_CHILD,
-  COUNTER_LIMIT,
+  COUNTER_CHILD_NAME,
+  DEFAULT_COUNTER_LIMIT,
   type CounterOutcome,
   type CounterReport,
   type LowCounter,
 } from './transfer/counters.js';
-export { planPutBack, type PutBack } from './transfer/put-back.js';
+export { planRevert, type RevertPlan } from './transfer/put-back.js';
 export type { PastTree } from './transfer/compare-past.js';
 export { RECORD_CODEC } from './transfer/codecs.js';
 export { PathSorter, type SortRules } from './transfer/path-sorter.js';
 export { Scratch } from './spool/scratch.js';
-export { contentOf } from './compressed.js';
+export { decompress } from './compressed.js';

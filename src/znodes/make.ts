@@ -3,7 +3,7 @@ import { hasReason, ZkdError } from '../errors.js';
 import { parentPath, type CreateOptions, type ZooKeeperSession } from '../zookeeper/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 
-export interface MakeRequest extends CreateOptions {
+export interface CreateRequest extends CreateOptions {
   readonly path: string;
   readonly data: Uint8Array;
   /** Whether to create missing parents: persistent, empty and open to everybody. */
@@ -15,9 +15,9 @@ export interface MakeRequest extends CreateOptions {
  * `conflict` if the node exists, and with `not-found` if its parent does not. Parents that were created stay even if
  * the node itself cannot be created.
  */
-export async function makeNode(
+export async function createNode(
   session: ZooKeeperSession,
-  { path, data, parents, ...options }: MakeRequest,
+  { path, data, parents, ...options }: CreateRequest,
 ): Promise<string> {
   try {
     return await session.create(path, data, options);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { chromium, type Browser, type Page, type Request } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { makeNode } from '../../src/znodes/index.js';
+import { createNode } from '../../src/znodes/index.js';
 import {
   queryServer,
   openSession,
@@ -93,7 +93,7 @@ async function open(example: string, view: string): Promise<Page> {
 const see = (page: Page, text: string | RegExp) =>
   expect.poll(() => page.innerText('body'), { timeout: 60_000, interval: 100 }).toMatch(text);
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
-const put = (path: string, text = '') => makeNode(session, { path, data: Buffer.from(text), parents: true });
+const put = (path: string, text = '') => createNode(session, { path, data: Buffer.from(text), parents: true });
 const read = async (path: string) => session.sync('/').then(async () => (await session.get(path)).data.toString());
 
 it('refuses a missing token, another site, a large request, and writes without --write', async () => {
@@ -201,7 +201,7 @@ it('marks a deadlock as it comes, and leads to its sessions', async () => {
     [session, 'b'],
     [other, 'a'],
   ] as const)
-    await makeNode(who, {
+    await createNode(who, {
       path: `/locks/${lock}/_c_${crypto.randomUUID()}-lock-`,
       data: Buffer.alloc(0),
       parents: true,

@@ -3,13 +3,13 @@
  */
 import { ZkdError } from '../../errors.js';
 import {
-  lockFacts,
-  lostError,
+  lockReportFields,
+  lockLostError,
   takeLock,
   type ContenderKind,
-  type Holder,
+  type HolderContext,
   type LockGrant,
-  type RunEnd,
+  type RunOutcome,
 } from '../../recipes/index.js';
 import { findTableError } from '../../runtime/process/process-table.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
@@ -38,7 +38,7 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   readonly #watchdogs: Watchdog[] = [];
   #hasNamedTarget = false;
 
-  protected holder(flags: Flags): Holder {
+  protected holder(flags: Flags): HolderContext {
     return {
       env: this.context.env,
       sessions: this.sessions,
@@ -52,9 +52,9 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
         return watchdog;
       },
       closeWatchdogs: () => this.#closeWatchdogs(),
-      talk: (text) => this.#reportProgress(text),
+      info: (text) => this.#reportProgress(text),
       warn: (text) => this.printWarning(text),
-      complain: (text) => this.printError(text),
+      reportError: (text) => this.printError(text),
     };
   }
 
@@ -85,12 +85,12 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   }
 
   /** Ends with the exit code of the work. Rejects with `lost` if the work was ended because the lock was lost. */
-  protected async endAsRun(topic: 'lock' | 'leader', { acquired }: LockGrant, end: RunEnd): Promise<HoldResult> {
+  protected async endAsRun(topic: 'lock' | 'leader', { acquired }: LockGrant, end: RunOutcome): Promise<HoldResult> {
     // Without a token, no work was started.
-    if (end.loss !== null) throw lostError(topic, acquired, end.loss, end.token === null ? undefined : end);
+    if (end.loss !== null) throw lockLostError(topic, acquired, end.loss, end.token === null ? undefined : end);
     const reason = end.wasRevoked ? 'revoked' : 'ended';
     return this.report.endAsChild({
-      ...lockFacts(acquired),
+      ...lockReportFields(acquired),
       heldMs: end.heldMs,
       token: end.token,
       source: 'child',

@@ -1,5 +1,5 @@
 /** The base class of `lock watch` and `leader watch`, which print a line for each change of the holder or leader. */
-import { loadLooking, type Contender } from '../../recipes/index.js';
+import { loadInspection, type Contender } from '../../recipes/index.js';
 import type { Inquiry } from '../../sessions/index.js';
 import type { EngineFlagValues } from '../flags/engine.js';
 import type { SessionFlagValues } from '../flags/session.js';
@@ -31,7 +31,7 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
     const onConnection = (isThere: boolean): void =>
       this.printInfo(isThere ? 'Connected again' : 'The session has ended; opening a new one');
     await this.stream(async (signal) => {
-      for await (const { type, time, holder } of (await loadLooking()).reportHolders(path, topic, {
+      for await (const { type, time, holder } of (await loadInspection()).reportHolders(path, topic, {
         inquire,
         signal,
         onConnection,

@@ -1,7 +1,7 @@
 /** Flags for writing a tree over existing znodes. */
 import { boolean, integer, option } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
-import { COUNTER_LIMIT, type WriteTreeMode, type WriteTreeOptions } from '../../znodes/index.js';
+import { DEFAULT_COUNTER_LIMIT, type WriteTreeMode, type WriteTreeOptions } from '../../znodes/index.js';
 import { dryRunFlag } from './confirm.js';
 import { ephemeralsFlag } from './znode.js';
 
@@ -14,7 +14,7 @@ export const counterFlags = {
   'counter-limit': integer({
     summary: 'Leave a sequence counter as it is if more numbers than this are missing.',
     min: 0,
-    default: COUNTER_LIMIT,
+    default: DEFAULT_COUNTER_LIMIT,
     helpValue: 'N',
   }),
 };

@@ -1,5 +1,5 @@
 /** Draws the queues of locks and elections for people. */
-import { ownName, type Contender, type ElectionState, type LockState } from '../../recipes/index.js';
+import { contenderName, type Contender, type ElectionState, type LockState } from '../../recipes/index.js';
 import type { Owner } from '../../sessions/index.js';
 import { nodeName } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
@@ -29,7 +29,7 @@ export function renderLock(
 }
 
 export function renderElection({ path, recipe, leader, candidates, warnings }: ElectionState, style: Style): string[] {
-  const leaderName = leader && ownName(leader);
+  const leaderName = leader && contenderName(leader);
   const head = `${style.strong(path)}  ${recipe}, ${leader ? style.good(`led${leaderName === null ? '' : ` by ${leaderName}`}`) : style.warning('nobody leads')}`;
   const lines = [
     ...(leader ? [{ mark: '●', contender: leader }] : []),
@@ -40,7 +40,7 @@ export function renderElection({ path, recipe, leader, candidates, warnings }: E
 
 /** Describes the owner of a contender, with the name that it gives itself: `kafka-1 "broker 3"`. */
 export function describeContender(contender: Contender): string {
-  const name = ownName(contender);
+  const name = contenderName(contender);
   return describeNamedOwner(contender.owner, name === null ? [] : [name]);
 }
 
@@ -56,7 +56,7 @@ export function describeNamedOwner(owner: Owner, names: readonly string[]): stri
 /** The name in quotes: of a candidate, and of others without a container. The leader's is above the queue. */
 function quotedName(contender: Contender, isFirst: boolean): string {
   const isShown = contender.mode === 'leader' ? !isFirst : contender.owner.container === null;
-  const name = isShown ? ownName(contender) : null;
+  const name = isShown ? contenderName(contender) : null;
   return name === null ? '' : ` "${name}"`;
 }
 

@@ -3,7 +3,7 @@ import { adminFlag } from '../../cli/flags/session.js';
 import { optionalPathArgument } from '../../cli/flags/znode.js';
 import { NO_ELECTIONS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadLooking, type ElectionState } from '../../recipes/index.js';
+import { loadInspection, type ElectionState } from '../../recipes/index.js';
 
 interface OneElection {
   readonly election: ElectionState;
@@ -36,7 +36,7 @@ Without a path, all elections are shown; the JSON document and exit code 9 are t
   async run(): Promise<InspectResult> {
     const { args, flags } = await this.parse(LeaderInspect);
     const result = await this.inquire(flags, async (inquiry): Promise<InspectResult> => {
-      const { reportElection, reportElections } = await loadLooking();
+      const { reportElection, reportElections } = await loadInspection();
       if (args.path === undefined) return { elections: await reportElections(inquiry, '/') };
       return reportElection(inquiry, args.path);
     });

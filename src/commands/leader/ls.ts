@@ -4,7 +4,7 @@ import { adminFlag } from '../../cli/flags/session.js';
 import { rootArgument } from '../../cli/flags/znode.js';
 import { NO_ELECTIONS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadLooking, type ElectionState } from '../../recipes/index.js';
+import { loadInspection, type ElectionState } from '../../recipes/index.js';
 
 interface LsResult {
   readonly elections: readonly ElectionState[];
@@ -27,7 +27,7 @@ export default class LeaderLs extends SessionCommand<LsResult> {
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(LeaderLs);
     const elections = await this.inquire(flags, async (inquiry) =>
-      (await loadLooking()).reportElections(inquiry, args.path),
+      (await loadInspection()).reportElections(inquiry, args.path),
     );
     const result = { elections };
     if (this.jsonEnabled()) return result;

@@ -5,7 +5,7 @@ import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadLooking, REVOKED, type Contender } from '../../recipes/index.js';
+import { loadInspection, REVOKE_REQUEST, type Contender } from '../../recipes/index.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { readOwners } from '../../sessions/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -58,7 +58,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
     const { path } = args;
     const result = await this.inquire(flags, async (inquiry) => {
       const { session, signal } = inquiry;
-      const { askToResign, declarationOf, inspectElection, withOwner } = await loadLooking();
+      const { askToResign, declarationOf, inspectElection, withOwner } = await loadInspection();
       const { leader, recipe } = (await inspectElection(session, path)).state;
       if (!leader)
         throw new ZkdError('not-found', `Nobody leads "${path}"`, {
@@ -68,7 +68,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
       const own = withOwner(owners.of);
       // The node contains the request if the leader was asked before. A lock holder of zkd also has a declaration, but
       // does not react to requests.
-      if (recipe !== 'curator-latch' || (!declarationOf(leader) && leader.data !== REVOKED)) {
+      if (recipe !== 'curator-latch' || (!declarationOf(leader) && leader.data !== REVOKE_REQUEST)) {
         throw new ZkdError(
           'refused',
           `The leader of "${path}" cannot be asked to resign: ${describeContender(own(leader))} was not started with "zkd leader run"`,

@@ -6,7 +6,7 @@ import { pathArgument } from '../../cli/flags/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { lead } from '../../recipes/index.js';
+import { runAsLeader } from '../../recipes/index.js';
 
 export default class LeaderRun extends HoldCommand<HoldResult> {
   static override takesChild = true;
@@ -78,7 +78,7 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
     const runsCommand = file !== undefined || flags['on-elected'] !== undefined;
     this.checkCanStopWork('"zkd leader run"', { runsCommand });
     const command = file === undefined ? undefined : ([file, ...rest] as const);
-    const { grant, end } = await lead(this.holder(flags), {
+    const { grant, end } = await runAsLeader(this.holder(flags), {
       path: args.path,
       led: command ?? {
         name: flags.container ?? '',

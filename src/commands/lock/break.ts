@@ -4,7 +4,7 @@ import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadLooking, type Contender, type MinimumHold } from '../../recipes/index.js';
+import { loadInspection, type Contender, type MinimumHold } from '../../recipes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface BreakResult {
@@ -54,7 +54,7 @@ If nobody holds the lock, the command succeeds. A znode that has changed in the 
     const { args, flags } = await this.parse(LockBreak);
     const { path } = args;
     const { holders, minimumHold } = await this.inquire(flags, async (inquiry) => {
-      const { planBreak } = await loadLooking();
+      const { planBreak } = await loadInspection();
       return this.execute(await planBreak(inquiry, path, flags.force));
     });
     const { isDryRun: dryRun } = this;

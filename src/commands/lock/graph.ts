@@ -3,7 +3,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { rootArgument } from '../../cli/flags/znode.js';
 import { renderWaitGraph, sessionLabels } from '../../cli/render/wait-graph.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadLooking, type GraphResult } from '../../recipes/index.js';
+import { loadInspection, type GraphResult } from '../../recipes/index.js';
 
 export default class LockGraph extends SessionCommand<GraphResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
@@ -18,10 +18,12 @@ export default class LockGraph extends SessionCommand<GraphResult> {
 
   async run(): Promise<GraphResult> {
     const { args, flags } = await this.parse(LockGraph);
-    const result = await this.inquire(flags, async (inquiry) => (await loadLooking()).reportGraph(inquiry, args.path));
+    const result = await this.inquire(flags, async (inquiry) =>
+      (await loadInspection()).reportGraph(inquiry, args.path),
+    );
     if (this.jsonEnabled()) return result;
     if (flags.dot) {
-      this.print((await loadLooking()).toDot(result, sessionLabels(result)));
+      this.print((await loadInspection()).toDot(result, sessionLabels(result)));
       return result;
     }
     const lines = renderWaitGraph(result, this.style.stdout);

@@ -4,7 +4,7 @@ import { pathArgument } from '../../cli/flags/znode.js';
 import { HoldCommand } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { fencingToken, hold, lostError } from '../../recipes/index.js';
+import { fencingToken, keepLock, lockLostError } from '../../recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { isAlive, processEnds } from '../../runtime/process/process-end.js';
@@ -62,7 +62,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
     // The process of `--pid` has ended, so the lock is no longer needed.
     if (grant === null) return {};
     const { session, acquired, rules, readTicks } = grant;
-    const holding = await hold(session, acquired.node, rules, {
+    const holding = await keepLock(session, acquired.node, rules, {
       readTicks,
       onSuspend: () =>
         this.printWarning(`ZooKeeper does not confirm the session: "${args.path}" is lost if this continues`),
@@ -72,7 +72,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
       const document = { path, node, session: session.id, token: fencingToken(holding.czxid), acquiredMs };
       await this.writePart(document, () => node);
       const loss = await unlessAborted(Promise.race([holding.lost, ...over]), signal);
-      if (loss !== null) throw lostError('lock', acquired, loss);
+      if (loss !== null) throw lockLostError('lock', acquired, loss);
     }).finally(() => holding.stop());
     return {};
   }

@@ -4,7 +4,7 @@ import { adminFlag } from '../../cli/flags/session.js';
 import { optionalPathArgument } from '../../cli/flags/znode.js';
 import { NO_LOCKS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadLooking, type LockState } from '../../recipes/index.js';
+import { loadInspection, type LockState } from '../../recipes/index.js';
 
 interface OneLock {
   readonly lock: LockState;
@@ -48,7 +48,7 @@ The exit code is 0 whether the lock is held or not. With --check it is 10 if the
   async run(): Promise<InspectResult> {
     const { args, flags } = await this.parse(LockInspect);
     const result = await this.inquire(flags, async (inquiry): Promise<InspectResult> => {
-      const { reportLock, reportLocks } = await loadLooking();
+      const { reportLock, reportLocks } = await loadInspection();
       return args.path === undefined ? { locks: await reportLocks(inquiry, '/') } : reportLock(inquiry, args.path);
     });
     const [asked, others = []] = 'locks' in result ? [result.locks] : [[result.lock], result.others];

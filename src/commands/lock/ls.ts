@@ -4,7 +4,7 @@ import { adminFlag } from '../../cli/flags/session.js';
 import { rootArgument } from '../../cli/flags/znode.js';
 import { NO_LOCKS } from '../../cli/render/empty-list.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { loadLooking, type LockState } from '../../recipes/index.js';
+import { loadInspection, type LockState } from '../../recipes/index.js';
 
 interface LsResult {
   readonly locks: readonly LockState[];
@@ -23,7 +23,9 @@ export default class LockLs extends SessionCommand<LsResult> {
 
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(LockLs);
-    const locks = await this.inquire(flags, async (inquiry) => (await loadLooking()).reportLocks(inquiry, args.path));
+    const locks = await this.inquire(flags, async (inquiry) =>
+      (await loadInspection()).reportLocks(inquiry, args.path),
+    );
     const result = { locks };
     if (this.jsonEnabled()) return result;
     const { lockList } = await import('../../cli/render/lock-list.js');

@@ -4,7 +4,7 @@ import { pathArgument } from '../../cli/flags/znode.js';
 import { HoldCommand, type HoldResult } from '../../cli/base/hold-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { commandWork, runWithLock } from '../../recipes/index.js';
+import { createCommandWork, runWithLock } from '../../recipes/index.js';
 import { durationFlag } from '../../cli/flags/duration.js';
 
 export default class LockRun extends HoldCommand<HoldResult> {
@@ -74,7 +74,7 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
     this.checkCanStopWork('"zkd lock run"', { runsCommand: true });
     const grant = await this.acquireLock(flags, args.path, contenderOf(flags));
     const command = [file, ...rest] as const;
-    const work = commandWork({ command, env: this.context.env, hasOwnGroup: this.context.stdin.isTTY !== true });
+    const work = createCommandWork({ command, env: this.context.env, hasOwnGroup: this.context.stdin.isTTY !== true });
     const what = JSON.stringify(file);
     const end = await runWithLock(this.holder(flags), grant, {
       work,

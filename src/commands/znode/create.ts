@@ -7,7 +7,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { CreateMode } from '../../zookeeper/index.js';
-import { holdNode, makeNode } from '../../znodes/index.js';
+import { holdNode, createNode } from '../../znodes/index.js';
 import { durationFlag } from '../../cli/flags/duration.js';
 
 interface CreateResult {
@@ -113,7 +113,7 @@ The servers remove a node with --ttl when it has had no changes and no children 
       ...(acl.length > 0 && { acl }),
     };
     return this.inSession(flags, async (session) => {
-      const path = await makeNode(session, request).catch((error: unknown) => {
+      const path = await createNode(session, request).catch((error: unknown) => {
         throw flags.ttl === undefined ? error : withoutTtl(error);
       });
       this.print(path);

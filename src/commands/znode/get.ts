@@ -41,9 +41,9 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
   }
 
   async #unpacked(path: string, data: Buffer): Promise<Buffer> {
-    const { contentOf } = await import('../../znodes/index.js');
+    const { decompress } = await import('../../znodes/index.js');
     try {
-      return contentOf(path, data).data;
+      return decompress(path, data).data;
     } catch (error) {
       this.printWarning(messageOf(error));
       return data;

@@ -13,7 +13,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import type { Difference, PutBack } from '../../znodes/index.js';
+import type { Difference, RevertPlan } from '../../znodes/index.js';
 
 interface Restored extends WriteTreeCommandResult {
   /** The last change of the state that is restored. */
@@ -101,7 +101,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
 
   #executePlan(
     path: string,
-    plan: PutBack,
+    plan: RevertPlan,
     { prune, yes, ...flags }: CounterFlagValues & { readonly prune: boolean; readonly yes: boolean },
   ): Promise<WriteTreeCommandResult> {
     const { differentCount, changeCount, parents, write } = plan;
@@ -138,7 +138,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
   }
 
   /** Prints one line for each change of the plan. */
-  async #show({ changes, parents }: PutBack): Promise<void> {
+  async #show({ changes, parents }: RevertPlan): Promise<void> {
     if (this.jsonEnabled()) return;
     const style = this.style.stdout;
     const undone = { missing: 'extra', extra: 'missing', changed: 'changed' } as const;

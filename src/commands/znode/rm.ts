@@ -7,7 +7,7 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { checkNodeRemoval, planTreeRemoval, refuseToRemove, removeTree, type RemovalPlan } from '../../znodes/index.js';
+import { checkNodeRemoval, planTreeRemoval, checkRemovable, removeTree, type RemovalPlan } from '../../znodes/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface RmResult {
@@ -63,7 +63,7 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
     const { version, recursive, 'dry-run': isDryRun } = flags;
     if (recursive && version !== undefined)
       throw new ZkdError('usage', 'Give --recursive or --version, not both: a version belongs to a single node');
-    refuseToRemove(path, flags.connect?.chroot ?? null);
+    checkRemovable(path, flags.connect?.chroot ?? null);
     if (recursive && !isDryRun && !flags.yes && !this.terminal.interactive) {
       throw new ZkdError('usage', `Removing "${path}" with everything below it needs your consent: give --yes`, {
         suggestions: [cmd`zkd znode rm ${path} --recursive --yes`],

@@ -7,7 +7,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import type { EngineIdentity } from '../../engine/index.js';
 import { newerFormat, storedFields } from '../../runtime/stored-format.js';
 import type { DeclaredOwner } from '../../sessions/index.js';
-import { makeNode } from '../../znodes/index.js';
+import { createNode } from '../../znodes/index.js';
 import { joinPath, nodeName, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { SourceRoots, DeliverySource } from './delivery-source.js';
 
@@ -92,7 +92,7 @@ export async function writeRecord(
 
 async function create(session: ZooKeeperSession, path: string, data: Buffer, acl: readonly AclEntry[]): Promise<void> {
   try {
-    await makeNode(session, { path, data, acl, parents: true });
+    await createNode(session, { path, data, acl, parents: true });
   } catch (error) {
     if (hasReason(error, 'invalid-acl')) throw noCredentials(error);
     // Another process has created the record at the same time; the last write wins.

@@ -91,8 +91,8 @@ class Followed {
       { path: statePath(root), recursive: false },
       { ...context, ...(onConnection && { onConnection }) },
     );
-    const isWanted = (path: string): boolean => isConcerned(keyOfPath(root, path), prefix);
-    const nodes = watchTree({ path: root, recursive: true, isWanted }, context);
+    const shouldWatch = (path: string): boolean => isConcerned(keyOfPath(root, path), prefix);
+    const nodes = watchTree({ path: root, recursive: true, shouldWatch }, context);
     const follow = async (events: AsyncIterable<ZnodeEvent>, onPath: (path: string) => void): Promise<void> => {
       for await (const { path } of events) {
         onPath(path);

@@ -1,7 +1,7 @@
 /** Reads what a plan needs: the nodes of the keys to change, and the ACLs of their folders. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { isWholeAcl, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { makeNode } from '../../znodes/index.js';
+import { createNode } from '../../znodes/index.js';
 import { backOff, MOST_ATTEMPTS, overtaken } from './commit.js';
 import { foldersInvolved, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
@@ -89,7 +89,7 @@ function deniedNode(path: string, why: string): ZkdError {
 /** Creates a node and its parents if they are missing: empty, and open to everybody. */
 export async function ensureNode(session: ZooKeeperSession, path: string): Promise<void> {
   try {
-    await makeNode(session, { path, data: Buffer.alloc(0), parents: true });
+    await createNode(session, { path, data: Buffer.alloc(0), parents: true });
   } catch (error) {
     if (!hasReason(error, 'node-exists')) throw error;
   }

@@ -18,7 +18,12 @@ export interface CommandRequest {
   readonly tree?: ProcessTree;
 }
 
-export function commandWork({ command, env, hasOwnGroup, tree = new ProcessTree() }: CommandRequest): GuardedWork {
+export function createCommandWork({
+  command,
+  env,
+  hasOwnGroup,
+  tree = new ProcessTree(),
+}: CommandRequest): GuardedWork {
   return {
     target: { kind: 'process', hasOwnGroup, mark: tree.mark },
     tree,

@@ -6,7 +6,7 @@ import type { ServerTicks, ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
 import type { HoldRules } from './hold-rules.js';
 
-export interface Holder {
+export interface HolderContext {
   readonly env: NodeJS.ProcessEnv;
   /** Opens a session, as one of `sessions`. Closing them releases the locks. */
   connect(): Promise<Connected>;
@@ -20,9 +20,9 @@ export interface Holder {
   closeWatchdogs(): void;
   /** What is known of the lock so far, and whether work has started: for the report of a failure. */
   readonly report: { facts: object; isStarted: boolean };
-  talk(text: string): void;
+  info(text: string): void;
   warn(text: string): void;
-  complain(text: string): void;
+  reportError(text: string): void;
 }
 
 /** A granted lock, its session, and the rules for how long the lock counts as held. */
@@ -34,4 +34,4 @@ export interface LockGrant {
   readonly readTicks: () => Promise<ServerTicks>;
 }
 
-export const lockFacts = ({ path, node, acquiredMs }: Acquired) => ({ path, node, acquiredMs });
+export const lockReportFields = ({ path, node, acquiredMs }: Acquired) => ({ path, node, acquiredMs });

@@ -10,7 +10,7 @@ import type { LossReason } from '../../reasons.js';
 import { judge } from '../../runtime/watchdog/deadline.js';
 import { elapsedMs, thisMoment, type Moment } from '../../runtime/text/moment.js';
 import { joinPath, type NodeData, type ServerTicks, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { REVOKED } from '../inspect/contender.js';
+import { REVOKE_REQUEST } from '../inspect/contender.js';
 import { renegotiated, type Belief, type HoldRules, type SessionTerms } from './hold-rules.js';
 
 export interface HoldingEvents {
@@ -45,7 +45,7 @@ const MOST_FIRST_PROOFS = 10;
  * Resolves once the session is proven for the first time and the contender's node has been read. Rejects with `lost` if
  * the node has been deleted.
  */
-export async function hold(
+export async function keepLock(
   session: ZooKeeperSession,
   node: string,
   rules: HoldRules,
@@ -215,7 +215,7 @@ class Holder implements Holding {
           this.#end('removed');
           return;
         }
-        if (found.data.toString() === REVOKED) this.#revoke();
+        if (found.data.toString() === REVOKE_REQUEST) this.#revoke();
         while ((await watch.next()) !== 'fired') this.#renegotiate();
       } catch {
         const { state } = this.session;

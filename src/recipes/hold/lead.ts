@@ -9,11 +9,11 @@ import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { runChild } from '../../runtime/process/run-child.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { commandWork } from './command-work.js';
+import { createCommandWork } from './command-work.js';
 import type { GuardedWork } from './guarded-work.js';
-import type { Holder, LockGrant } from './holder.js';
+import type { HolderContext, LockGrant } from './holder.js';
 import { LOSS_CAUSES } from './lost-error.js';
-import type { RunEnd } from './run-holding.js';
+import type { RunOutcome } from './run-holding.js';
 import { runWithLock } from './run-with-lock.js';
 import { takeLock, type LockRequest } from './take-lock.js';
 
@@ -45,7 +45,10 @@ export interface LeadRequest extends Omit<LockRequest, 'contender'> {
 }
 
 /** Returns the last term. */
-export async function lead(holder: Holder, request: LeadRequest): Promise<Awaited<ReturnType<typeof term>>> {
+export async function runAsLeader(
+  holder: HolderContext,
+  request: LeadRequest,
+): Promise<Awaited<ReturnType<typeof term>>> {
   for (let [pauseMs, isFirst] = [0, true]; ; isFirst = false) {
     const startedAt = performance.now();
     const { grant, end } = await term(holder, request, isFirst);
@@ -60,22 +63,22 @@ export async function lead(holder: Holder, request: LeadRequest): Promise<Awaite
 
 /** Waits for the election, and leads until the work ends. */
 async function term(
-  holder: Holder,
+  holder: HolderContext,
   request: LeadRequest,
   isFirst: boolean,
-): Promise<{ readonly grant: LockGrant; readonly end: RunEnd }> {
+): Promise<{ readonly grant: LockGrant; readonly end: RunOutcome }> {
   // Processes started by --on-elected belong to this tree, so that they are ended if the leadership is lost.
   const tree = new ProcessTree();
   const { path, led, hasOwnGroup, suspendSignal, onElected, onLost } = request;
-  const workOf = (command: Command): GuardedWork => commandWork({ command, env: holder.env, hasOwnGroup, tree });
+  const workOf = (command: Command): GuardedWork => createCommandWork({ command, env: holder.env, hasOwnGroup, tree });
   const granted =
     'engine' in led
       ? { work: await ledContainer(holder, request, led, { tree, isFirst }) }
       : { work: workOf(led), command: led };
   const grant = await takeLock(holder, { ...request, contender: { kind: 'latch' } });
   const what = JSON.stringify('engine' in led ? led.name : led[0]);
-  holder.talk(`Elected as leader of "${path}": starting ${what}`);
-  const run = async (): Promise<RunEnd> =>
+  holder.info(`Elected as leader of "${path}": starting ${what}`);
+  const run = async (): Promise<RunOutcome> =>
     (await announce(holder, grant, onElected, workOf)) ??
     runWithLock(holder, grant, { ...granted, what, suspendSignal, isRevocable: true });
   const end = await run().catch(async (error: unknown) => {
@@ -90,11 +93,11 @@ async function term(
   return { grant, end };
 }
 
-async function letGo(holder: Holder, path: string, why: string, line: string | undefined): Promise<void> {
+async function letGo(holder: HolderContext, path: string, why: string, line: string | undefined): Promise<void> {
   // Release the leadership first, so that the next leader need not wait for --on-lost.
   await holder.sessions.close();
   holder.closeWatchdogs();
-  holder.talk(`No longer the leader of "${path}": ${why}`);
+  holder.info(`No longer the leader of "${path}": ${why}`);
   if (line !== undefined)
     hook(
       holder,
@@ -105,11 +108,11 @@ async function letGo(holder: Holder, path: string, why: string, line: string | u
 
 /** Runs --on-elected. Returns how the term ended if it ended meanwhile, else undefined. */
 async function announce(
-  holder: Holder,
+  holder: HolderContext,
   grant: LockGrant,
   line: string | undefined,
   workOf: (command: Command) => GuardedWork,
-): Promise<RunEnd | undefined> {
+): Promise<RunOutcome | undefined> {
   if (line === undefined) return undefined;
   const end = await runWithLock(holder, grant, {
     work: workOf(['/bin/sh', '-c', line]),
@@ -125,13 +128,13 @@ async function announce(
   return undefined;
 }
 
-function hook(holder: Holder, line: string, { exitCode }: { readonly exitCode: number }): void {
+function hook(holder: HolderContext, line: string, { exitCode }: { readonly exitCode: number }): void {
   if (exitCode !== 0) holder.warn(`${JSON.stringify(line)} has ended with exit code ${exitCode}`);
 }
 
 /** Prepares the container as the work of a term, after ensuring that it does not run without the leadership. */
 async function ledContainer(
-  holder: Holder,
+  holder: HolderContext,
   { path, sessionMs }: LeadRequest,
   { name, engine, engineOptions }: LedContainer,
   { tree, isFirst }: { readonly tree: ProcessTree; readonly isFirst: boolean },
@@ -153,7 +156,7 @@ async function ledContainer(
       `zkd runs in a container: if that is killed, "${name}" runs on until zkd is restarted or a candidate on the same engine leads`,
     );
   if (container.state === 'running' || container.state === 'paused') {
-    holder.talk(`Container "${name}" is running, but this candidate does not lead: waiting until it stops`);
+    holder.info(`Container "${name}" is running, but this candidate does not lead: waiting until it stops`);
     const session = new Lazy<ZooKeeperSession>();
     const election = {
       engine,
@@ -173,7 +176,7 @@ async function ledContainer(
  * Whether a signal has asked the work to end. A command may survive SIGHUP and end days later for another reason, so
  * its exit code decides. A container is stopped by any signal, and work that was never started has received none.
  */
-function isAskedToEnd({ passedSignal, exitCode, token }: RunEnd, isCommand: boolean): boolean {
+function isAskedToEnd({ passedSignal, exitCode, token }: RunOutcome, isCommand: boolean): boolean {
   if (passedSignal !== 'SIGHUP' || !isCommand || token === null) return passedSignal !== null;
   return exitCode === 128 + constants.signals.SIGHUP;
 }

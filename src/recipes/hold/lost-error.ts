@@ -3,17 +3,17 @@ import { ZkdError } from '../../errors.js';
 import { describeForeign } from '../../runtime/process/foreign-processes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Acquired } from './acquire.js';
-import type { RunEnd } from './run-holding.js';
+import type { RunOutcome } from './run-holding.js';
 
 /** Why a lock or leadership was lost, for messages. */
-export const LOSS_CAUSES: Readonly<Record<NonNullable<RunEnd['loss']>, string>> = {
+export const LOSS_CAUSES: Readonly<Record<NonNullable<RunOutcome['loss']>, string>> = {
   unproven: 'no quorum has answered in time',
   expired: 'the servers have ended the session',
   removed: 'somebody has removed its znode',
   unguarded: 'the watchdog process that stops the command in time has ended',
 };
 
-function describeOutcome({ left, uncertainty }: Pick<RunEnd, 'left' | 'uncertainty'>): string {
+function describeOutcome({ left, uncertainty }: Pick<RunOutcome, 'left' | 'uncertainty'>): string {
   if (left.length > 0) return `zkd has no permission to end ${describeForeign(left)}, which is still running`;
   if (uncertainty === null) return 'the command was ended';
   return `the command was ended, but processes that it started may still be running (${uncertainty})`;
@@ -23,11 +23,11 @@ function describeOutcome({ left, uncertainty }: Pick<RunEnd, 'left' | 'uncertain
  * Returns the error for a loss. `topic` selects the command to suggest. `command`: how the command ended, if one was
  * started, and which of its processes could not be ended.
  */
-export function lostError(
+export function lockLostError(
   topic: 'lock' | 'leader',
   { path, node }: Acquired,
-  loss: NonNullable<RunEnd['loss']>,
-  command?: Pick<RunEnd, 'exitCode' | 'left' | 'uncertainty'>,
+  loss: NonNullable<RunOutcome['loss']>,
+  command?: Pick<RunOutcome, 'exitCode' | 'left' | 'uncertainty'>,
 ): ZkdError {
   const { left = [] } = command ?? {};
   const commandExitCode = left.length === 0 ? command?.exitCode : undefined;

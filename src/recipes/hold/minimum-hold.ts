@@ -88,7 +88,7 @@ function stillHeld(path: string, { node, until, declared }: MinimumHold): ZkdErr
 /**
  * Starts the minimum hold, for the duration in `data`. Retries while the connection is lost but the session is alive.
  */
-export async function beginMinimumHold(
+export async function startMinimumHold(
   session: ZooKeeperSession,
   path: string,
   data: Uint8Array,

@@ -11,7 +11,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import type { HoldRules } from './hold-rules.js';
-import { hold, type Holding, type HoldingEvents } from './holding.js';
+import { keepLock, type Holding, type HoldingEvents } from './holding.js';
 
 export interface RunWhileHolding extends Pick<HoldingEvents, 'readTicks'> {
   readonly session: ZooKeeperSession;
@@ -64,7 +64,7 @@ interface RanToItsEnd extends ChildEnd {
  * `loss`: why the lock was lost and the work was ended; null if the work ended on its own. `token`: the fencing token;
  * null if the lock was lost before anything was started.
  */
-export type RunEnd = RanToItsEnd &
+export type RunOutcome = RanToItsEnd &
   ({ readonly loss: null; readonly token: string } | { readonly loss: Loss; readonly token: string | null });
 
 /** The fencing token in decimal. It only grows during the lifetime of an ensemble. */
@@ -76,7 +76,7 @@ export const fencingToken = (czxid: string): string => BigInt(czxid).toString();
  * with all processes it started. The watchdog does this if this process cannot. Rejects with `interrupted` or
  * `terminated` if signals request the end but this process has no permission to end the work, which then keeps running.
  */
-export async function runWhileHolding(request: RunWhileHolding): Promise<RunEnd> {
+export async function runWhileHolding(request: RunWhileHolding): Promise<RunOutcome> {
   const passing = new Passing(request.onUnheard);
   try {
     return await startAndStay(request, passing);
@@ -121,12 +121,12 @@ class Passing {
 /** Whether the command itself cannot be ended by this process. */
 const isLeft = (started: StartedWork): boolean => started.foreign().some(({ pid }) => pid === started.pid);
 
-async function startAndStay(request: RunWhileHolding, passing: Passing): Promise<RunEnd> {
+async function startAndStay(request: RunWhileHolding, passing: Passing): Promise<RunOutcome> {
   const { session, acquired, watchdog, work } = request;
   const heldFrom = performance.now();
   let suspended = (): void => undefined;
   let stopLooking = (): void => undefined;
-  const holding = await hold(session, acquired.node, request.rules, {
+  const holding = await keepLock(session, acquired.node, request.rules, {
     onProof: (proof, rules) => watchdog.tell({ kind: 'proof', proof, rules }),
     onSuspend: () => suspended(),
     ...(request.readTicks && { readTicks: request.readTicks }),

@@ -4,9 +4,9 @@ import { runsElsewhere } from '../../runtime/process/runs-elsewhere.js';
 import { declareSelf } from '../../sessions/index.js';
 import { endMinimumHold } from '../inspect/minimum-hold-node.js';
 import type { GuardedWork } from './guarded-work.js';
-import { lockFacts, type Holder, type LockGrant } from './holder.js';
-import { beginMinimumHold } from './minimum-hold.js';
-import { runWhileHolding, type RunEnd } from './run-holding.js';
+import { lockReportFields, type HolderContext, type LockGrant } from './holder.js';
+import { startMinimumHold } from './minimum-hold.js';
+import { runWhileHolding, type RunOutcome } from './run-holding.js';
 
 interface GrantedWork {
   readonly work: GuardedWork;
@@ -27,7 +27,7 @@ interface GrantedWork {
 const LEFT = 'the command has ended, but processes that it started are still running without the lock';
 
 export async function runWithLock(
-  holder: Holder,
+  holder: HolderContext,
   grant: LockGrant,
   {
     work,
@@ -39,7 +39,7 @@ export async function runWithLock(
     onLeft = LEFT,
     goesOn = false,
   }: GrantedWork,
-): Promise<RunEnd> {
+): Promise<RunOutcome> {
   const { session } = grant;
   const { path } = grant.acquired;
   let heldUntil = Infinity;
@@ -55,7 +55,7 @@ export async function runWithLock(
     work,
     prepare: async (signal) => {
       if (atLeastMs === undefined) return;
-      await beginMinimumHold(session, path, declareSelf(holder.env, undefined, atLeastMs), signal);
+      await startMinimumHold(session, path, declareSelf(holder.env, undefined, atLeastMs), signal);
       heldUntil = performance.now() + atLeastMs;
     },
     watchdog,
@@ -73,8 +73,8 @@ export async function runWithLock(
   });
   // From now on the holder handles signals again. A signal does not prevent it from closing the session.
   holder.interruption();
-  holder.report.facts = { ...lockFacts(grant.acquired), heldMs: end.heldMs, token: end.token };
-  if (end.startError !== null) holder.complain(`Cannot run ${what}: ${end.startError}`);
+  holder.report.facts = { ...lockReportFields(grant.acquired), heldMs: end.heldMs, token: end.token };
+  if (end.startError !== null) holder.reportError(`Cannot run ${what}: ${end.startError}`);
   if (session.state === 'disconnected')
     holder.warn(`the connection is lost: "${path}" is released when the session expires`);
   // If the work never started, other contenders need not wait for the minimum hold. If removing it fails, the next

@@ -11,7 +11,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { acquire, type Acquired } from './acquire.js';
 import type { ContenderKind } from './contender-kind.js';
 import { holdRules } from './hold-rules.js';
-import { lockFacts, type Holder, type LockGrant } from './holder.js';
+import { lockReportFields, type HolderContext, type LockGrant } from './holder.js';
 import { awaitMinimumHold } from './minimum-hold.js';
 import { checkOneEnsemble } from './one-ensemble.js';
 import { findOtherPermits } from './other-permits.js';
@@ -31,7 +31,7 @@ export interface LockRequest {
  * If the session expires while waiting, a new one queues again, at the end of the queue. A signal ends the wait at
  * once. If the servers cannot be reached then, the contender's node disappears with the session.
  */
-export function takeLock(holder: Holder, request: LockRequest): Promise<LockGrant> {
+export function takeLock(holder: HolderContext, request: LockRequest): Promise<LockGrant> {
   const { path, contender, waitMs } = request;
   const signal = holder.interruption();
   const waitUntil = waitMs === null ? null : performance.now() + waitMs;
@@ -46,7 +46,7 @@ export function takeLock(holder: Holder, request: LockRequest): Promise<LockGran
         : `waiting until ZooKeeper answers, then queueing again: ${messageOf(error)}`,
     );
   const onWait = ({ until }: MinimumHold): void =>
-    holder.talk(`Waiting for "${path}": held until ${until} because of --at-least in the last run`);
+    holder.info(`Waiting for "${path}": held until ${until} because of --at-least in the last run`);
   const taking = outlast({ signal, isOutage, onOutage }, async (recovered) => {
     const connected = await holder.connect();
     recovered();
@@ -59,7 +59,7 @@ export function takeLock(holder: Holder, request: LockRequest): Promise<LockGran
 }
 
 async function acquireIn(
-  holder: Holder,
+  holder: HolderContext,
   { session, connection }: Connected,
   { path, contender, waitMs, graceMs }: LockRequest,
 ): Promise<LockGrant & { readonly queuedAt: number }> {
@@ -87,7 +87,7 @@ async function acquireIn(
     });
     const [acquired, rules] = await Promise.all([acquiring, ruled]);
     await demandOneEnsemble(session, acquired);
-    holder.report.facts = { ...lockFacts(acquired), heldMs: 0, token: null };
+    holder.report.facts = { ...lockReportFields(acquired), heldMs: 0, token: null };
     if (contender.kind === 'semaphore') await comparePermits(holder, session, acquired, contender.permits);
     return { session, acquired, rules, readTicks, queuedAt: queuedAt ?? performance.now() };
   } catch (error) {
@@ -101,7 +101,7 @@ async function acquireIn(
 }
 
 async function comparePermits(
-  holder: Holder,
+  holder: HolderContext,
   session: ZooKeeperSession,
   { path, node }: Acquired,
   permits: number,
@@ -116,7 +116,7 @@ async function comparePermits(
 
 /** Reports the lock holder once, and then periodically the number of contenders ahead. */
 function tellOfWait(
-  holder: Holder,
+  holder: HolderContext,
   session: ZooKeeperSession,
   path: string,
   { hasTime, isElection }: { readonly hasTime: boolean; readonly isElection: boolean },
@@ -128,7 +128,7 @@ function tellOfWait(
   const heartbeat = setInterval(() => {
     const ahead = session.state === 'connected' ? last?.before.length : undefined;
     const why = ahead === undefined ? 'ZooKeeper does not answer' : `${ahead} ahead in the queue`;
-    holder.talk(`Still waiting for "${path}": ${why}`);
+    holder.info(`Still waiting for "${path}": ${why}`);
   }, HEARTBEAT_MS);
   return {
     onWait: (wait: Wait): void => {
@@ -139,7 +139,7 @@ function tellOfWait(
       void described.then((who) => {
         // The wait may have ended while the holder's description was being read.
         if (hasTime && !isOver && !signal.aborted)
-          holder.talk(`Waiting for "${path}": held by ${who}, ${wait.before.length} ahead in the queue`);
+          holder.info(`Waiting for "${path}": held by ${who}, ${wait.before.length} ahead in the queue`);
       });
     },
     withHolder: async (error: ZkdError): Promise<ZkdError> => {

@@ -29,7 +29,7 @@ export interface Evidence {
  * container, the container stopped after the holder had queued, no other container shares its network, every ensemble
  * member was asked, and none has a connection of the session. Otherwise the holder counts as alive. Pure.
  */
-export function weighEvidence(
+export function assessHolder(
   holder: QueuedNode,
   declared: DeclaredOwner | null,
   view: SessionsView,
@@ -63,7 +63,7 @@ const isSharing = ({ networkOf, state }: ClientContainer, container: ClientConta
   state !== 'dead';
 
 /** Throws `refused` unless every holder is certainly gone. */
-export function refuseToBreak(
+export function checkHoldersGone(
   path: string,
   holders: readonly { readonly holder: QueuedNode; readonly evidence: Evidence }[],
 ): void {
@@ -130,10 +130,10 @@ export async function planBreak(inquiry: Inquiry, path: string, force: boolean):
   const owners = await readOwners(inquiry, state.holders.map(declarationOf));
   const weighed = state.holders.map((holder) => ({
     holder,
-    evidence: weighEvidence(holder, declarationOf(holder), owners.view, owners.clients),
+    evidence: assessHolder(holder, declarationOf(holder), owners.view, owners.clients),
   }));
   if (!force) {
-    refuseToBreak(path, weighed);
+    checkHoldersGone(path, weighed);
     if (state.minimumHold) throw stillHeld(path, state.minimumHold);
   }
   const { minimumHold } = state;

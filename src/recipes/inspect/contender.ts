@@ -63,7 +63,7 @@ export interface Contender extends QueuedNode {
  * The name that a contender gives itself, such as `broker 3`. An address that is already shown does not count as a
  * name.
  */
-export function ownName({ data, owner }: Contender): string | null {
+export function contenderName({ data, owner }: Contender): string | null {
   const isName = data !== null && owner.declared === null && /^[^\p{Cc}{[]{1,60}$/u.test(data);
   return isName && !owner.address?.startsWith(`${data}:`) ? data : null;
 }
@@ -108,4 +108,4 @@ export interface ElectionState<Who extends QueuedNode = Contender> {
   readonly warnings: readonly string[];
 }
 /** A client writes this to a holder's node to ask it to release the lock. Curator's `Revoker` writes the same. */
-export const REVOKED = '__REVOKE__';
+export const REVOKE_REQUEST = '__REVOKE__';

@@ -1,7 +1,7 @@
 /** Locks and elections with the owners of their contenders. */
 import { readOwners, type Inquiry, type Owner } from '../../sessions/index.js';
 import type { SessionSource } from '../../zookeeper/index.js';
-import { ownName, type Contender, type QueuedNode } from './contender.js';
+import { contenderName, type Contender, type QueuedNode } from './contender.js';
 import { findElections, findLocks } from './find-locks.js';
 import { graphOf, sessionsOf, type WaitGraph } from './graph.js';
 import { readHolders } from './holders.js';
@@ -48,7 +48,7 @@ export async function reportLock(inquiry: Inquiry, path: string) {
 
 export async function reportGraph(inquiry: Inquiry, root: string): Promise<GraphResult> {
   const locks = await reportLocks(inquiry, root);
-  const graph = graphOf(locks, ownName);
+  const graph = graphOf(locks, contenderName);
   const shown = new Set(sessionsOf(graph));
   const owners: Record<string, Owner> = {};
   for (const { session, owner } of locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]))

@@ -5,7 +5,7 @@ import { within } from '../../runtime/async/within.js';
 import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { QueuedNode } from './contender.js';
-import { REVOKED } from './contender.js';
+import { REVOKE_REQUEST } from './contender.js';
 
 /** Resolves when the holder's node is deleted; rejects with `timeout` after `waitMs`. Repeated requests do no harm. */
 export async function askToResign(
@@ -14,7 +14,7 @@ export async function askToResign(
   { waitMs, signal }: { readonly waitMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
   try {
-    await session.set(node, Buffer.from(REVOKED));
+    await session.set(node, Buffer.from(REVOKE_REQUEST));
   } catch (error) {
     if (hasReason(error, 'no-node')) return;
     throw error;

@@ -6,7 +6,7 @@ import { hostname } from 'node:os';
 import { hasReason } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { storedFields } from '../../runtime/stored-format.js';
-import { makeNode } from '../../znodes/index.js';
+import { createNode } from '../../znodes/index.js';
 import {
   compareSequence,
   isExhaustedSequence,
@@ -78,7 +78,7 @@ export async function findLeaseHolder(session: ZooKeeperSession, base: string): 
 /** Creates this session's node in the queue. Rejects with `conflict` if its number would not tell who came first. */
 async function enqueue(session: ZooKeeperSession, base: string): Promise<string> {
   const request = { path: joinPath(base, PREFIX), data: self(), parents: true, mode: 'ephemeral-sequential' } as const;
-  const path = await makeNode(session, request).catch((error: unknown) => {
+  const path = await createNode(session, request).catch((error: unknown) => {
     // All nodes have the same prefix, so a number that is given out twice is a name that exists.
     throw hasReason(error, 'node-exists') ? outOfNumbers(base, [base]) : error;
   });

@@ -1,6 +1,6 @@
 /** The write requests of an agent, and their substitute for a dry run. */
 import { ZkdError } from '../../errors.js';
-import { makeNode } from '../../znodes/index.js';
+import { createNode } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 export type RecordMode = 'ephemeral' | 'persistent';
@@ -13,7 +13,7 @@ export interface RecordWriter {
 
 export function sessionWriter(session: ZooKeeperSession): RecordWriter {
   return {
-    create: (path, data, mode) => makeNode(session, { path, data, mode, parents: true }),
+    create: (path, data, mode) => createNode(session, { path, data, mode, parents: true }),
     set: (path, data, options) => session.set(path, data, options),
     delete: (path, options) => session.delete(path, options),
   };

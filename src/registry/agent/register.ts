@@ -4,7 +4,7 @@ import type { ContainerDetails, Engine, EngineEvent } from '../../engine/index.j
 import { outlastUntilAborted } from '../../runtime/async/outlast.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { makeNode } from '../../znodes/index.js';
+import { createNode } from '../../znodes/index.js';
 import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { serviceAddress, type Advertisement, type ServiceAddress } from '../records/advertise.js';
 import { isDrained, readMarks } from '../records/marks.js';
@@ -119,7 +119,7 @@ async function writeRecord(
 ): Promise<void> {
   const make = (unknown?: OwnRecord['unknown']) => {
     const data = Buffer.from(formatRecord({ ...record, unknown }));
-    return makeNode(session, { path, data, parents: true, mode: isPersistent ? 'persistent' : 'ephemeral' });
+    return createNode(session, { path, data, parents: true, mode: isPersistent ? 'persistent' : 'ephemeral' });
   };
   try {
     await make();

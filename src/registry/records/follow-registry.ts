@@ -67,8 +67,8 @@ class Followed {
           this.#denied.add(denied);
           this.#changed();
         },
-        onDeniedNoMore: (denied) => {
-          context.onDeniedNoMore?.(denied);
+        onNoLongerDenied: (denied) => {
+          context.onNoLongerDenied?.(denied);
           if (this.#denied.delete(denied)) this.#changed();
         },
       },

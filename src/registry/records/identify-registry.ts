@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto';
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { makeNode } from '../../znodes/index.js';
+import { createNode } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 const PATH = '/zkd/registry';
@@ -37,7 +37,7 @@ export async function findRegistryId(session: ZooKeeperSession): Promise<string 
 async function make(session: ZooKeeperSession): Promise<string | undefined> {
   const id = randomUUID();
   try {
-    await makeNode(session, { path: PATH, data: Buffer.from(id), parents: true });
+    await createNode(session, { path: PATH, data: Buffer.from(id), parents: true });
     return id;
   } catch (error) {
     if (hasReason(error, 'node-exists')) return undefined;

@@ -8,7 +8,7 @@
  */
 import { createHash } from 'node:crypto';
 import { hasReason } from '../../errors.js';
-import { makeNode } from '../../znodes/index.js';
+import { createNode } from '../../znodes/index.js';
 import { joinPath, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { encodeName, servicePath } from './registry-paths.js';
 
@@ -71,7 +71,7 @@ export async function setMark(
   mode: 'persistent' | 'ephemeral',
 ): Promise<void> {
   const path = joinPath(marksPath(engineId), mark);
-  await makeNode(session, { path, data: Buffer.alloc(0), parents: true, mode }).catch((error: unknown) => {
+  await createNode(session, { path, data: Buffer.alloc(0), parents: true, mode }).catch((error: unknown) => {
     if (!hasReason(error, 'node-exists')) throw error;
   });
 }

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { hasReason, ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { makeNode } from '../../znodes/index.js';
+import { createNode } from '../../znodes/index.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Registration } from './join-containers.js';
 import { encodeName, servicePath } from './registry-paths.js';
@@ -107,7 +107,7 @@ async function nextPosition(session: ZooKeeperSession, root: string, service: st
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;
   }
-  await makeNode(session, { path, data: nothing, parents: true }).catch((error: unknown) => {
+  await createNode(session, { path, data: nothing, parents: true }).catch((error: unknown) => {
     if (!hasReason(error, 'node-exists')) throw error;
   });
   return (await session.set(path, nothing)).version >>> 0;

@@ -1,5 +1,5 @@
 /** Locks, elections and sessions. */
-import { loadLooking } from '../../recipes/index.js';
+import { loadInspection } from '../../recipes/index.js';
 import { reportSessions } from '../../sessions/index.js';
 import { checkPath } from '../../zookeeper/index.js';
 import { onTreeChange, repeat, type FeedContext } from './feed.js';
@@ -11,7 +11,7 @@ export const locks = {
     onTreeChange(
       checkPath(root),
       async () => {
-        const { reportLocks, graphOf } = await loadLooking();
+        const { reportLocks, graphOf } = await loadInspection();
         const found = await reportLocks(await context.inquire(), root);
         return { locks: found, graph: graphOf(found) };
       },
@@ -24,7 +24,7 @@ export const leaders = {
   follow: (root: string, context: FeedContext) =>
     onTreeChange(
       checkPath(root),
-      async () => (await loadLooking()).reportElections(await context.inquire(), root),
+      async () => (await loadInspection()).reportElections(await context.inquire(), root),
       context,
     ),
 };

@@ -8,7 +8,7 @@ import { hasCode, messageOf } from '../../errors.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeclaration, readOwners, type Inquiry } from '../../sessions/index.js';
-import { contentOf, findNodes } from '../../znodes/index.js';
+import { decompress, findNodes } from '../../znodes/index.js';
 import { checkPath, formatAclEntry, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { Changes, repeat, type FeedContext } from './feed.js';
 
@@ -68,7 +68,7 @@ async function describeNode(path: string, { data, stat }: NodeData, inquiry: Inq
 function describeData(path: string, stored: Buffer, { warn }: Inquiry) {
   let data = stored;
   try {
-    ({ data } = contentOf(path, stored));
+    ({ data } = decompress(path, stored));
   } catch (error) {
     warn(messageOf(error));
   }

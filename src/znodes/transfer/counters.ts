@@ -18,9 +18,9 @@ import { readStat } from '../tree/removal-guard.js';
 import { compare } from '../../runtime/compare.js';
 
 /** By how much the counter of one parent is raised at most, by default. */
-export const COUNTER_LIMIT = 100_000;
+export const DEFAULT_COUNTER_LIMIT = 100_000;
 /** The child that is created and deleted in the same transaction. */
-export const COUNTER_CHILD = 'zkd-counter';
+export const COUNTER_CHILD_NAME = 'zkd-counter';
 
 /** Whose counters are raised: those of no parents, of the ones that the command creates, or of existing ones, too. */
 export type CounterScope = 'none' | 'created' | 'all';
@@ -140,7 +140,7 @@ export class Counters {
 
   /** Returns false if another client may have created children meanwhile. */
   async #raise(path: string, found: number, expected: number): Promise<boolean> {
-    const child = joinPath(path, COUNTER_CHILD);
+    const child = joinPath(path, COUNTER_CHILD_NAME);
     const create: TransactionStep = { kind: 'create', path: child, data: Buffer.alloc(0), acl: UNREADABLE };
     const pair: readonly TransactionStep[] = [create, { kind: 'delete', path: child }];
     const maxPairs = await this.#pairsAtOnce(pair, expected - found);

@@ -14,7 +14,7 @@ import type { TreeRecord } from './record-format.js';
 import type { PlannedRecord, WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 
-export interface PutBack {
+export interface RevertPlan {
   /** `missing` znodes come back, `extra` ones are newer. Paths are absolute. */
   readonly different: AsyncIterable<Difference>;
   readonly differentCount: number;
@@ -27,7 +27,7 @@ export interface PutBack {
   readonly hasCounterGaps: boolean;
   readonly parents: readonly MissingParent[];
   /** Applies the plan. Znodes that have changed since are left alone, and listed at the end (`partial`, 9). */
-  readonly write: (options: PutBackOptions) => Promise<WriteTreeResult>;
+  readonly write: (options: RevertOptions) => Promise<WriteTreeResult>;
 }
 
 interface PlanOptions {
@@ -39,7 +39,7 @@ interface PlanOptions {
   readonly onProgress?: (nodes: number) => void;
 }
 
-interface PutBackOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
+interface RevertOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
   /** Also writes and removes the planned znodes if they have changed. Ephemeral ones stay in any case. */
   readonly ignoresRevisions?: boolean;
   /**
@@ -52,12 +52,12 @@ interface PutBackOptions extends Omit<WriteTreeOptions, 'mode' | 'plan'> {
 const MAX_DRIFT_PATHS = 100;
 
 /** Compares `past` with the current tree. Ephemeral znodes are neither restored nor removed. */
-export async function planPutBack(
+export async function planRevert(
   session: ZooKeeperSession,
   root: string,
   past: PastTree,
   { prune, scratch, signal, onProgress }: PlanOptions,
-): Promise<PutBack> {
+): Promise<RevertPlan> {
   // Otherwise the znodes that an interrupted run has not finished may be unreadable.
   await regainImporterIdentity(session);
   const compare = (): AsyncGenerator<ComparedNode, void, undefined> => compareWithPast(session, root, past, signal);

@@ -6,7 +6,7 @@ import { mayBeDone } from '../../errors.js';
 import { WorkPool } from '../../runtime/async/work-pool.js';
 import { OPEN_ACL, parentPath, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, Failures } from '../tree/failures.js';
-import { COUNTER_LIMIT, Counters, type CounterScope } from './counters.js';
+import { DEFAULT_COUNTER_LIMIT, Counters, type CounterScope } from './counters.js';
 import { createParent } from './create-parent.js';
 import { Extras } from './extras.js';
 import { lookAhead, type AnnotatedRecord } from './look-ahead.js';
@@ -93,7 +93,13 @@ class TreeWriter {
     this.#pool = new WorkPool(CONCURRENCY, options.signal);
     this.#done.unchanged = options.plan?.unchanged ?? 0;
     this.#extras = options.plan?.extras ?? new Extras();
-    const { dryRun = false, ignoreAcl = false, counterLimit: limit = COUNTER_LIMIT, signal, onCounter } = options;
+    const {
+      dryRun = false,
+      ignoreAcl = false,
+      counterLimit: limit = DEFAULT_COUNTER_LIMIT,
+      signal,
+      onCounter,
+    } = options;
     this.#counterScope = options.counters ?? (options.plan ? 'created' : 'none');
     this.#counters = new Counters(session, { scope: this.#counterScope, limit, dryRun, signal, onCounter });
     this.#access = new ParentAccess(session);

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import type { NodeKind, Stat, ZooKeeperSession } from '../../zookeeper/index.js';
 import { nodeName } from '../../zookeeper/index.js';
-import { contentOf } from '../compressed.js';
+import { decompress } from '../compressed.js';
 import { deniedFailure, Failures } from './failures.js';
 import { walk } from './walk.js';
 
@@ -56,7 +56,7 @@ export async function* findNodes(
     if (query.owner !== undefined && stat.ephemeralOwner !== query.owner) continue;
     if (name && !name.test(nodeName(path))) continue;
     try {
-      if (data && !(node.data && data.test(contentOf(path, node.data).data.toString()))) continue;
+      if (data && !(node.data && data.test(decompress(path, node.data).data.toString()))) continue;
     } catch (error) {
       if (!(error instanceof ZkdError)) throw error;
       failures.add(path, error);

@@ -14,7 +14,7 @@ export interface RemoveTreeOptions {
 }
 
 /** Throws `refused` (exit 12) for a tree that contains ZooKeeper's own nodes. No option overrides this. */
-export function refuseToRemove(path: string, chroot: string | null): void {
+export function checkRemovable(path: string, chroot: string | null): void {
   if (path !== '/' && joinPath(chroot ?? '/', path) !== '/zookeeper') return;
   throw new ZkdError(
     'refused',
@@ -36,7 +36,7 @@ export async function removeTree(
   root: string,
   { signal, onProgress, planned }: RemoveTreeOptions = {},
 ): Promise<{ readonly removed: number }> {
-  refuseToRemove(root, session.chroot);
+  checkRemovable(root, session.chroot);
   if ((await readStat(session, root)) === null) {
     throw new ZkdError('not-found', `Znode "${root}" does not exist`, { details: { reason: 'no-node', path: root } });
   }

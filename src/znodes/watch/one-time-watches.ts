@@ -95,10 +95,10 @@ export class OneTimeWatches {
     const listed = await this.#own.ask(path, (session) => session.watchChildren(path));
     if (listed === 'gone' || listed === 'denied') return undefined;
     const wasListed = this.#reported.seeChildren(path, listed.children, listed.stat.pzxid, isNews);
-    const { recursive, isWanted = () => true } = this.#request;
+    const { recursive, shouldWatch = () => true } = this.#request;
     if (recursive)
       for (const name of listed.children)
-        if (isWanted(joinPath(path, name))) void this.#follow(joinPath(path, name), wasListed || isNews);
+        if (shouldWatch(joinPath(path, name))) void this.#follow(joinPath(path, name), wasListed || isNews);
     return listed.watch;
   }
 

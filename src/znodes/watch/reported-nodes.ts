@@ -128,7 +128,7 @@ export class ReportedNodes {
   }
 
   #allow(path: string): void {
-    if (this.#denied.delete(path)) this.#context.onDeniedNoMore?.(path);
+    if (this.#denied.delete(path)) this.#context.onNoLongerDenied?.(path);
   }
 
   #report(event: Pick<ZnodeEvent, 'type' | 'path' | 'zxid'> & Partial<ZnodeEvent>): void {

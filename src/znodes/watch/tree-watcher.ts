@@ -49,8 +49,9 @@ export class TreeWatcher {
 
   /** Must be called for a change before the answer to any request that shows it. */
   changed({ type, path }: NodeChange): void {
-    const { isWanted = () => true } = this.#request;
-    if (this.#own.isOver || this.#reported.isHidden(path) || (path !== this.#request.path && !isWanted(path))) return;
+    const { shouldWatch = () => true } = this.#request;
+    if (this.#own.isOver || this.#reported.isHidden(path) || (path !== this.#request.path && !shouldWatch(path)))
+      return;
     const refresh = this.#refreshes.get(path);
     // The node existed at the start, and has not been read yet.
     if (type !== 'created' && !refresh?.isNew && !this.#reported.has(path)) this.#reported.assume(path);
@@ -80,8 +81,8 @@ export class TreeWatcher {
     if (!stat || stat.numChildren === 0) return;
     const listed = await this.#own.ask(path, (session) => session.children(path));
     if (listed === 'gone' || listed === 'denied') return;
-    const { isWanted = () => true } = this.#request;
-    const children = listed.children.map((name) => joinPath(path, name)).filter(isWanted);
+    const { shouldWatch = () => true } = this.#request;
+    const children = listed.children.map((name) => joinPath(path, name)).filter(shouldWatch);
     await Promise.all(children.map((child) => this.#readTree(child)));
   }
 

@@ -21,7 +21,7 @@ export interface WatchRequest {
   /** Report what exists at the start as created, before `onStart` is called. */
   readonly fromStart?: boolean;
   /** Which nodes below the root to watch; must be true for their parents, too. For `recursive`. */
-  readonly isWanted?: ((path: string) => boolean) | undefined;
+  readonly shouldWatch?: ((path: string) => boolean) | undefined;
 }
 
 export interface WatchContext extends SessionSource {
@@ -33,5 +33,5 @@ export interface WatchContext extends SessionSource {
    * Called when such a node is gone or has become readable. A changed ACL triggers no watch, so this is noticed only
    * when the node's parent gets or loses a child.
    */
-  readonly onDeniedNoMore?: (path: string) => void;
+  readonly onNoLongerDenied?: (path: string) => void;
 }

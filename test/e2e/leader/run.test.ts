@@ -3,14 +3,14 @@
  * test/commands/leader/run.test.ts.
  */
 import { beforeAll, expect, it } from 'vitest';
-import { loadLooking } from '../../../src/recipes/index.js';
+import { loadInspection } from '../../../src/recipes/index.js';
 import { readDeclaration } from '../../../src/sessions/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { succeed, useEnsembles } from '../../support/story.js';
 import { expectNoOverlap, makeTermLog } from '../../support/term-log.js';
 import { endOf, startZkd, type ZkdOptions } from '../../support/zkd.js';
 
-const { inspectElection } = await loadLooking();
+const { inspectElection } = await loadInspection();
 const ensembles = useEnsembles();
 let session: ZooKeeperSession;
 let only: ZkdOptions;

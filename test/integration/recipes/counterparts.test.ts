@@ -5,7 +5,7 @@
 // @module-tag curator
 // @module-tag kazoo
 import { beforeAll, describe, expect, it } from 'vitest';
-import { beginMinimumHold } from '../../../src/recipes/index.js';
+import { startMinimumHold } from '../../../src/recipes/index.js';
 import type { QueuedNode } from '../../../src/recipes/inspect/contender.js';
 import { inspectElection, inspectLock } from '../../../src/recipes/inspect/inspect.js';
 import { declareSelf } from '../../../src/sessions/index.js';
@@ -80,7 +80,7 @@ describe.each([
     const path = `/${name}/minimum-hold`;
     const first = program().take({ kind: 'mutex', path });
     expect(await first.had).toBe(true);
-    await beginMinimumHold(session, path, declareSelf({}, undefined, 3_600_000), new AbortController().signal);
+    await startMinimumHold(session, path, declareSelf({}, undefined, 3_600_000), new AbortController().signal);
     const second = program().take({ kind: 'mutex', path });
     await seen(path, { recipe: mutex, holders: ['exclusive'], waiters: ['exclusive 1 waits for 1'] });
     await releaseAll(first, second);

@@ -14,7 +14,7 @@ import {
   type TargetRecord,
 } from '../../../src/configuration/delivery/delivery-records.js';
 import { versionOf } from '../../../src/configuration/delivery/delivery-source.js';
-import { weighEvidence, refuseToBreak } from '../../../src/recipes/inspect/break-lock.js';
+import { assessHolder, checkHoldersGone } from '../../../src/recipes/inspect/break-lock.js';
 import type { QueuedNode } from '../../../src/recipes/inspect/contender.js';
 import { planRegistration } from '../../../src/registry/agent/register.js';
 import { planRegisterOnce } from '../../../src/registry/agent/register-once.js';
@@ -242,12 +242,12 @@ describe('a lock', () => {
   it('is not suggested to be broken where a newer zkd says who holds it', async () => {
     const holder = { node: '/lock/n', session: '0x1', data: '{"zkd":{"version":2}}' } as unknown as QueuedNode;
     const view = { connections: new Map(), isComplete: true } as unknown as SessionsView;
-    const evidence = weighEvidence(holder, null, view, undefined);
+    const evidence = assessHolder(holder, null, view, undefined);
     expect(evidence).toMatchObject({
       isGone: false,
       why: 'The owner information in "/lock/n" was written by a newer zkd; update this one',
     });
-    const { suggestions } = await failureOf(() => refuseToBreak('/lock', [{ holder, evidence }]));
+    const { suggestions } = await failureOf(() => checkHoldersGone('/lock', [{ holder, evidence }]));
     expect(suggestions).toEqual(['zkd lock inspect /lock']);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { refuseToBreak, removeHolder, weighEvidence } from '../../../src/recipes/inspect/break-lock.js';
+import { checkHoldersGone, removeHolder, assessHolder } from '../../../src/recipes/inspect/break-lock.js';
 import type { QueuedNode } from '../../../src/recipes/inspect/contender.js';
 import { inspectLock } from '../../../src/recipes/inspect/inspect.js';
 import type { ClientContainer, Clients, DeclaredOwner, SessionsView } from '../../../src/sessions/index.js';
@@ -55,7 +55,7 @@ const weigh = (
     clients?: Clients | null;
   } = {},
 ) =>
-  weighEvidence(
+  assessHolder(
     { ...HOLDER, ...given.holder },
     given.declared === undefined ? DECLARED : given.declared,
     { ...VIEW, ...given.view },
@@ -128,12 +128,12 @@ describe('breaking', () => {
   const gone = { holder: HOLDER, evidence: { isGone: true, why: 'it does not' } };
 
   it('is refused as long as one holder may be alive, naming the way past it', async () => {
-    expect(await failureOf(() => refuseToBreak('/lock', [gone, alive]))).toMatchObject({
+    expect(await failureOf(() => checkHoldersGone('/lock', [gone, alive]))).toMatchObject({
       code: 'refused',
       details: { flag: '--force', holders: [{ node: '/lock/n', session: '0x1', why: 'it lives' }] },
       suggestions: ['zkd lock inspect /lock', 'zkd lock break /lock --force'],
     });
-    expect(() => refuseToBreak('/lock', [gone])).not.toThrow();
+    expect(() => checkHoldersGone('/lock', [gone])).not.toThrow();
   });
 
   /** A lock with a holder in a session of its own, as it was looked at. */

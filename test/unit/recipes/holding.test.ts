@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { hold, type Holding, type HoldingEvents } from '../../../src/recipes/hold/holding.js';
-import { REVOKED } from '../../../src/recipes/inspect/contender.js';
+import { keepLock, type Holding, type HoldingEvents } from '../../../src/recipes/hold/holding.js';
+import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
 import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
 import { thisMoment } from '../../../src/runtime/text/moment.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
@@ -28,7 +28,7 @@ afterEach(() => {
 });
 
 const begin = async (events: HoldingEvents = {}): Promise<Holding> =>
-  (holding = await hold(session, NODE, { ...RULES, connectedAt: session.connectedAt }, events));
+  (holding = await keepLock(session, NODE, { ...RULES, connectedAt: session.connectedAt }, events));
 
 /** Time passes, and what is answered meanwhile is answered. */
 async function pass(ms: number): Promise<void> {
@@ -230,13 +230,13 @@ describe('the end of a hold', () => {
     server.put(NODE, { data: 'just a word' });
     await pass(100);
     expect(isAsked).toBe(false);
-    server.put(NODE, { data: REVOKED });
+    server.put(NODE, { data: REVOKE_REQUEST });
     await pass(100);
     expect([isAsked, await lossOf(held)]).toEqual([true, undefined]);
   });
 
   it('asked for before the holder looked is heard as well', async () => {
-    server.put(NODE, { data: REVOKED });
+    server.put(NODE, { data: REVOKE_REQUEST });
     await (
       await begin()
     ).revoked;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { awaitMinimumHold, beginMinimumHold, type MinimumHoldWait } from '../../../src/recipes/hold/minimum-hold.js';
+import { awaitMinimumHold, startMinimumHold, type MinimumHoldWait } from '../../../src/recipes/hold/minimum-hold.js';
 import { MINIMUM_HOLD_NODE } from '../../../src/recipes/inspect/minimum-hold-node.js';
 import { blockersOf } from '../../../src/recipes/hold/contender-kind.js';
 import { groupNames } from '../../../src/recipes/inspect/layouts.js';
@@ -102,7 +102,7 @@ describe('who gets a lock with a minimum hold', () => {
     const { session } = await world.holding();
     await sleep(50_000);
     world.server.failNext('set', 'connection-lost', { applied: true });
-    await beginMinimumHold(session, LOCK, declareSelf({}, undefined, 2 * MINUTE_MS), new AbortController().signal);
+    await startMinimumHold(session, LOCK, declareSelf({}, undefined, 2 * MINUTE_MS), new AbortController().signal);
     await session.close();
     expect(await (await outwait()).tookMs).toBeGreaterThan(2 * MINUTE_MS - SLACK_MS);
   });

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { StartedWork } from '../../../src/recipes/hold/guarded-work.js';
 import { fencingToken, runWhileHolding, type RunWhileHolding } from '../../../src/recipes/hold/run-holding.js';
 import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
-import { REVOKED } from '../../../src/recipes/inspect/contender.js';
+import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
 import { describeForeign, type ForeignProcess } from '../../../src/runtime/process/foreign-processes.js';
 import { ProcessTree } from '../../../src/runtime/process/process-tree.js';
 import type { ChildEnd } from '../../../src/runtime/process/run-child.js';
@@ -171,7 +171,7 @@ describe('work that runs while a lock is held', () => {
 
   it('is told to end where somebody asks the holder to let go', async () => {
     const work = await running({ endsAt: 'SIGTERM' });
-    world.server.put(work.acquired.node, { data: REVOKED });
+    world.server.put(work.acquired.node, { data: REVOKE_REQUEST });
     expect(await work.run).toMatchObject({ exitCode: 143, loss: null, wasRevoked: true });
   });
 

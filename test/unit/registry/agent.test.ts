@@ -4,7 +4,7 @@ import { runAgent, type AgentEntry, type AgentRules } from '../../../src/registr
 import { formatRecord, parseRecord } from '../../../src/registry/records/records.js';
 import { planRegisterOnce } from '../../../src/registry/agent/register-once.js';
 import type { ContainerSpec } from '../../../src/engine/index.js';
-import { makeNode } from '../../../src/znodes/index.js';
+import { createNode } from '../../../src/znodes/index.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
@@ -270,7 +270,7 @@ describe('an agent', () => {
         container: { id: containerId, name: container, image: 'web:1' },
         engine: { id: engineId, name: 'h' },
       };
-      await makeNode(dead, {
+      await createNode(dead, {
         path,
         parents: true,
         mode: 'ephemeral',

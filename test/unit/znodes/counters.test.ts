@@ -8,7 +8,7 @@ import {
   diffTrees,
   exportTree,
   importTree,
-  planPutBack,
+  planRevert,
   readExport,
   readTree,
   Scratch,
@@ -84,7 +84,7 @@ async function restored(root: string, options: Options = {}, given?: ZooKeeperSe
   const parents = new Map((await read('/app')).slice(0, 1).map((record) => ['/app', record]));
   const session = given ?? (await connect(target));
   const planning = { prune: false, scratch: new Scratch(), signal: new AbortController().signal };
-  const plan = await planPutBack(session, root, { readRecords: () => each(records), parents }, planning);
+  const plan = await planRevert(session, root, { readRecords: () => each(records), parents }, planning);
   return plan.write(options);
 }
 

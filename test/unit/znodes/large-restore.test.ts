@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { readPastTree } from '../../../src/backup/index.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';
-import { planPutBack, Scratch, type PutBack } from '../../../src/znodes/index.js';
+import { planRevert, Scratch, type RevertPlan } from '../../../src/znodes/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { logOf, snapshotOf, sourceWith, stepsOf } from '../../support/data-files.js';
 import { failureOf } from '../../support/failure-of.js';
@@ -36,14 +36,14 @@ function* pathsOf(parents: number, children: number, name = 'node'): Generator<s
 }
 
 /** Returns a function that plans the restore of these znodes. */
-async function prepare(paths: Iterable<string>): Promise<() => Promise<PutBack>> {
+async function prepare(paths: Iterable<string>): Promise<() => Promise<RevertPlan>> {
   const creations = Array.from(paths, (path) => stepsOf(1n).create(path));
   const files = { 'snapshot.0': snapshotOf(''), 'log.1': logOf(1n, creations) };
   const source = sourceWith(files, 64 * 1024);
   const session = await openFakeSession(server);
   return async () => {
     const past = await readPastTree(source, '/app', { acceptDataLoss: false }, { observer, scratch, signal });
-    return planPutBack(session, '/app', past, { prune: true, scratch, signal });
+    return planRevert(session, '/app', past, { prune: true, scratch, signal });
   };
 }
 

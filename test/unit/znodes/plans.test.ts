@@ -3,7 +3,7 @@ import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { Scratch } from '../../../src/znodes/spool/scratch.js';
 import { copyTree } from '../../../src/znodes/transfer/copy.js';
 import type { PastTree } from '../../../src/znodes/transfer/compare-past.js';
-import { planPutBack } from '../../../src/znodes/transfer/put-back.js';
+import { planRevert } from '../../../src/znodes/transfer/put-back.js';
 import { readTree } from '../../../src/znodes/transfer/read-tree.js';
 import type { TreeRecord } from '../../../src/znodes/transfer/record-format.js';
 import { planTreeRemoval } from '../../../src/znodes/tree/plan-removal.js';
@@ -114,7 +114,7 @@ describe('a confirmed restore', () => {
   it.each(CHANGES)('neither writes nor removes a znode that %s', async (_, change) => {
     const past = await remember('/app');
     for (const path of ['/app/a', '/app/b', '/app/extra']) server.put(path, { data: 'wrong' });
-    const { write } = await planPutBack(session, '/app', past, options);
+    const { write } = await planRevert(session, '/app', past, options);
     await change('/app/a');
     await change('/app/extra');
     expect(await skippedBy(write({}))).toEqual(['/app/a', '/app/extra']);
@@ -127,7 +127,7 @@ describe('a confirmed restore', () => {
     const past = await remember('/app');
     server.remove('/app/a');
     server.put('/app/b', { data: 'wrong' });
-    const { write } = await planPutBack(session, '/app', past, options);
+    const { write } = await planRevert(session, '/app', past, options);
     server.put('/app/a', { data: 'theirs' });
     server.remove('/app/b');
     expect(await skippedBy(write({}))).toEqual(['/app/a', '/app/b']);
@@ -137,7 +137,7 @@ describe('a confirmed restore', () => {
   it('reports each difference that has arisen since, and leaves it alone', async () => {
     const past = await remember('/app');
     server.put('/app/extra');
-    const { write } = await planPutBack(session, '/app', past, options);
+    const { write } = await planRevert(session, '/app', past, options);
     server.putAll(['/app/new', '/app/extra/new']);
     server.put('/app/a', { data: 'theirs' });
     const drift: string[] = [];
@@ -149,7 +149,7 @@ describe('a confirmed restore', () => {
   it('with --yes, restores and removes busy znodes of the plan, but no others and no held lock', async () => {
     const past = await remember('/app');
     for (const path of ['/app/a', '/app/extra', '/app/locks']) server.put(path, { data: 'wrong' });
-    const { write } = await planPutBack(session, '/app', past, options);
+    const { write } = await planRevert(session, '/app', past, options);
     for (const path of ['/app/a', '/app/b', '/app/extra', '/app/new']) server.put(path, { data: 'busy' });
     await hold('/app/locks/held');
     expect(await write({ ignoresRevisions: true })).toMatchObject({ changed: 1, removed: 1 });
@@ -161,7 +161,7 @@ describe('a confirmed restore', () => {
     const past = await remember('/app');
     server.put('/app/a', { data: 'wrong' });
     await other.setAcl('/app/a', parseAcl('world:anyone:rwa'));
-    const { write } = await planPutBack(session, '/app', past, options);
+    const { write } = await planRevert(session, '/app', past, options);
     server.failNext('set', 'connection-lost', { applied: true });
     expect(await write({})).toMatchObject({ changed: 1, unchanged: 3 });
   });
@@ -169,7 +169,7 @@ describe('a confirmed restore', () => {
   it('creates a parent with its old ACL, but writes nothing below one that somebody else has created', async () => {
     const past = await remember('/app/a');
     server.remove('/app');
-    const { write } = await planPutBack(session, '/app/a', past, options);
+    const { write } = await planRevert(session, '/app/a', past, options);
     server.put('/app');
     expect(await skippedBy(write({}))).toEqual(['/app', '/app/a']);
     server.remove('/app');

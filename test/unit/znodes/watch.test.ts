@@ -160,7 +160,7 @@ describe.each(SERVERS)('a tree, on a server with %o', ({ hasTreeWatches }) => {
       server.put(`/app/${name}`, { data: name, acl });
     }
     const seen: string[] = [];
-    const watch = watching('/app', true, { onDeniedNoMore: (path) => seen.push(path) });
+    const watch = watching('/app', true, { onNoLongerDenied: (path) => seen.push(path) });
     await watch.told('start', 'denied /app/left', 'denied /app/opened');
     server.remove('/app/left');
     await expect.poll(() => seen).toEqual(['/app/left']);
