@@ -4,17 +4,17 @@ import { identifyRegistry, runAgent, type AgentContext, type AgentRules } from '
 import { outlast } from '../runtime/async/outlast.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { reconcileBalancers, type ReconcileLog } from './reconcile.js';
-import type { Synced } from './sync.js';
+import type { SyncOutcome } from './sync.js';
 
 /** `describe` puts a change of a balancer into words. */
 export async function runAgentWithBalancers(
   rules: AgentRules,
   context: AgentContext,
-  describe: (name: string, synced: Synced) => string,
+  describe: (name: string, synced: SyncOutcome) => string,
 ): Promise<void> {
   const over = new AbortController();
   const signal = AbortSignal.any([context.signal, over.signal]);
-  const say = (level: 'info' | 'warning', message: string): void => context.tell({ level, event: 'balancer', message });
+  const say = (level: 'info' | 'warning', message: string): void => context.log({ level, event: 'balancer', message });
   const log: ReconcileLog = {
     synced: ({ name }, synced) => say('info', describe(name, synced)),
     failed: (name, error) => say('warning', `${name}: ${messageOf(error)}`),

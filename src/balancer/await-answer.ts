@@ -3,47 +3,47 @@ import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { furtherLineError } from './model/further-lines.js';
-import { look } from './haproxy/inside.js';
+import { findCustomLineError } from './model/further-lines.js';
+import { readHaproxyState } from './haproxy/inside.js';
 
-export interface Patience {
+export interface WaitOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** HAProxy 3 logs nine lines for each failed start. */
-const LAST_LINES = 20;
+const LOG_TAIL_LINES = 20;
 
 /**
  * Rejects with `timeout`, or with `failure` as soon as HAProxy has exited. Both errors include its last log line. If
  * HAProxy complains about a line of the user in `configuration`, rejects with `usage`.
  */
-export async function awaitAnswer(
+export async function waitForHaproxy(
   engine: Engine,
   name: string,
   id: string,
-  { timeoutMs, signal }: Patience,
+  { timeoutMs, signal }: WaitOptions,
   configuration = '',
 ): Promise<void> {
   const answers = async (): Promise<true | undefined> => {
     try {
-      return (await look(engine, id)).running && true;
+      return (await readHaproxyState(engine, id)).running && true;
     } catch (error) {
       if (!hasReason(error, 'not-running', 'no-answer')) throw error;
-      if (!(await hasEnded(engine, id))) return undefined;
-      const lines = await lastLines(engine, id);
-      const message = `HAProxy of balancer "${name}" stops right after its start: ${lastWords(lines)}`;
+      if (!(await hasExited(engine, id))) return undefined;
+      const lines = await readLogTail(engine, id);
+      const message = `HAProxy of balancer "${name}" stops right after its start: ${selectErrorLine(lines)}`;
       throw (
-        furtherLineError(lines.join('\n'), configuration) ??
+        findCustomLineError(lines.join('\n'), configuration) ??
         new ZkdError('failure', message, { cause: error, details: { balancer: name } })
       );
     }
   };
-  if (await retryUntil(answers, { timeoutMs, intervalMs: LOOK_EVERY_MS, signal })) return;
+  if (await retryUntil(answers, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   throw new ZkdError(
     'timeout',
-    `HAProxy of balancer "${name}" does not answer within ${timeoutMs / 1000} s: ${lastWords(await lastLines(engine, id))}`,
+    `HAProxy of balancer "${name}" does not answer within ${timeoutMs / 1000} s: ${selectErrorLine(await readLogTail(engine, id))}`,
     {
       suggestions: [cmd`docker logs ${name}`],
       details: { balancer: name },
@@ -51,20 +51,20 @@ export async function awaitAnswer(
   );
 }
 
-async function hasEnded(engine: Engine, id: string): Promise<boolean> {
+async function hasExited(engine: Engine, id: string): Promise<boolean> {
   const found = await engine.findContainer(id);
   return found === undefined || found.state === 'exited' || found.state === 'dead' || found.restarts > 0;
 }
 
-async function lastLines(engine: Engine, id: string): Promise<string[]> {
+async function readLogTail(engine: Engine, id: string): Promise<string[]> {
   const lines: string[] = [];
   try {
-    for await (const { line } of engine.logs(id, { tail: LAST_LINES })) lines.push(line);
+    for await (const { line } of engine.logs(id, { tail: LOG_TAIL_LINES })) lines.push(line);
   } catch {
     // The error message works without the log.
   }
   return lines;
 }
 
-const lastWords = (lines: readonly string[]): string =>
+const selectErrorLine = (lines: readonly string[]): string =>
   lines.find((line) => line.includes('ALERT')) ?? lines.at(-1) ?? 'it has logged nothing';

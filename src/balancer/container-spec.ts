@@ -2,12 +2,12 @@
 import type { ContainerSpec, FileEntry } from '../engine/index.js';
 import type { Certificate } from './model/certificate.js';
 import SCRIPT from './haproxy/inside.pl';
-import { CONFIGURATION, FOLDER, HAPROXY_UID, MEMORY, PORT, SOCKET } from './model/names.js';
+import { CONFIGURATION_FILE, FOLDER, HAPROXY_UID, MEMORY_FILE, PORT, MASTER_SOCKET } from './model/names.js';
 import { balancerLabels, type CreationSettings } from './model/settings.js';
 import { MIB } from '../runtime/bytes.js';
 
 /** Corrects the addresses of the servers in the configuration, then runs the command that follows. */
-const START = ['sh', '-c', 'perl -e "$0" start; exec "$@"', SCRIPT];
+const START_WRAPPER = ['sh', '-c', 'perl -e "$0" start; exec "$@"', SCRIPT];
 
 export function balancerContainer(name: string, settings: CreationSettings, imageId: string): ContainerSpec {
   const { publish } = settings;
@@ -18,7 +18,7 @@ export function balancerContainer(name: string, settings: CreationSettings, imag
     user: `${HAPROXY_UID}:${HAPROXY_UID}`,
     // Master-worker mode: a reload starts a new worker. The master's socket is a file in HAProxy's own folder, so no
     // network can reach it.
-    command: [...START, 'haproxy', '-W', '-db', '-S', `${SOCKET},mode,600`, '-f', CONFIGURATION],
+    command: [...START_WRAPPER, 'haproxy', '-W', '-db', '-S', `${MASTER_SOCKET},mode,600`, '-f', CONFIGURATION_FILE],
     labels: balancerLabels(settings),
     network: settings.network,
     // The engine's default network does not support aliases.
@@ -46,8 +46,8 @@ export function balancerFiles({ configuration, memory, certificate }: BalancerFi
   const owner = { uid: HAPROXY_UID, gid: HAPROXY_UID };
   return [
     { path: FOLDER, mode: 0o700, ...owner },
-    { path: CONFIGURATION, content: configuration, mode: 0o600, ...owner },
-    { path: MEMORY, content: memory, mode: 0o600, ...owner },
+    { path: CONFIGURATION_FILE, content: configuration, mode: 0o600, ...owner },
+    { path: MEMORY_FILE, content: memory, mode: 0o600, ...owner },
     ...(certificate
       ? [{ path: `${FOLDER}/${certificate.summary.file}`, content: certificate.pem, mode: 0o600, ...owner }]
       : []),

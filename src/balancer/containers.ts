@@ -5,7 +5,7 @@ import { chooseImage, type ImageRequest } from '../images/index.js';
 import { rollBack } from '../runtime/rollback.js';
 import { unknownLabels } from '../runtime/stored-format.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { awaitAnswer } from './await-answer.js';
+import { waitForHaproxy } from './await-answer.js';
 import { balancerContainer, balancerFiles, type BalancerFiles } from './container-spec.js';
 import { DEFAULT_IMAGE, IMAGE_VERSION_LABEL, LABEL, successorName } from './model/names.js';
 import { findSuccessor, readCertificate, readFiles, type Balancer } from './observe.js';
@@ -13,34 +13,38 @@ import { formatPublication, readLiveSettings, type CreationSettings, type Public
 import type { UpContext, UpRequest } from './up-request.js';
 
 /** How long the old container may take to finish its open requests when it is replaced. */
-const GRACE_MS = 5000;
+const STOP_TIMEOUT_MS = 5000;
 
-export interface Wanted extends BalancerFiles {
+export interface DesiredBalancer extends BalancerFiles {
   readonly name: string;
   readonly creation: CreationSettings;
   /** Labels on the replaced container that only a newer zkd knows; they are kept. */
-  readonly furtherLabels?: Labels;
+  readonly retainedLabels?: Labels;
 }
 
 /** Creates and starts the container, and returns its id. Removes it again on failure or interruption. */
-export async function createBalancer(wanted: Wanted, request: UpRequest, context: UpContext): Promise<string> {
-  return createFrom(await imageFor(wanted.creation.image, request, context), wanted, request, context);
+export async function createBalancer(
+  desired: DesiredBalancer,
+  request: UpRequest,
+  context: UpContext,
+): Promise<string> {
+  return createFromImage(await chooseImageId(desired.creation.image, request, context), desired, request, context);
 }
 
-async function createFrom(
+async function createFromImage(
   imageId: string,
-  { name, creation, furtherLabels, ...files }: Wanted,
+  { name, creation, retainedLabels, ...files }: DesiredBalancer,
   request: UpRequest,
   { engine, signal }: UpContext,
 ): Promise<string> {
   signal.throwIfAborted();
   const spec = balancerContainer(name, creation, imageId);
-  const id = await engine.createContainer({ ...spec, labels: { ...furtherLabels, ...spec.labels } });
+  const id = await engine.createContainer({ ...spec, labels: { ...retainedLabels, ...spec.labels } });
   try {
     await engine.writeFiles(id, balancerFiles(files));
     signal.throwIfAborted();
     await startBalancer(engine, id, creation.publish);
-    await awaitAnswer(engine, name, id, { timeoutMs: request.timeoutMs, signal }, files.configuration);
+    await waitForHaproxy(engine, name, id, { timeoutMs: request.timeoutMs, signal }, files.configuration);
     return id;
   } catch (error) {
     throw await rollBack(error, [
@@ -60,13 +64,13 @@ async function removeIfPresent(engine: Engine, id: string): Promise<void> {
 }
 
 export function imageRequest(
-  wanted: string,
+  desired: string,
   { given, pull }: Pick<UpRequest, 'given' | 'pull'>,
   { signal, observer }: UpContext,
 ): ImageRequest {
   return {
     // An image chosen in an earlier `up` is not replaced by the default image either.
-    given: given.image ?? (wanted === DEFAULT_IMAGE ? undefined : wanted),
+    given: given.image ?? (desired === DEFAULT_IMAGE ? undefined : desired),
     preset: { reference: DEFAULT_IMAGE, repositories: ['zkd/haproxy'], versionLabel: IMAGE_VERSION_LABEL },
     pull,
     signal,
@@ -75,39 +79,39 @@ export function imageRequest(
   };
 }
 
-async function imageFor(wanted: string, request: UpRequest, context: UpContext): Promise<string> {
-  const { id } = await chooseImage(context.engine, imageRequest(wanted, request, context));
+async function chooseImageId(desired: string, request: UpRequest, context: UpContext): Promise<string> {
+  const { id } = await chooseImage(context.engine, imageRequest(desired, request, context));
   return id;
 }
 
 /** Starts a balancer that does not run. If HAProxy does not start, the container gets its previous files back. */
 export async function resumeBalancer(
   existing: Balancer,
-  wanted: Wanted,
+  desired: DesiredBalancer,
   { timeoutMs }: UpRequest,
   { engine, signal }: UpContext,
 ): Promise<void> {
   const { name, container } = existing;
   const { id } = container;
-  const waitForHaproxy = () => awaitAnswer(engine, name, id, { timeoutMs, signal }, wanted.configuration);
+  const waitForStart = () => waitForHaproxy(engine, name, id, { timeoutMs, signal }, desired.configuration);
   if (container.state === 'paused') {
     await engine.unpauseContainer(id);
-    return waitForHaproxy();
+    return waitForStart();
   }
   const [configuration, memory] = await readFiles(engine, existing);
   // In a crash loop, the engine waits longer and longer before the next start.
-  const isLooping = container.state === 'restarting';
+  const isCrashLooping = container.state === 'restarting';
   try {
-    if (isLooping) await engine.stopContainer(id, { timeoutMs: GRACE_MS });
+    if (isCrashLooping) await engine.stopContainer(id, { timeoutMs: STOP_TIMEOUT_MS });
     // Write the files again: they may be the reason why the container stopped.
-    await engine.writeFiles(id, balancerFiles(wanted));
-    if (isLooping || !isUp(container)) await startBalancer(engine, id, wanted.creation.publish);
-    await waitForHaproxy();
+    await engine.writeFiles(id, balancerFiles(desired));
+    if (isCrashLooping || !isUp(container)) await startBalancer(engine, id, desired.creation.publish);
+    await waitForStart();
   } catch (error) {
     const undo = async (): Promise<void> => {
-      if (!isUp(container)) await engine.stopContainer(id, { timeoutMs: GRACE_MS });
+      if (!isUp(container)) await engine.stopContainer(id, { timeoutMs: STOP_TIMEOUT_MS });
       // The engine cannot delete a file, so a private key that the previous configuration does not use is emptied.
-      const added = wanted.certificate;
+      const added = desired.certificate;
       const certificate = added && !configuration.includes(added.summary.file) ? { ...added, pem: '' } : undefined;
       await engine.writeFiles(id, balancerFiles({ configuration, memory, certificate }));
     };
@@ -141,29 +145,30 @@ async function startBalancer(engine: Engine, id: string, publish: Publication | 
  */
 export async function replaceBalancer(
   old: Balancer,
-  wanted: Wanted,
+  desired: DesiredBalancer,
   request: UpRequest,
   context: UpContext,
 ): Promise<string> {
   const { engine } = context;
   const before = old.creation.publish;
-  const after = wanted.creation.publish;
+  const after = desired.creation.publish;
   const isPortShared = before !== null && before.port === after?.port;
   const wasUp = isUp(old.container);
-  const furtherLabels = unknownLabels(old.container.labels, Object.values(LABEL));
-  const imageId = await imageFor(wanted.creation.image, request, context);
-  const kept = readLiveSettings(wanted.configuration).certificate;
-  const certificate = wanted.certificate ?? (kept ? await readCertificate(engine, old, kept) : undefined);
-  const successor = { ...wanted, name: successorName(wanted.name), furtherLabels, certificate };
+  const retainedLabels = unknownLabels(old.container.labels, Object.values(LABEL));
+  const imageId = await chooseImageId(desired.creation.image, request, context);
+  const currentCertificate = readLiveSettings(desired.configuration).certificate;
+  const certificate =
+    desired.certificate ?? (currentCertificate ? await readCertificate(engine, old, currentCertificate) : undefined);
+  const successor = { ...desired, name: successorName(desired.name), retainedLabels, certificate };
   if (isPortShared && wasUp) {
-    const trial = { ...successor, creation: { ...wanted.creation, publish: null } };
-    const trialId = await createFrom(imageId, trial, request, context);
+    const trial = { ...successor, creation: { ...desired.creation, publish: null } };
+    const trialId = await createFromImage(imageId, trial, request, context);
     await engine.removeContainer(trialId, { force: true, anonymousVolumes: true });
-    await engine.stopContainer(old.container.id, { timeoutMs: GRACE_MS });
+    await engine.stopContainer(old.container.id, { timeoutMs: STOP_TIMEOUT_MS });
   }
   let id: string;
   try {
-    id = await createFrom(imageId, successor, request, context);
+    id = await createFromImage(imageId, successor, request, context);
   } catch (error) {
     if (!isPortShared || !wasUp) throw error;
     throw await rollBack(error, [
@@ -174,9 +179,9 @@ export async function replaceBalancer(
       },
     ]);
   }
-  if (!isPortShared && wasUp) await engine.stopContainer(old.container.id, { timeoutMs: GRACE_MS });
+  if (!isPortShared && wasUp) await engine.stopContainer(old.container.id, { timeoutMs: STOP_TIMEOUT_MS });
   await engine.removeContainer(old.container.id, { force: true, anonymousVolumes: true });
-  await engine.renameContainer(id, wanted.name);
+  await engine.renameContainer(id, desired.name);
   return id;
 }
 
@@ -184,7 +189,7 @@ export async function replaceBalancer(
  * Completes a replacement that was interrupted because `up` was killed: if the old container is gone, the new one gets
  * its name; otherwise the new one is removed.
  */
-export async function settleReplacement(engine: Engine, name: string, service: string): Promise<void> {
+export async function finishInterruptedReplacement(engine: Engine, name: string, service: string): Promise<void> {
   const successor = await findSuccessor(engine, name, service);
   if (!successor) return;
   if (await engine.findContainer(name))

@@ -4,11 +4,11 @@ import { hasReason, messageOf, type ZkdError } from '../errors.js';
 import type { CertificateSummary } from './model/certificate.js';
 import type { HealthCheck } from './haproxy/checks.js';
 import { PORT } from './model/names.js';
-import { readMemory } from './servers/hold.js';
-import { lookAfterChecks } from './haproxy/inside.js';
+import { parseMemory } from './servers/hold.js';
+import { readStateAfterChecks } from './haproxy/inside.js';
 import { findBalancers, readSettings, type Balancer } from './observe.js';
-import { usedOf } from './haproxy/running.js';
-import { keyOf } from './servers/servers.js';
+import { slotsInUse } from './haproxy/running.js';
+import { serverKey } from './servers/servers.js';
 import { formatPublication, type Mode } from './model/settings.js';
 
 export interface BalancerSummary {
@@ -71,7 +71,7 @@ export async function describeBalancer(engine: Engine, balancer: Balancer): Prom
   const { name, container, creation } = balancer;
   const [settings, { used, failedChecks, held, problem }, open] = await Promise.all([
     readSettings(engine, balancer),
-    askHaproxy(engine, balancer),
+    queryHaproxy(engine, balancer),
     container.state === 'running' ? readConnections(engine, container.id) : undefined,
   ]);
   const { certificate } = settings;
@@ -106,21 +106,21 @@ export async function describeBalancer(engine: Engine, balancer: Balancer): Prom
 }
 
 interface HaproxyState {
-  readonly used: ReturnType<typeof usedOf> | undefined;
+  readonly used: ReturnType<typeof slotsInUse> | undefined;
   readonly failedChecks: readonly HealthCheck[];
   readonly held: number;
   readonly problem: string | null;
 }
 
-async function askHaproxy(engine: Engine, { container }: Balancer): Promise<HaproxyState> {
+async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<HaproxyState> {
   const unknown = (problem: string): HaproxyState => ({ used: undefined, failedChecks: [], held: 0, problem });
   if (container.state !== 'running') return unknown(`the container is ${container.state}`);
   try {
-    const { running, memory, failedChecks } = await lookAfterChecks(engine, container.id);
+    const { running, memory, failedChecks } = await readStateAfterChecks(engine, container.id);
     if (!running) return unknown('HAProxy does not answer');
-    const kept = new Set(readMemory(memory).flatMap(({ key, isHeld }) => (isHeld ? [key] : [])));
-    const used = usedOf(running.slots);
-    return { used, failedChecks, held: used.filter((slot) => kept.has(keyOf(slot))).length, problem: null };
+    const kept = new Set(parseMemory(memory).flatMap(({ key, isHeld }) => (isHeld ? [key] : [])));
+    const used = slotsInUse(running.slots);
+    return { used, failedChecks, held: used.filter((slot) => kept.has(serverKey(slot))).length, problem: null };
   } catch (error) {
     return unknown(messageOf(error));
   }

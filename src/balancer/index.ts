@@ -2,14 +2,14 @@
 export { expiryWarning, parseCertificate, type Certificate } from './model/certificate.js';
 export type { HealthCheck } from './haproxy/checks.js';
 export { listBalancers, type BalancerSummary } from './describe.js';
-export { parseFurtherLines } from './model/further-lines.js';
+export { parseCustomLines } from './model/further-lines.js';
 export { reconcileBalancers } from './reconcile.js';
 export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
 export { getBalancer, planRemoval } from './remove.js';
 export {
   MAX_SLOTS,
   MODES,
-  nameRegistry,
+  describeRegistry,
   parseCheckHost,
   parseCheckPath,
   parseCheckStatus,
@@ -17,8 +17,8 @@ export {
   parsePublication,
   type LiveSettings,
 } from './model/settings.js';
-export type { Synced } from './sync.js';
-export { findFollowers, planSyncAll, readInstances, type SyncedBalancer } from './sync-all.js';
+export type { SyncOutcome } from './sync.js';
+export { findRegistryBalancers, planSyncAll, readInstances, type SyncedBalancer } from './sync-all.js';
 export type { UpOptions } from './resolve-request.js';
 export { planBalancer } from './up-plan.js';
 export type { UpPreview, UpResult } from './up-request.js';

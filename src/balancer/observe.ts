@@ -3,7 +3,7 @@ import type { ContainerSummary, Engine } from '../engine/index.js';
 import type { ZkdError } from '../errors.js';
 import { newerFormat } from '../runtime/stored-format.js';
 import type { Certificate, CertificateSummary } from './model/certificate.js';
-import { CONFIGURATION, FOLDER, LABEL, MEMORY, ROLE, SCHEMA, successorName } from './model/names.js';
+import { CONFIGURATION_FILE, FOLDER, LABEL, MEMORY_FILE, ROLE, SCHEMA, successorName } from './model/names.js';
 import { readCreationSettings, readLiveSettings, type CreationSettings, type LiveSettings } from './model/settings.js';
 import { compare } from '../runtime/compare.js';
 
@@ -16,10 +16,10 @@ export interface Balancer {
 /** Lists balancers sorted by name. Skips those with an unknown format and calls `onNewer` for each. */
 export async function findBalancers(
   engine: Engine,
-  onNewer: (why: ZkdError) => void = () => undefined,
+  onNewer: (error: ZkdError) => void = () => undefined,
 ): Promise<Balancer[]> {
   const containers = await engine.listContainers({ [LABEL.role]: ROLE });
-  for (const why of containers.map(newerBalancer)) if (why) onNewer(why);
+  for (const error of containers.map(newerBalancerError)) if (error) onNewer(error);
   return containers.flatMap((container) => asBalancer(container) ?? []).sort((a, b) => compare(a.name, b.name));
 }
 
@@ -39,7 +39,7 @@ export function asBalancer(container: ContainerSummary): Balancer | undefined {
  * Returns the error for a balancer created by a newer zkd, which must not be read or changed; undefined for any other
  * container.
  */
-export function newerBalancer({ name, labels }: ContainerSummary): ZkdError | undefined {
+export function newerBalancerError({ name, labels }: ContainerSummary): ZkdError | undefined {
   if (labels[LABEL.role] !== ROLE) return undefined;
   return newerFormat(`Balancer "${name}"`, { version: labels[LABEL.schema], known: SCHEMA }, { balancer: name });
 }
@@ -50,14 +50,14 @@ export async function readFiles(
   { container }: Balancer,
 ): Promise<[configuration: string, memory: string]> {
   const [configuration, memory] = await Promise.all(
-    [CONFIGURATION, MEMORY].map((path) => engine.readFile(container.id, path)),
+    [CONFIGURATION_FILE, MEMORY_FILE].map((path) => engine.readFile(container.id, path)),
   );
   return [configuration?.toString() ?? '', memory?.toString() ?? ''];
 }
 
 /** Reads the settings from the container's files. Works for stopped containers too. */
 export async function readSettings(engine: Engine, { container }: Balancer): Promise<LiveSettings> {
-  return readLiveSettings((await engine.readFile(container.id, CONFIGURATION))?.toString() ?? '');
+  return readLiveSettings((await engine.readFile(container.id, CONFIGURATION_FILE))?.toString() ?? '');
 }
 
 /** Reads a balancer's certificate with its key, for the container that replaces it. */

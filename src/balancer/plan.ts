@@ -2,12 +2,12 @@
  * Compares HAProxy's state with the wanted one and plans the change: commands to its socket while the servers fit into
  * the existing slots, otherwise, or if other settings change, a reload. Pure.
  */
-import { backendOf, formatConfiguration, shapeOf, slotName, type Slots } from './haproxy/configuration.js';
+import { backendOf, formatConfiguration, reloadRelevantPart, slotName, type Slots } from './haproxy/configuration.js';
 import type { RunningSlot } from './haproxy/running.js';
-import { keyOf, type Server } from './servers/servers.js';
+import { serverKey, type Server } from './servers/servers.js';
 import { MAX_SLOTS, type LiveSettings } from './model/settings.js';
 
-export interface Plan {
+export interface HaproxyPlan {
   /** `note`: HAProxy's state is up to date, but its configuration file is not. */
   readonly kind: 'nothing' | 'note' | 'runtime' | 'reload';
   /** Commands for HAProxy's socket, in order. Empty for a reload. */
@@ -22,49 +22,53 @@ export interface Plan {
   readonly reweighted: readonly string[];
 }
 
-export interface Found {
+export interface CurrentState {
   readonly slots: readonly RunningSlot[];
   /** Content of HAProxy's configuration file. */
   readonly configuration: string;
 }
 
-export function makePlan(
-  found: Found,
-  wanted: { readonly servers: readonly Server[]; readonly settings: LiveSettings; readonly service?: string },
-): Plan {
-  const count = slotCount(found.slots.length, wanted.servers.length, wanted.settings.slots);
-  const settings = { ...wanted.settings, slots: count };
-  const slots = assign(found.slots, wanted.servers, count);
-  const configuration = formatConfiguration(settings, slots, wanted.service);
+export function planHaproxyChange(
+  current: CurrentState,
+  desired: { readonly servers: readonly Server[]; readonly settings: LiveSettings; readonly service?: string },
+): HaproxyPlan {
+  const count = slotCount(current.slots.length, desired.servers.length, desired.settings.slots);
+  const settings = { ...desired.settings, slots: count };
+  const slots = assignSlots(current.slots, desired.servers, count);
+  const configuration = formatConfiguration(settings, slots, desired.service);
   const reason =
-    count !== found.slots.length ? 'slots' : shapeOf(configuration) === shapeOf(found.configuration) ? null : 'shape';
-  const commands = reason === null ? commandsFor(found.slots, slots, backendOf(settings)) : [];
-  const isNoted = configuration === found.configuration;
+    count !== current.slots.length
+      ? 'slots'
+      : reloadRelevantPart(configuration) === reloadRelevantPart(current.configuration)
+        ? null
+        : 'shape';
+  const commands = reason === null ? runtimeCommands(current.slots, slots, backendOf(settings)) : [];
+  const isNoted = configuration === current.configuration;
   return {
     kind: reason !== null ? 'reload' : commands.length > 0 ? 'runtime' : isNoted ? 'nothing' : 'note',
     commands,
     slots,
     configuration,
     reason,
-    ...differences(found.slots, wanted.servers),
+    ...diffServers(current.slots, desired.servers),
   };
 }
 
 /**
  * The number of slots never shrinks. It grows to twice the number of servers, so that further servers need no reload.
  */
-function slotCount(now: number, needed: number, asked: number): number {
-  const least = Math.max(now, asked);
-  return needed <= least ? least : Math.max(needed, Math.min(MAX_SLOTS, 2 ** Math.ceil(Math.log2(needed * 2))));
+function slotCount(now: number, needed: number, requested: number): number {
+  const min = Math.max(now, requested);
+  return needed <= min ? min : Math.max(needed, Math.min(MAX_SLOTS, 2 ** Math.ceil(Math.log2(needed * 2))));
 }
 
 /** Servers keep their slots. New servers get free slots first, then slots of servers that are removed. */
-function assign(now: readonly RunningSlot[], servers: readonly Server[], count: number): Slots {
-  const wanted = new Map(servers.map((server) => [keyOf(server), server]));
+function assignSlots(now: readonly RunningSlot[], servers: readonly Server[], count: number): Slots {
+  const desired = new Map(servers.map((server) => [serverKey(server), server]));
   const slots = Array.from({ length: count }, (_, index): Server | null => {
     const slot = now[index];
-    const server = slot?.isUsed ? wanted.get(keyOf(slot)) : undefined;
-    if (server) wanted.delete(keyOf(server));
+    const server = slot?.isUsed ? desired.get(serverKey(slot)) : undefined;
+    if (server) desired.delete(serverKey(server));
     return server ?? null;
   });
   const unassigned = [...slots.keys()].filter((index) => slots[index] === null);
@@ -72,7 +76,7 @@ function assign(now: readonly RunningSlot[], servers: readonly Server[], count: 
     ...unassigned.filter((index) => now[index]?.isUsed !== true),
     ...unassigned.filter((index) => now[index]?.isUsed === true),
   ];
-  for (const server of wanted.values()) slots[free.shift() ?? slots.length] = server;
+  for (const server of desired.values()) slots[free.shift() ?? slots.length] = server;
   return slots;
 }
 
@@ -80,23 +84,23 @@ function assign(now: readonly RunningSlot[], servers: readonly Server[], count: 
  * Adds servers before it removes others. A server in maintenance finishes its open requests,
  * even if its slot is reused.
  */
-function commandsFor(now: readonly RunningSlot[], slots: Slots, backend: string): string[] {
+function runtimeCommands(now: readonly RunningSlot[], slots: Slots, backend: string): string[] {
   const steps = now.map((slot, index) => ({
     slot,
     name: `${backend}/${slotName(index)}`,
     server: slots[index] ?? null,
   }));
-  const isOther = ({ slot, server }: (typeof steps)[number]): boolean =>
-    slot.isUsed && (server === null || keyOf(slot) !== keyOf(server));
-  const comes = steps.filter(({ slot, server }) => server !== null && !slot.isUsed);
-  const goes = steps.filter(isOther);
-  const stays = steps.filter((step) => step.slot.isUsed && !isOther(step));
+  const isReplaced = ({ slot, server }: (typeof steps)[number]): boolean =>
+    slot.isUsed && (server === null || serverKey(slot) !== serverKey(server));
+  const added = steps.filter(({ slot, server }) => server !== null && !slot.isUsed);
+  const replaced = steps.filter(isReplaced);
+  const kept = steps.filter((step) => step.slot.isUsed && !isReplaced(step));
   return [
-    ...comes.flatMap(({ name, server }) => fill(name, server)),
-    ...stays.flatMap(({ name, slot, server }) =>
+    ...added.flatMap(({ name, server }) => fillSlotCommands(name, server)),
+    ...kept.flatMap(({ name, slot, server }) =>
       server && server.weight !== slot.weight ? [`set server ${name} weight ${server.weight}`] : [],
     ),
-    ...goes.flatMap(({ name, server }) => [`set server ${name} state maint`, ...fill(name, server)]),
+    ...replaced.flatMap(({ name, server }) => [`set server ${name} state maint`, ...fillSlotCommands(name, server)]),
   ];
 }
 
@@ -104,7 +108,7 @@ function commandsFor(now: readonly RunningSlot[], slots: Slots, backend: string)
  * The slot must be in maintenance, so that no request goes to a half-changed server. HAProxy takes a server for healthy
  * when its maintenance ends, so it gets its weight only when it is marked as down. Its checks then bring it up.
  */
-function fill(name: string, server: Server | null): string[] {
+function fillSlotCommands(name: string, server: Server | null): string[] {
   if (!server) return [];
   return [
     `set server ${name} addr ${server.address} port ${server.port}`,
@@ -115,12 +119,12 @@ function fill(name: string, server: Server | null): string[] {
   ];
 }
 
-function differences(
+function diffServers(
   now: readonly RunningSlot[],
   servers: readonly Server[],
-): Pick<Plan, 'added' | 'removed' | 'reweighted'> {
-  const before = new Map(now.filter(({ isUsed }) => isUsed).map((slot) => [keyOf(slot), slot.weight]));
-  const after = new Map(servers.map((server) => [keyOf(server), server.weight]));
+): Pick<HaproxyPlan, 'added' | 'removed' | 'reweighted'> {
+  const before = new Map(now.filter(({ isUsed }) => isUsed).map((slot) => [serverKey(slot), slot.weight]));
+  const after = new Map(servers.map((server) => [serverKey(server), server.weight]));
   const keys = [...after.keys()];
   return {
     added: keys.filter((key) => !before.has(key)),

@@ -12,7 +12,7 @@ import {
   observeContainers,
   servicePath,
   STOP_GRACE_MS,
-  type Reachable,
+  type AddressedRegistration,
   type RegistryView,
 } from '../registry/index.js';
 import { outlastUntilAborted } from '../runtime/async/outlast.js';
@@ -20,8 +20,8 @@ import { ReconcileLoop, RESYNC_MS, RETRY_MS } from '../runtime/async/reconcile-l
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { LABEL, ROLE } from './model/names.js';
 import { findBalancers, type Balancer } from './observe.js';
-import { balancedOf, keyOf } from './servers/servers.js';
-import { syncBalancer, type Synced } from './sync.js';
+import { selectBalanced, serverKey } from './servers/servers.js';
+import { syncBalancer, type SyncOutcome } from './sync.js';
 
 export interface ReconcileRequest {
   readonly engine: Engine;
@@ -32,20 +32,20 @@ export interface ReconcileRequest {
   /** A session timeout: see `SyncRequest`. */
   readonly windowMs: number;
   /** Selects the balancers to reconcile; all if absent. */
-  readonly isMeant?: (balancer: Balancer) => boolean;
+  readonly isSelected?: (balancer: Balancer) => boolean;
   readonly signal: AbortSignal;
   readonly log: ReconcileLog;
 }
 
 export interface ReconcileLog {
   /** A balancer was changed, or keeps other unregistered servers than before. */
-  readonly synced: (balancer: Balancer, synced: Synced) => void;
+  readonly synced: (balancer: Balancer, synced: SyncOutcome) => void;
   /** Reported once per error message, until the balancer recovers. */
   readonly failed: (name: string, error: unknown) => void;
   /** A balancer is in sync again after a failure. */
   readonly recovered: (name: string) => void;
   /** The connection to the registry was lost, or is back. */
-  readonly connection: (isThere: boolean) => void;
+  readonly connection: (isConnected: boolean) => void;
 }
 
 /** Runs until the signal aborts, then resolves. Never rejects. */
@@ -54,44 +54,46 @@ export async function reconcileBalancers(request: ReconcileRequest): Promise<voi
 }
 
 /** A registry root that is being watched, and its last known content. */
-interface Followed {
-  readonly over: AbortController;
+interface WatchedRoot {
+  readonly controller: AbortController;
   readonly done: Promise<void>;
   view: RegistryView | undefined;
 }
 
 class Reconciler {
   readonly #request: ReconcileRequest;
-  readonly #roots = new Map<string, Followed>();
-  readonly #troubles = new Map<string, string>();
+  readonly #roots = new Map<string, WatchedRoot>();
+  readonly #lastErrors = new Map<string, string>();
   /** The unregistered servers each balancer keeps, as last reported. */
   readonly #held = new Map<string, string>();
   readonly #observer: ContainerObserver;
   /** Maps registered servers, present and past, to their container ids, as their records say. */
-  readonly #containers = new Map<string, string>();
+  readonly #serverContainers = new Map<string, string>();
   /** Maps addresses to the ids of the containers that were registered with them last. */
-  readonly #homes = new Map<string, string>();
+  readonly #addressOwners = new Map<string, string>();
   /** Ids of containers that exist or existed on this engine. */
-  readonly #own = new Set<string>();
+  readonly #localContainers = new Set<string>();
   /** Container ids of balancers that are being reconciled. */
-  readonly #busy = new Set<string>();
+  readonly #reconciling = new Set<string>();
   /** Those of them that need another pass, because something changed in the meantime. */
-  readonly #late = new Set<string>();
+  readonly #pending = new Set<string>();
   /** When the next pass is due, by container id. */
-  readonly #againAtMs = new Map<string, number>();
-  #passedAtMs = 0;
+  readonly #nextPassAtMs = new Map<string, number>();
+  #lastPassAtMs = 0;
   readonly #loop = new ReconcileLoop();
 
   constructor(request: ReconcileRequest) {
     this.#request = request;
     const onChange = (id: string): void => {
-      this.#own.add(id);
+      this.#localContainers.add(id);
       // Only events of balancers matter. Other containers matter only when they get the address of a server, or stop
       // while a balancer keeps unregistered servers: normally the registry reports what happens to servers.
       const container = this.#observer.find(id);
       const isBalancer = container?.labels[LABEL.role] === ROLE;
-      const hasOthersAddress = container?.networks.some(({ address }) => (this.#homes.get(address) ?? id) !== id);
-      if (isBalancer || hasOthersAddress || (this.#isHolding() && !this.#observer.isUp(id))) this.#loop.wake();
+      const hasTakenAddress = container?.networks.some(
+        ({ address }) => (this.#addressOwners.get(address) ?? id) !== id,
+      );
+      if (isBalancer || hasTakenAddress || (this.#isHolding() && !this.#observer.isUp(id))) this.#loop.wake();
     };
     this.#observer = new ContainerObserver(request.engine, { onChange, stopGraceMs: STOP_GRACE_MS });
   }
@@ -100,32 +102,32 @@ class Reconciler {
     const { signal } = this.#request;
     const events = observeContainers(this.#request.engine, this.#observer, {
       signal,
-      onLook: () => this.#forget(),
-      onEngine: () => this.#loop.wake(),
+      onRefresh: () => this.#pruneContainers(),
+      onAvailabilityChange: () => this.#loop.wake(),
     });
-    const nextPassAtMs = (): number => Math.min(this.#passedAtMs + RESYNC_MS, ...this.#againAtMs.values());
+    const nextPassAtMs = (): number => Math.min(this.#lastPassAtMs + RESYNC_MS, ...this.#nextPassAtMs.values());
     await this.#loop.run({ pass: () => this.#pass(), nextPassAtMs }, signal);
-    for (const { over } of this.#roots.values()) over.abort();
+    for (const { controller } of this.#roots.values()) controller.abort();
     // Wait for changes that are still being applied in a container.
     await Promise.all([events, ...[...this.#roots.values()].map(({ done }) => done)]);
   }
 
   async #pass(): Promise<void> {
-    const { engine, registryId, isMeant = () => true, signal } = this.#request;
-    this.#againAtMs.clear();
-    this.#passedAtMs = Date.now();
+    const { engine, registryId, isSelected = () => true, signal } = this.#request;
+    this.#nextPassAtMs.clear();
+    this.#lastPassAtMs = Date.now();
     try {
       const all = await findBalancers(engine);
-      this.#healthy('the engine');
-      const own = all.filter((balancer) => balancer.creation.registry.id === registryId && isMeant(balancer));
+      this.#reportRecovery('the engine');
+      const own = all.filter((balancer) => balancer.creation.registry.id === registryId && isSelected(balancer));
       this.#followRoots(new Set(own.map(({ creation }) => creation.registry.root)));
-      for (const name of this.#troubles.keys())
-        if (name !== 'the registry' && !own.some((balancer) => balancer.name === name)) this.#troubles.delete(name);
+      for (const name of this.#lastErrors.keys())
+        if (name !== 'the registry' && !own.some((balancer) => balancer.name === name)) this.#lastErrors.delete(name);
       for (const balancer of own) this.#start(balancer);
     } catch (error) {
       if (signal.aborted) return;
-      this.#failing('the engine', error);
-      this.#againAtMs.set('the engine', Date.now() + RETRY_MS);
+      this.#reportFailure('the engine', error);
+      this.#nextPassAtMs.set('the engine', Date.now() + RETRY_MS);
     }
   }
 
@@ -135,14 +137,14 @@ class Reconciler {
    */
   #start(balancer: Balancer): void {
     const { id } = balancer.container;
-    if (this.#busy.has(id)) {
-      this.#late.add(id);
+    if (this.#reconciling.has(id)) {
+      this.#pending.add(id);
       return;
     }
-    this.#busy.add(id);
+    this.#reconciling.add(id);
     void this.#reconcile(balancer).then((againAtMs) => {
-      this.#busy.delete(id);
-      this.#againAtMs.set(id, this.#late.delete(id) ? Date.now() : againAtMs);
+      this.#reconciling.delete(id);
+      this.#nextPassAtMs.set(id, this.#pending.delete(id) ? Date.now() : againAtMs);
       this.#loop.reschedule();
     });
   }
@@ -156,10 +158,10 @@ class Reconciler {
       if (container.state === 'exited') await startAfterBoot(engine, container.id);
       // An event will trigger a pass when the container starts.
       if (!view || container.state !== 'running') return Infinity;
-      const instances = instancesIn(view, creation.registry.root, creation.service);
+      const instances = findServiceInstances(view, creation.registry.root, creation.service);
       if (!instances)
         throw new Error(`no permission to read the instances of "${creation.service}": the servers stay as they are`);
-      const ended = this.#endedOf();
+      const ended = this.#listStoppedServers();
       const synced = await syncBalancer(engine, {
         name,
         containerId: container.id,
@@ -171,13 +173,13 @@ class Reconciler {
       });
       // The caller no longer expects log messages.
       if (signal.aborted) return Infinity;
-      this.#healthy(name);
+      this.#reportRecovery(name);
       if (synced.how !== 'unchanged' || this.#isNewlyHeld(name, synced)) log.synced(balancer, synced);
       return synced.againAtMs ?? Infinity;
     } catch (error) {
       // A container that is just being stopped or replaced is not an error.
-      const isEnding = hasReason(error, 'not-running', 'no-such-container');
-      if (!signal.aborted && !isEnding) this.#failing(name, error);
+      const isStopping = hasReason(error, 'not-running', 'no-such-container');
+      if (!signal.aborted && !isStopping) this.#reportFailure(name, error);
       return Date.now() + RETRY_MS;
     }
   }
@@ -186,34 +188,34 @@ class Reconciler {
     return [...this.#held.values()].some((keys) => keys !== '');
   }
 
-  #isNewlyHeld(name: string, { held }: Synced): boolean {
+  #isNewlyHeld(name: string, { held }: SyncOutcome): boolean {
     const before = this.#held.get(name) ?? '';
     const now = [...held].sort().join(' ');
     this.#held.set(name, now);
     return now !== '' && now !== before;
   }
 
-  #failing(name: string, error: unknown): void {
-    if (this.#troubles.get(name) === messageOf(error)) return;
-    this.#troubles.set(name, messageOf(error));
+  #reportFailure(name: string, error: unknown): void {
+    if (this.#lastErrors.get(name) === messageOf(error)) return;
+    this.#lastErrors.set(name, messageOf(error));
     this.#request.log.failed(name, error);
   }
 
-  #healthy(name: string): void {
-    if (this.#troubles.delete(name)) this.#request.log.recovered(name);
+  #reportRecovery(name: string): void {
+    if (this.#lastErrors.delete(name)) this.#request.log.recovered(name);
   }
 
-  #followRoots(wanted: ReadonlySet<string>): void {
-    for (const [root, { over }] of this.#roots) {
-      if (wanted.has(root)) continue;
-      over.abort();
+  #followRoots(desired: ReadonlySet<string>): void {
+    for (const [root, { controller }] of this.#roots) {
+      if (desired.has(root)) continue;
+      controller.abort();
       this.#roots.delete(root);
     }
-    for (const root of wanted) {
+    for (const root of desired) {
       if (this.#roots.has(root)) continue;
-      const over = new AbortController();
-      const followed: Followed = { over, view: undefined, done: Promise.resolve() };
-      this.#roots.set(root, Object.assign(followed, { done: this.#followRoot(root, followed) }));
+      const controller = new AbortController();
+      const watched: WatchedRoot = { controller, view: undefined, done: Promise.resolve() };
+      this.#roots.set(root, Object.assign(watched, { done: this.#followRoot(root, watched) }));
     }
   }
 
@@ -221,42 +223,42 @@ class Reconciler {
    * Watches one registry root. Keeps the last view while the registry is unavailable, so that no server is removed
    * because of an outage.
    */
-  async #followRoot(root: string, followed: Followed): Promise<void> {
+  async #followRoot(root: string, watched: WatchedRoot): Promise<void> {
     const { open, log } = this.#request;
-    const signal = AbortSignal.any([this.#request.signal, followed.over.signal]);
-    const onOutage = (error: unknown): void => this.#failing('the registry', error);
+    const signal = AbortSignal.any([this.#request.signal, watched.controller.signal]);
+    const onOutage = (error: unknown): void => this.#reportFailure('the registry', error);
     await outlastUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
       for await (const view of followRegistry({ root }, { open, signal, onConnection: log.connection })) {
         recovered();
-        followed.view = view;
+        watched.view = view;
         for (const { record } of view.instances) {
           const { address, port, containerId } = record;
           if (address === null || port === null || containerId === null) continue;
-          this.#containers.set(keyOf({ address, port }), containerId);
-          this.#homes.set(address, containerId);
+          this.#serverContainers.set(serverKey({ address, port }), containerId);
+          this.#addressOwners.set(address, containerId);
         }
-        this.#healthy('the registry');
+        this.#reportRecovery('the registry');
         this.#loop.wake();
       }
     });
   }
 
   /** Keys of servers whose containers on this engine have ended or are being stopped. */
-  #endedOf(): ReadonlySet<string> {
-    const hasEnded = (id: string): boolean => this.#own.has(id) && !this.#observer.isUp(id);
-    return new Set([...this.#containers].flatMap(([key, id]) => (hasEnded(id) ? [key] : [])));
+  #listStoppedServers(): ReadonlySet<string> {
+    const hasEnded = (id: string): boolean => this.#localContainers.has(id) && !this.#observer.isUp(id);
+    return new Set([...this.#serverContainers].flatMap(([key, id]) => (hasEnded(id) ? [key] : [])));
   }
 
   /** Drops containers that are neither registered nor known to the engine any more. */
-  #forget(): void {
+  #pruneContainers(): void {
     const registered = new Set(
       [...this.#roots.values()].flatMap(({ view }) => view?.instances ?? []).map(({ record }) => record.containerId),
     );
-    for (const [key, id] of this.#containers)
-      if (!registered.has(id) && !this.#observer.find(id)) this.#containers.delete(key);
-    for (const [address, id] of this.#homes) if (!registered.has(id)) this.#homes.delete(address);
-    const wanted = new Set([...this.#containers.values(), ...this.#observer.ids]);
-    for (const id of this.#own) if (!wanted.has(id)) this.#own.delete(id);
+    for (const [key, id] of this.#serverContainers)
+      if (!registered.has(id) && !this.#observer.find(id)) this.#serverContainers.delete(key);
+    for (const [address, id] of this.#addressOwners) if (!registered.has(id)) this.#addressOwners.delete(address);
+    const desired = new Set([...this.#serverContainers.values(), ...this.#observer.ids]);
+    for (const id of this.#localContainers) if (!desired.has(id)) this.#localContainers.delete(id);
   }
 }
 
@@ -267,10 +269,15 @@ async function startAfterBoot(engine: Engine, id: string): Promise<void> {
 }
 
 /** Returns undefined if some instances cannot be read: an unreadable instance must not count as removed. */
-function instancesIn({ instances, denied }: RegistryView, root: string, service: string): Reachable[] | undefined {
+function findServiceInstances(
+  { instances, denied }: RegistryView,
+  root: string,
+  service: string,
+): AddressedRegistration[] | undefined {
   const path = servicePath(root, service);
-  if (denied.some((closed) => closed === root || closed === path || closed.startsWith(`${path}/`))) return undefined;
-  return balancedOf(
+  if (denied.some((deniedPath) => deniedPath === root || deniedPath === path || deniedPath.startsWith(`${path}/`)))
+    return undefined;
+  return selectBalanced(
     joinContainers(
       instances.filter((instance) => instance.service === service),
       undefined,

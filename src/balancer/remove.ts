@@ -3,7 +3,7 @@ import { isUp, type Engine } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { findBalancers, findSuccessor, newerBalancer, type Balancer } from './observe.js';
+import { findBalancers, findSuccessor, newerBalancerError, type Balancer } from './observe.js';
 
 /**
  * Finds a balancer by container name, or else by service. Rejects with `not-found`, with `usage` if the service has
@@ -12,8 +12,8 @@ import { findBalancers, findSuccessor, newerBalancer, type Balancer } from './ob
 export async function getBalancer(engine: Engine, nameOrService: string): Promise<Balancer> {
   const balancers = await findBalancers(engine);
   const named = balancers.find(({ name }) => name === nameOrService);
-  const [first, ...others] = named ? [named] : chosen(balancers, [nameOrService]);
-  if (!first) throw await noSuchBalancer(engine, nameOrService);
+  const [first, ...others] = named ? [named] : selectBalancers(balancers, [nameOrService]);
+  if (!first) throw await balancerNotFoundError(engine, nameOrService);
   if (others.length === 0) return first;
   const names = [first, ...others].map(({ name }) => name);
   throw new ZkdError(
@@ -26,15 +26,15 @@ export async function getBalancer(engine: Engine, nameOrService: string): Promis
 }
 
 /** Returns the error that explains why no balancer of this name was found. */
-export async function noSuchBalancer(engine: Engine, name: string): Promise<ZkdError> {
+export async function balancerNotFoundError(engine: Engine, name: string): Promise<ZkdError> {
   const container = await engine.findContainer(name);
-  const newer = container && newerBalancer(container);
+  const newer = container && newerBalancerError(container);
   const message = `There is no balancer "${name}" on this engine`;
   return newer ?? new ZkdError('not-found', message, { suggestions: [cmd`zkd lb ls`], details: { balancer: name } });
 }
 
 /** Selects balancers by container name or service. */
-export const chosen = (balancers: readonly Balancer[], names: readonly string[]): Balancer[] =>
+export const selectBalancers = (balancers: readonly Balancer[], names: readonly string[]): Balancer[] =>
   balancers.filter(({ name, creation }) => names.includes(name) || names.includes(creation.service));
 
 /**

@@ -1,11 +1,11 @@
 /** What a balancer does with the servers of one container. */
 import { readConnections, type Engine } from '../engine/index.js';
-import { containersIn } from './haproxy/configuration.js';
-import { look } from './haproxy/inside.js';
-import { usedOf } from './haproxy/running.js';
+import { parseContainerIds } from './haproxy/configuration.js';
+import { readHaproxyState } from './haproxy/inside.js';
+import { slotsInUse } from './haproxy/running.js';
 import type { Balancer } from './observe.js';
 import { isServerOf, type ServingContainer } from './servers/container-servers.js';
-import { readHosts } from './servers/hosts.js';
+import { parseHosts } from './servers/hosts.js';
 
 export interface ServerState {
   readonly balancer: string;
@@ -21,11 +21,11 @@ export async function readServerState(
   { name, container }: Balancer,
   serving: ServingContainer,
 ): Promise<ServerState> {
-  const { running, configuration, memory } = await look(engine, container.id);
+  const { running, configuration, memory } = await readHaproxyState(engine, container.id);
   if (!running) return { balancer: name, state: 'unknown', connections: 0, unidentifiedPorts: [] };
-  const hosts = readHosts(memory);
-  const owners = containersIn(configuration);
-  const servers = usedOf(running.slots).map((slot) => ({ ...slot, container: owners.get(slot.name) }));
+  const hosts = parseHosts(memory);
+  const owners = parseContainerIds(configuration);
+  const servers = slotsInUse(running.slots).map((slot) => ({ ...slot, container: owners.get(slot.name) }));
   const own = servers.filter((server) => isServerOf(serving, server, hosts));
   const unidentified = servers.filter((server) => server.container === undefined && !own.includes(server));
   const found = { balancer: name, unidentifiedPorts: unidentified.map(({ port }) => port) };

@@ -1,15 +1,15 @@
 /** Updates the balancers of an engine once. */
 import type { Engine } from '../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../errors.js';
-import { listRegistrations, servicePath, type Reachable } from '../registry/index.js';
+import { listRegistrations, servicePath, type AddressedRegistration } from '../registry/index.js';
 import type { ChangePlan } from '../runtime/change.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
-import { lookAfterChecks } from './haproxy/inside.js';
-import { nameRegistry } from './model/settings.js';
+import { readStateAfterChecks } from './haproxy/inside.js';
+import { describeRegistry } from './model/settings.js';
 import { findBalancers, type Balancer } from './observe.js';
-import { chosen, noSuchBalancer } from './remove.js';
-import { balancedOf } from './servers/servers.js';
-import { previewSync, syncBalancer, type Synced, type SyncRequest } from './sync.js';
+import { selectBalancers, balancerNotFoundError } from './remove.js';
+import { selectBalanced } from './servers/servers.js';
+import { previewSync, syncBalancer, type SyncOutcome, type SyncRequest } from './sync.js';
 
 interface Selection {
   /** Undefined if the registry has no id yet: then no balancer follows it. */
@@ -26,26 +26,30 @@ export interface SyncedBalancer {
   readonly service: string;
   readonly changed: boolean;
   /** Null if the update failed. */
-  readonly servers: Synced | null;
+  readonly servers: SyncOutcome | null;
   readonly error: string | null;
 }
 
 /** Finds the balancers of this engine that follow the registry, limited to `names` unless that is empty. */
-export async function findFollowers(engine: Engine, { registryId, names }: Selection): Promise<Balancer[]> {
+export async function findRegistryBalancers(engine: Engine, { registryId, names }: Selection): Promise<Balancer[]> {
   const all = await findBalancers(engine);
   const own = all.filter(({ creation }) => creation.registry.id === registryId);
   if (names.length === 0) return own;
-  const missing = names.find((name) => chosen(own, [name]).length === 0);
-  if (missing === undefined) return chosen(own, names);
-  const [other] = chosen(all, [missing]);
-  throw other ? followsOtherRegistry(other) : await noSuchBalancer(engine, missing);
+  const missing = names.find((name) => selectBalancers(own, [name]).length === 0);
+  if (missing === undefined) return selectBalancers(own, names);
+  const [other] = selectBalancers(all, [missing]);
+  throw other ? otherRegistryError(other) : await balancerNotFoundError(engine, missing);
 }
 
-function followsOtherRegistry({ name, creation }: Balancer): ZkdError {
-  return new ZkdError('not-found', `Balancer "${name}" follows another registry: ${nameRegistry(creation.registry)}`, {
-    suggestions: ['Select that one with --cluster or --connect'],
-    details: { balancer: name },
-  });
+function otherRegistryError({ name, creation }: Balancer): ZkdError {
+  return new ZkdError(
+    'not-found',
+    `Balancer "${name}" follows another registry: ${describeRegistry(creation.registry)}`,
+    {
+      suggestions: ['Select that one with --cluster or --connect'],
+      details: { balancer: name },
+    },
+  );
 }
 
 /** Plans the update of these balancers; with `only`, of nothing but the servers of that container. */
@@ -55,10 +59,10 @@ export function planSyncAll(
   balancers: readonly Balancer[],
   only?: SyncRequest['only'],
 ): ChangePlan<SyncedBalancer[]> {
-  const update = async (request: SyncRequest): Promise<Synced> => {
+  const update = async (request: SyncRequest): Promise<SyncOutcome> => {
     const synced = await syncBalancer(engine, { ...request, only });
     // The caller may send requests next.
-    if (synced.added.length > 0) await lookAfterChecks(engine, request.containerId);
+    if (synced.added.length > 0) await readStateAfterChecks(engine, request.containerId);
     return synced;
   };
   return {
@@ -71,7 +75,7 @@ export function planSyncAll(
 function syncEach(
   session: ZooKeeperSession,
   balancers: readonly Balancer[],
-  sync: (request: SyncRequest) => Promise<Synced>,
+  sync: (request: SyncRequest) => Promise<SyncOutcome>,
 ): Promise<SyncedBalancer[]> {
   return Promise.all(
     balancers.map(async ({ name, container, creation }): Promise<SyncedBalancer> => {
@@ -101,9 +105,13 @@ function syncEach(
  * Reads the instances of a service. Rejects with `denied` if some cannot be read: an unreadable instance must
  * not count as removed.
  */
-export async function readInstances(session: ZooKeeperSession, root: string, service: string): Promise<Reachable[]> {
+export async function readInstances(
+  session: ZooKeeperSession,
+  root: string,
+  service: string,
+): Promise<AddressedRegistration[]> {
   const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(undefined));
-  if (denied.length === 0) return balancedOf(registrations);
+  if (denied.length === 0) return selectBalanced(registrations);
   throw new ZkdError('denied', `No permission to read the instances of service "${service}": ${denied.join(', ')}`, {
     details: { paths: denied, path: servicePath(root, service) },
   });

@@ -3,41 +3,41 @@ import type { ContainerSummary } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import { cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { DEFAULT_IMAGE } from './model/names.js';
-import { DEFAULTS, nameRegistry, type CreationSettings, type LiveSettings } from './model/settings.js';
-import { asBalancer, newerBalancer, type Balancer } from './observe.js';
-import type { Synced } from './sync.js';
+import { DEFAULTS, describeRegistry, type CreationSettings, type LiveSettings } from './model/settings.js';
+import { asBalancer, newerBalancerError, type Balancer } from './observe.js';
+import type { SyncOutcome } from './sync.js';
 import type { UpRequest } from './up-request.js';
 
-export const liveOf = (given: UpRequest['given']): Partial<LiveSettings> =>
+export const pickLiveSettings = (given: UpRequest['given']): Partial<LiveSettings> =>
   Object.fromEntries(Object.entries(given).filter(([key]) => key in DEFAULTS));
 
 /** Returns the balancer in this container. Throws `conflict` unless it has the requested service and registry. */
-export function requireOwn(container: ContainerSummary, { service, registry }: UpRequest): Balancer {
+export function requireMatchingBalancer(container: ContainerSummary, { service, registry }: UpRequest): Balancer {
   const { name } = container;
-  const conflict = (what: string, suggestions: readonly Suggestion[]): ZkdError =>
-    new ZkdError('conflict', `Container "${name}" is ${what}`, {
+  const conflict = (description: string, suggestions: readonly Suggestion[]): ZkdError =>
+    new ZkdError('conflict', `Container "${name}" is ${description}`, {
       suggestions,
       details: { reason: 'name-taken', container: name },
     });
   const balancer = asBalancer(container);
-  if (!balancer) throw newerBalancer(container) ?? conflict('not a balancer of zkd', ['--name NAME']);
+  if (!balancer) throw newerBalancerError(container) ?? conflict('not a balancer of zkd', ['--name NAME']);
   const { creation } = balancer;
   const remedies = [cmd`zkd lb rm ${name} --force`, '--name NAME'];
   if (creation.service !== service) throw conflict(`the balancer of service "${creation.service}"`, remedies);
   if (creation.registry.id !== registry.id || creation.registry.root !== registry.root) {
-    const where = `${nameRegistry(creation.registry)}, ${creation.registry.root}`;
+    const where = `${describeRegistry(creation.registry)}, ${creation.registry.root}`;
     throw conflict(`a balancer of service "${service}" in another registry (${where})`, remedies);
   }
   return balancer;
 }
 
-export function creationOf(
+export function resolveCreationSettings(
   { service, registry, given, network }: UpRequest,
   existing: Balancer | undefined,
 ): CreationSettings {
   const old = existing?.creation;
-  const wantedNetwork = given.network ?? old?.network ?? network;
-  if (wantedNetwork === undefined) {
+  const desiredNetwork = given.network ?? old?.network ?? network;
+  if (desiredNetwork === undefined) {
     throw new ZkdError('usage', 'With --connect you also have to give the network of the servers: --network', {
       suggestions: ['--network NAME'],
     });
@@ -47,7 +47,7 @@ export function creationOf(
     service,
     registry: old?.registry ?? registry,
     publish: given.publish ?? old?.publish ?? null,
-    network: wantedNetwork,
+    network: desiredNetwork,
     image: given.image ?? old?.image ?? DEFAULT_IMAGE,
   };
 }
@@ -58,22 +58,26 @@ export type ContainerStep =
   | { readonly action: 'replace' | 'start'; readonly text: string; readonly existing: Balancer }
   | { readonly action: 'keep'; readonly existing: Balancer };
 
-export function decideContainer(name: string, existing: Balancer | undefined, wanted: CreationSettings): ContainerStep {
+export function chooseContainerStep(
+  name: string,
+  existing: Balancer | undefined,
+  desired: CreationSettings,
+): ContainerStep {
   if (!existing) return { action: 'create', text: `create container ${name}` };
   const keys = ['publish', 'network', 'image'] as const;
-  const differences = keys.filter((key) => JSON.stringify(existing.creation[key]) !== JSON.stringify(wanted[key]));
+  const differences = keys.filter((key) => JSON.stringify(existing.creation[key]) !== JSON.stringify(desired[key]));
   if (differences.length > 0)
     return { action: 'replace', text: `replace container ${name} (${differences.join(', ')})`, existing };
   if (existing.container.state === 'running') return { action: 'keep', existing };
   return { action: 'start', text: `start container ${name}`, existing };
 }
 
-export function linesOf({
+export function describeServerChanges({
   how,
   added,
   removed,
   reweighted,
-}: Pick<Synced, 'how' | 'added' | 'removed' | 'reweighted'>): string[] {
+}: Pick<SyncOutcome, 'how' | 'added' | 'removed' | 'reweighted'>): string[] {
   return [
     ...(how === 'reload' ? ['reload HAProxy'] : []),
     ...added.map((server) => `add server ${server}`),
@@ -83,5 +87,8 @@ export function linesOf({
 }
 
 /** Reports a change of settings that affects only the configuration file. */
-export const noteOf = (before: LiveSettings, after: LiveSettings, { how }: Pick<Synced, 'how'>): string[] =>
-  how !== 'reload' && JSON.stringify(before) !== JSON.stringify(after) ? ['save settings'] : [];
+export const describeSettingsChange = (
+  before: LiveSettings,
+  after: LiveSettings,
+  { how }: Pick<SyncOutcome, 'how'>,
+): string[] => (how !== 'reload' && JSON.stringify(before) !== JSON.stringify(after) ? ['save settings'] : []);

@@ -6,17 +6,24 @@ import { unlessAborted } from '../runtime/process/interruption.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { imageRequest } from './containers.js';
 import { findNetworksToJoin } from './describe.js';
-import { serversIn } from './haproxy/configuration.js';
+import { parseServers } from './haproxy/configuration.js';
 import { containerNameOf, leasePath } from './model/names.js';
 import { DEFAULTS } from './model/settings.js';
 import { findSuccessor, readFiles, readSettings, type Balancer } from './observe.js';
 import { resolveRequest, type UpOptions } from './resolve-request.js';
-import { keyOf } from './servers/servers.js';
+import { serverKey } from './servers/servers.js';
 import { readInstances } from './sync-all.js';
 import { previewSync } from './sync.js';
-import { creationOf, decideContainer, linesOf, liveOf, noteOf, requireOwn } from './up-decisions.js';
+import {
+  resolveCreationSettings,
+  chooseContainerStep,
+  describeServerChanges,
+  pickLiveSettings,
+  describeSettingsChange,
+  requireMatchingBalancer,
+} from './up-decisions.js';
 import type { UpContext, UpPreview, UpRequest, UpResult } from './up-request.js';
-import { bringUpBalancer, firstFiles } from './up.js';
+import { bringUpBalancer, buildInitialFiles } from './up.js';
 
 interface PlanContext extends Omit<UpContext, 'instances'> {
   readonly session: ZooKeeperSession;
@@ -51,9 +58,9 @@ export async function planBalancer(
   const named = await engine.findContainer(name);
   const request = withRegistryId((await unlessAborted(findRegistryId(session), signal)) ?? '');
   const container = named ?? successor?.container;
-  const existing = container && requireOwn(container, request);
-  const creation = creationOf(request, existing);
-  const step = decideContainer(name, existing, creation);
+  const existing = container && requireMatchingBalancer(container, request);
+  const creation = resolveCreationSettings(request, existing);
+  const step = chooseContainerStep(name, existing, creation);
   const needsImage = step.action === 'create' || step.action === 'replace';
   const [image] = await Promise.all([
     needsImage ? previewImage(engine, creation.image, imageRequest(creation.image, request, context)) : undefined,
@@ -82,7 +89,7 @@ export async function planBalancer(
 /** Describes the changes to a balancer that keeps running. */
 async function previewUpdate(balancer: Balancer, request: UpRequest, context: UpContext): Promise<string[]> {
   const before = await readSettings(context.engine, balancer);
-  const settings = { ...before, ...liveOf(request.given) };
+  const settings = { ...before, ...pickLiveSettings(request.given) };
   const synced = await previewSync(context.engine, {
     name: balancer.name,
     containerId: balancer.container.id,
@@ -92,7 +99,7 @@ async function previewUpdate(balancer: Balancer, request: UpRequest, context: Up
     settings,
     windowMs: request.windowMs,
   });
-  return [...linesOf(synced), ...noteOf(before, settings, synced)];
+  return [...describeServerChanges(synced), ...describeSettingsChange(before, settings, synced)];
 }
 
 /** Describes how the files with which HAProxy starts differ from the current ones. */
@@ -103,13 +110,13 @@ async function previewStart(
   context: UpContext,
 ): Promise<string[]> {
   const before = existing ? await readSettings(context.engine, existing) : DEFAULTS;
-  const settings = { ...before, ...liveOf(request.given) };
+  const settings = { ...before, ...pickLiveSettings(request.given) };
   const [current] = existing ? await readFiles(context.engine, existing) : [''];
-  const { configuration } = await firstFiles({ ...request, network, settings, existing }, context);
-  const present = serversIn(current).map(keyOf);
-  const desired = serversIn(configuration).map(keyOf);
+  const { configuration } = await buildInitialFiles({ ...request, network, settings, existing }, context);
+  const present = parseServers(current).map(serverKey);
+  const desired = parseServers(configuration).map(serverKey);
   const added = desired.filter((server) => !present.includes(server));
   const removed = present.filter((server) => !desired.includes(server));
   const changes = { how: 'runtime', added, removed, reweighted: [] } as const;
-  return [...linesOf(changes), ...(existing ? noteOf(before, settings, changes) : [])];
+  return [...describeServerChanges(changes), ...(existing ? describeSettingsChange(before, settings, changes) : [])];
 }

@@ -1,11 +1,11 @@
 /** The request, context and result of `lb up`. */
 import type { Engine } from '../engine/index.js';
 import type { StepObserver } from '../runtime/step-observer.js';
-import type { Reachable } from '../registry/index.js';
+import type { AddressedRegistration } from '../registry/index.js';
 import type { Certificate } from './model/certificate.js';
 import type { BalancerSummary } from './describe.js';
 import type { FollowedRegistry, LiveSettings, Publication } from './model/settings.js';
-import type { Synced } from './sync.js';
+import type { SyncOutcome } from './sync.js';
 
 export interface UpRequest {
   readonly service: string;
@@ -31,7 +31,7 @@ export interface UpRequest {
 export interface UpContext {
   readonly engine: Engine;
   /** Reads the usable instances of the service, as currently registered. */
-  readonly instances: () => Promise<readonly Reachable[]>;
+  readonly instances: () => Promise<readonly AddressedRegistration[]>;
   readonly signal: AbortSignal;
   readonly observer: StepObserver;
 }
@@ -41,7 +41,7 @@ export interface UpResult {
   readonly changed: boolean;
   /** The changes that were made, one per line. */
   readonly plan: readonly string[];
-  readonly servers: Synced;
+  readonly servers: SyncOutcome;
 }
 
 /** The result of a dry run, in which the balancer may not exist. */

@@ -4,27 +4,33 @@
  */
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
-import { awaitAnswer } from './await-answer.js';
-import { serversIn } from './haproxy/configuration.js';
+import { waitForHaproxy } from './await-answer.js';
+import { parseServers } from './haproxy/configuration.js';
 import type { BalancerFiles } from './container-spec.js';
-import { createBalancer, replaceBalancer, resumeBalancer, settleReplacement, type Wanted } from './containers.js';
+import {
+  createBalancer,
+  replaceBalancer,
+  resumeBalancer,
+  finishInterruptedReplacement,
+  type DesiredBalancer,
+} from './containers.js';
 import { describeBalancer } from './describe.js';
 import { containerNameOf } from './model/names.js';
-import { decideHold, formatMemory, readMemory } from './servers/hold.js';
-import { latestAddresses, readHosts } from './servers/hosts.js';
+import { decideHold, formatMemory, parseMemory } from './servers/hold.js';
+import { latestAddresses, parseHosts } from './servers/hosts.js';
 import { asBalancer, readFiles, readSettings, type Balancer } from './observe.js';
-import { makePlan } from './plan.js';
+import { planHaproxyChange } from './plan.js';
 import { findServerContainers } from './servers/server-containers.js';
-import { drainedOf, hostNamesOf, serversOf } from './servers/servers.js';
+import { listDrainedKeys, hostNamesOf, toServers } from './servers/servers.js';
 import { DEFAULTS, type LiveSettings } from './model/settings.js';
 import { syncBalancer } from './sync.js';
 import {
-  creationOf,
-  decideContainer,
-  linesOf,
-  liveOf,
-  noteOf,
-  requireOwn,
+  resolveCreationSettings,
+  chooseContainerStep,
+  describeServerChanges,
+  pickLiveSettings,
+  describeSettingsChange,
+  requireMatchingBalancer,
   type ContainerStep,
 } from './up-decisions.js';
 import type { UpContext, UpRequest, UpResult } from './up-request.js';
@@ -37,17 +43,17 @@ import type { UpContext, UpRequest, UpResult } from './up-request.js';
 export async function bringUpBalancer(request: UpRequest, context: UpContext): Promise<UpResult> {
   const { engine, signal } = context;
   const name = request.name ?? containerNameOf(request.service);
-  await settleReplacement(engine, name, request.service);
-  const existing = await findOwn(engine, name, request);
+  await finishInterruptedReplacement(engine, name, request.service);
+  const existing = await findMatchingBalancer(engine, name, request);
   const before = existing ? await readSettings(engine, existing) : DEFAULTS;
-  const settings = { ...before, ...liveOf(request.given) };
-  const creation = creationOf(request, existing);
+  const settings = { ...before, ...pickLiveSettings(request.given) };
+  const creation = resolveCreationSettings(request, existing);
   const { network } = creation;
-  const first = await firstFiles({ ...request, network, settings, existing }, context);
+  const files = await buildInitialFiles({ ...request, network, settings, existing }, context);
   const { certificate } = request;
-  const wanted = { name, creation, ...first, certificate };
-  const step = decideContainer(name, existing, creation);
-  const id = await converge(step, wanted, request, context);
+  const desired = { name, creation, ...files, certificate };
+  const step = chooseContainerStep(name, existing, creation);
+  const id = await ensureContainer(step, desired, request, context);
   signal.throwIfAborted();
   const servers = await syncBalancer(engine, {
     name,
@@ -61,8 +67,8 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
   });
   const lines =
     step.action === 'keep'
-      ? [...linesOf(servers), ...noteOf(before, settings, servers)]
-      : [step.text, ...linesOf(servers)];
+      ? [...describeServerChanges(servers), ...describeSettingsChange(before, settings, servers)]
+      : [step.text, ...describeServerChanges(servers)];
   const container = await engine.findContainer(id);
   const balancer = container && asBalancer(container);
   if (!balancer)
@@ -70,12 +76,12 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
   return { balancer: await describeBalancer(engine, balancer), changed: lines.length > 0, plan: lines, servers };
 }
 
-async function findOwn(engine: Engine, name: string, request: UpRequest): Promise<Balancer | undefined> {
+async function findMatchingBalancer(engine: Engine, name: string, request: UpRequest): Promise<Balancer | undefined> {
   const container = await engine.findContainer(name);
-  return container && requireOwn(container, request);
+  return container && requireMatchingBalancer(container, request);
 }
 
-interface First {
+interface InitialFilesRequest {
   readonly settings: LiveSettings;
   readonly existing: Balancer | undefined;
   readonly windowMs: number;
@@ -88,41 +94,46 @@ interface First {
  * clients never see an empty balancer. Host names have their last known addresses until they are looked up inside the
  * container.
  */
-export async function firstFiles(
-  { settings, existing, windowMs, service, network }: First,
+export async function buildInitialFiles(
+  { settings, existing, windowMs, service, network }: InitialFilesRequest,
   { engine, instances }: UpContext,
 ): Promise<BalancerFiles> {
   const containers = await findServerContainers(engine, network);
   const registered = containers.present(await instances());
   const [configuration, memory] = existing ? await readFiles(engine, existing) : ['', ''];
-  const hosts = latestAddresses(hostNamesOf(registered), new Map(), readHosts(memory));
-  const { servers } = serversOf(registered, hosts);
-  const present = serversIn(configuration);
+  const hosts = latestAddresses(hostNamesOf(registered), new Map(), parseHosts(memory));
+  const { servers } = toServers(registered, hosts);
+  const present = parseServers(configuration);
   const held = decideHold({
     registered: servers,
     present,
-    ended: new Set([...containers.taken(present), ...drainedOf(registered, hosts)]),
-    memory: readMemory(memory),
+    ended: new Set([...containers.taken(present), ...listDrainedKeys(registered, hosts)]),
+    memory: parseMemory(memory),
     now: Date.now(),
     holdMs: settings.holdMs,
     windowMs,
   });
-  const wanted = { servers: [...containers.identify(servers, present), ...held.kept], settings, service };
-  const plan = makePlan({ slots: [], configuration: '' }, wanted);
+  const desired = { servers: [...containers.identify(servers, present), ...held.kept], settings, service };
+  const plan = planHaproxyChange({ slots: [], configuration: '' }, desired);
   return { configuration: plan.configuration, memory: formatMemory(held.memory, hosts) };
 }
 
 /** Makes sure that a container with these settings runs, and returns its id. */
-async function converge(step: ContainerStep, wanted: Wanted, request: UpRequest, context: UpContext): Promise<string> {
+async function ensureContainer(
+  step: ContainerStep,
+  desired: DesiredBalancer,
+  request: UpRequest,
+  context: UpContext,
+): Promise<string> {
   const { engine, observer, signal } = context;
   if (step.action === 'keep') {
     const { id } = step.existing.container;
-    await awaitAnswer(engine, wanted.name, id, { timeoutMs: request.timeoutMs, signal });
+    await waitForHaproxy(engine, desired.name, id, { timeoutMs: request.timeoutMs, signal });
     return id;
   }
   observer.start(step.text);
   try {
-    const id = await changeContainer(step, wanted, request, context);
+    const id = await changeContainer(step, desired, request, context);
     observer.end(step.text, 'done');
     return id;
   } catch (error) {
@@ -133,18 +144,18 @@ async function converge(step: ContainerStep, wanted: Wanted, request: UpRequest,
 
 async function changeContainer(
   step: ContainerStep,
-  wanted: Wanted,
+  desired: DesiredBalancer,
   request: UpRequest,
   context: UpContext,
 ): Promise<string> {
   if (step.action === 'create') {
-    return createBalancer(wanted, request, context).catch(async (error: unknown) => {
+    return createBalancer(desired, request, context).catch(async (error: unknown) => {
       // Another zkd, with another registry, was faster. This says whose the container is.
-      if (hasReason(error, 'name-taken')) await findOwn(context.engine, wanted.name, request);
+      if (hasReason(error, 'name-taken')) await findMatchingBalancer(context.engine, desired.name, request);
       throw error;
     });
   }
-  if (step.action === 'replace') return replaceBalancer(step.existing, wanted, request, context);
-  await resumeBalancer(step.existing, wanted, request, context);
+  if (step.action === 'replace') return replaceBalancer(step.existing, desired, request, context);
+  await resumeBalancer(step.existing, desired, request, context);
   return step.existing.container.id;
 }

@@ -2,15 +2,25 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { ZkdError } from '../errors.js';
-import { awaitRegistered, lastLines, SERVICE_LABEL } from '../registry/index.js';
+import { awaitRegistered, readLogTail, SERVICE_LABEL } from '../registry/index.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import { formatDurationMs } from '../runtime/text/quantities.js';
-import { findInstance, followBalancers, LOOK_EVERY_MS, type DeploymentContext, type Instance } from './instance.js';
+import {
+  findInstance,
+  createBalancerQuery,
+  POLL_INTERVAL_MS,
+  type DeploymentContext,
+  type Instance,
+} from './instance.js';
 
 /** A program that cannot work usually ends within this time. */
-const STEADY_MS = 2000;
+const STABILITY_PERIOD_MS = 2000;
 
-const LACKS = { absent: 'is not a server of', down: 'fails the health check of', unknown: 'cannot be checked by' };
+const BALANCER_PROBLEMS = {
+  absent: 'is not a server of',
+  down: 'fails the health check of',
+  unknown: 'cannot be checked by',
+};
 
 /**
  * Rejects with `timeout` if the instance does not become ready. `mustAccept` is for a new container: it tells whether
@@ -30,20 +40,20 @@ export async function awaitServing(
       isRestartFatal: mustAccept !== undefined,
     });
   const instance = await findInstance(id, context);
-  const askBalancers =
+  const queryBalancers =
     instance.registrations.every(({ weight }) => weight === 0) && instance.registrations.length > 0
       ? async () => []
-      : await followBalancers(instance, ({ state }) => state === 'absent', context);
+      : await createBalancerQuery(instance, ({ state }) => state === 'absent', context);
   const isUnchecked =
-    mustAccept !== undefined && instance.container.health === null && (await askBalancers()).length === 0;
+    mustAccept !== undefined && instance.container.health === null && (await queryBalancers()).length === 0;
   const needsPort = isUnchecked && (await mustAccept());
   if (isUnchecked && !needsPort)
     observer.warn(`${name} has no health check and no balancer here: zkd only sees that it runs`);
-  const steadyAt = performance.now() + (isUnchecked ? Math.min(STEADY_MS, timeoutMs) : 0);
+  const stableAt = performance.now() + (isUnchecked ? Math.min(STABILITY_PERIOD_MS, timeoutMs) : 0);
   let cause = '';
   const look = async (): Promise<boolean | undefined> => {
-    const lacking = (await askBalancers()).flatMap(({ state, balancer }) =>
-      state === 'up' ? [] : `it ${LACKS[state]} balancer "${balancer}"`,
+    const lacking = (await queryBalancers()).flatMap(({ state, balancer }) =>
+      state === 'up' ? [] : `it ${BALANCER_PROBLEMS[state]} balancer "${balancer}"`,
     );
     if (needsPort && !(await acceptsConnections(instance))) lacking.push('it accepts no connection on its port');
     const now = await engine.findContainer(id);
@@ -53,10 +63,10 @@ export async function awaitServing(
     }
     if (now.health === 'unhealthy' && now.labels[SERVICE_LABEL.health] !== 'ignore') lacking.push('it is unhealthy');
     cause = `after ${formatDurationMs(timeoutMs)}, ${lacking.join(', and ')}`;
-    return (lacking.length === 0 && performance.now() >= steadyAt) || undefined;
+    return (lacking.length === 0 && performance.now() >= stableAt) || undefined;
   };
-  if (await retryUntil(look, { timeoutMs, intervalMs: LOOK_EVERY_MS, signal })) return;
-  const log = await lastLines(engine, id);
+  if (await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  const log = await readLogTail(engine, id);
   throw new ZkdError(
     'timeout',
     [`Container "${name}" is not ready: ${cause}`, ...log.map((line) => `  | ${line}`)].join('\n'),

@@ -6,7 +6,7 @@ import { SERVICE_LABEL } from '../registry/index.js';
 import { copyHistory } from './history.js';
 import type { DeploymentContext, Instance } from './instance.js';
 
-export async function carryOver(
+export async function copyNetworksAndFiles(
   { container: old, view }: Instance,
   next: ContainerDetails,
   spec: ContainerSpec,

@@ -27,7 +27,7 @@ export interface Update {
   readonly changes: SettingChanges;
 }
 
-export interface Desired {
+export interface DesiredContainers {
   /** The containers to keep, replace or add. The service's others are not changed, unless they are removed. */
   readonly revisions: readonly Revision[];
   readonly removed: readonly string[];
@@ -69,7 +69,11 @@ export async function pinImage(engine: Engine, { spec, imageId }: Revision): Pro
 }
 
 /** `imageId` belongs to the update's image. Throws `usage` for settings that `containers run` would reject. */
-export function desireUpdate(update: Update, imageId: string | undefined, all: readonly Revision[]): Desired {
+export function desiredAfterUpdate(
+  update: Update,
+  imageId: string | undefined,
+  all: readonly Revision[],
+): DesiredContainers {
   const { service, name, image, changes } = update;
   const present = all.filter((one) => name === undefined || nameOf(one) === name || seriesOf(nameOf(one)) === name);
   const [first] = present;
@@ -106,7 +110,11 @@ function desiredNames({ service, name, replicas }: Update, present: readonly str
 }
 
 /** Leaves out containers that the user has removed since the rollout. */
-export function desireUndo(service: string, history: History | undefined, present: readonly Revision[]): Desired {
+export function desiredAfterUndo(
+  service: string,
+  history: History | undefined,
+  present: readonly Revision[],
+): DesiredContainers {
   if (!history)
     throw new ZkdError('not-found', `The containers of service "${service}" have no previous settings to return to`, {
       suggestions: [cmd`zkd containers rollout ${service} --help`],

@@ -8,7 +8,13 @@ import type { ChangePlan } from '../runtime/change.js';
 import { formatDurationMs } from '../runtime/text/quantities.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { awaitServing } from './await-serving.js';
-import { findInstance, followBalancers, LOOK_EVERY_MS, type DeploymentContext, type Instance } from './instance.js';
+import {
+  findInstance,
+  createBalancerQuery,
+  POLL_INTERVAL_MS,
+  type DeploymentContext,
+  type Instance,
+} from './instance.js';
 
 export interface DrainResult {
   readonly container: string;
@@ -50,7 +56,7 @@ export async function waitUntilIdle(instance: Instance, context: DeploymentConte
   const { engine, observer, signal, timeoutMs } = context;
   const { container, registrations } = instance;
   if (container.state !== 'running') return;
-  const askBalancers = await followBalancers(instance, ({ state }) => state !== 'absent', context);
+  const queryBalancers = await createBalancerQuery(instance, ({ state }) => state !== 'absent', context);
   const ports = [
     Number(container.labels[SERVICE_LABEL.port]),
     ...registrations.map(
@@ -60,7 +66,7 @@ export async function waitUntilIdle(instance: Instance, context: DeploymentConte
   const step = `drain ${container.name}`;
   let cause = '';
   const look = async (): Promise<true | undefined> => {
-    const states = await askBalancers();
+    const states = await queryBalancers();
     const behind = states.find(({ state }) => state !== 'absent');
     const inside = behind ? [] : await readConnections(engine, container.id);
     if (!inside && states.length === 0)
@@ -77,7 +83,7 @@ export async function waitUntilIdle(instance: Instance, context: DeploymentConte
     return (!behind && open === 0) || undefined;
   };
   observer.start(step);
-  const isDone = await retryUntil(look, { timeoutMs, intervalMs: LOOK_EVERY_MS, signal });
+  const isDone = await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
   observer.end(step, isDone ? 'done' : 'failed');
   if (isDone) return;
   throw new ZkdError(

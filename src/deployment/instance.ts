@@ -1,5 +1,5 @@
 /** One container as the registry and the balancers of its engine have it. */
-import { findFollowers, planSyncAll, readServerState, type ServerState } from '../balancer/index.js';
+import { findRegistryBalancers, planSyncAll, readServerState, type ServerState } from '../balancer/index.js';
 import type { ContainerDetails, Engine } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import {
@@ -9,7 +9,7 @@ import {
   SERVICE_LABEL,
   viewEngine,
   type EngineView,
-  type Reachable,
+  type AddressedRegistration,
 } from '../registry/index.js';
 import type { StepObserver } from '../runtime/step-observer.js';
 import { cmd } from '../runtime/text/suggestion.js';
@@ -28,13 +28,13 @@ export interface DeploymentContext extends Scope {
 export interface Instance {
   readonly container: ContainerDetails;
   readonly view: EngineView;
-  readonly registrations: readonly Reachable[];
+  readonly registrations: readonly AddressedRegistration[];
   readonly services: readonly string[];
 }
 
-export const LOOK_EVERY_MS = 150;
+export const POLL_INTERVAL_MS = 150;
 /** An agent gets this time. If both changed a balancer at once, the older view of the registry might come last. */
-const AGENT_MS = 2000;
+const AGENT_GRACE_MS = 2000;
 
 export async function findInstance(name: string, context: DeploymentContext): Promise<Instance> {
   const { engine, session, root } = context;
@@ -50,7 +50,7 @@ export async function findInstance(name: string, context: DeploymentContext): Pr
     });
   const found = await listRegistrations(session, { root }, Promise.resolve(view));
   const registrations = found.registrations.filter(
-    (one): one is Reachable => one.container?.id === container.id && one.problem === null,
+    (one): one is AddressedRegistration => one.container?.id === container.id && one.problem === null,
   );
   const services = [
     ...new Set(
@@ -73,7 +73,10 @@ export async function findInstance(name: string, context: DeploymentContext): Pr
 }
 
 /** Returns where the instance serves. Without a record, as when the agent has ended, its label has the port. */
-function endpointsOf({ container, registrations }: Instance): readonly Pick<Reachable, 'address' | 'port'>[] {
+function endpointsOf({
+  container,
+  registrations,
+}: Instance): readonly Pick<AddressedRegistration, 'address' | 'port'>[] {
   if (registrations.length > 0) return registrations;
   const port = Number(container.labels[SERVICE_LABEL.port]);
   return container.networks.map(({ address }) => ({ address, port }));
@@ -83,26 +86,26 @@ function endpointsOf({ container, registrations }: Instance): readonly Pick<Reac
  * Returns a function that queries the running balancers of its services. In those that stay behind, it updates the
  * servers of this instance, and no others: the registry may lack them only because no agent runs.
  */
-export async function followBalancers(
+export async function createBalancerQuery(
   instance: Instance,
-  isBehind: (state: ServerState) => boolean,
+  isOutdated: (state: ServerState) => boolean,
   { engine, session, root }: DeploymentContext,
 ): Promise<() => Promise<ServerState[]>> {
   const { services } = instance;
   const serving = { id: instance.container.id, endpoints: endpointsOf(instance) };
   const registryId = await findRegistryId(session);
-  const balancers = (await findFollowers(engine, { registryId, names: [] })).filter(
+  const balancers = (await findRegistryBalancers(engine, { registryId, names: [] })).filter(
     ({ creation, container: { state } }) =>
       state === 'running' && creation.registry.root === root && services.includes(creation.service),
   );
-  let dueAt = performance.now() + AGENT_MS;
+  let dueAt = performance.now() + AGENT_GRACE_MS;
   return async () => {
     const states = await Promise.all(balancers.map((balancer) => readServerState(engine, balancer, serving)));
-    const names = states.filter(isBehind).map(({ balancer }) => balancer);
+    const names = states.filter(isOutdated).map(({ balancer }) => balancer);
     if (names.length > 0 && performance.now() > dueAt) {
-      const behind = await findFollowers(engine, { registryId, names });
-      await planSyncAll(session, engine, behind, serving).apply();
-      dueAt = performance.now() + AGENT_MS;
+      const outdatedBalancers = await findRegistryBalancers(engine, { registryId, names });
+      await planSyncAll(session, engine, outdatedBalancers, serving).apply();
+      dueAt = performance.now() + AGENT_GRACE_MS;
     }
     return states;
   };

@@ -7,11 +7,11 @@ import { cmd } from '../runtime/text/suggestion.js';
 import { isSameRevision, nameOf, pinImage, readRevision, seriesOf, type Update } from './desired.js';
 import { planUndrain } from './drain.js';
 import type { Revision } from './history.js';
-import { findInstance, followBalancers, type DeploymentContext } from './instance.js';
+import { findInstance, createBalancerQuery, type DeploymentContext } from './instance.js';
 import { writableSources } from './order.js';
-import { nextName, REPLACES_LABEL, takeName } from './replace.js';
+import { nextName, REPLACES_LABEL, renameToFinalName } from './replace.js';
 import { Replacements, type ReplaceOptions, type Step } from './replacements.js';
-import { retire } from './retire.js';
+import { drainAndStop } from './retire.js';
 import { addReplica, removeReplica } from './scale.js';
 
 export interface ScheduleRequest extends Update, ReplaceOptions {
@@ -27,7 +27,7 @@ export interface Slot {
 }
 
 /** A rollout that was killed while it added this container may not have given it its networks and files yet. */
-const isHalfAdded = ({ container, next }: Slot): boolean =>
+const isPartiallyAdded = ({ container, next }: Slot): boolean =>
   !next && container.state === 'created' && container.labels[REPLACES_LABEL] === container.name;
 
 export class Planner {
@@ -62,18 +62,18 @@ export class Planner {
     if (!slot) return;
     const { container, next, revision } = slot;
     const old = { ...container, name };
-    if (isHalfAdded(slot) && this.#findModel(name) !== undefined) {
+    if (isPartiallyAdded(slot) && this.#findTemplate(name) !== undefined) {
       this.steps.push({ text: `remove ${name}`, run: () => removeReplica(old, undefined, this.#context) });
       return this.#create(desired);
     }
     if (container.name !== name)
       this.steps.push({
         text: `rename ${nextName(name)} to ${name}`,
-        run: () => takeName(old.id, name, this.#context),
+        run: () => renameToFinalName(old.id, name, this.#context),
       });
     const isUsable = next?.state === 'running' && isSameRevision(await readRevision(engine, next), desired);
     const started = isUsable ? next.id : undefined;
-    if (next && !isUsable) this.steps.push(this.replacements.planTakeBack(old, next));
+    if (next && !isUsable) this.steps.push(this.replacements.planRevert(old, next));
     if (isSameRevision(revision, desired) && !isUsable) {
       if (!next && this.#marks.has(`replaced-${old.id}`)) this.#restore(old);
       return this.replacements.include(old);
@@ -107,7 +107,7 @@ export class Planner {
   #restore({ id, name }: ContainerDetails): void {
     const run = async (): Promise<void> => {
       // The engine may still be stopping it, and would ignore a start until then.
-      await retire(id, this.#request.stopTimeoutMs, this.#context);
+      await drainAndStop(id, this.#request.stopTimeoutMs, this.#context);
       await this.#context.engine.startContainer(id);
       await executeChange(await planUndrain(id, this.#context), { dryRun: false, yes: true });
     };
@@ -126,8 +126,8 @@ export class Planner {
   }
 
   /** Returns the name of the container whose networks and files a new replica gets. */
-  #findModel(name: string): string | undefined {
-    const names = [...this.#slots].filter(([, slot]) => !isHalfAdded(slot)).map(([one]) => one);
+  #findTemplate(name: string): string | undefined {
+    const names = [...this.#slots].filter(([, slot]) => !isPartiallyAdded(slot)).map(([one]) => one);
     return names.find((one) => seriesOf(one) === seriesOf(name)) ?? names[0];
   }
 
@@ -135,15 +135,15 @@ export class Planner {
     const { engine } = this.#context;
     const name = nameOf(desired);
     const [first = ''] = this.#slots.keys();
-    const model = this.#findModel(name) ?? first;
+    const template = this.#findTemplate(name) ?? first;
     const spec = await pinImage(engine, desired);
     const sources = writableSources(spec.mounts).join(' and ');
     if (sources !== '' && this.#slots.size === 1)
-      this.warnings.push(`${name} will write to ${sources}, as ${model} does`);
+      this.warnings.push(`${name} will write to ${sources}, as ${template} does`);
     const run = async (): Promise<void> => {
       await this.replacements.verify();
       // A model that is going to be removed may still have its temporary name.
-      const sibling = (await engine.findContainer(model)) ? model : nextName(model);
+      const sibling = (await engine.findContainer(template)) ? template : nextName(template);
       await this.replacements.include(await addReplica(spec, sibling, this.#context));
     };
     this.steps.push({ text: `add ${name}`, run });
@@ -155,7 +155,7 @@ export class Planner {
     const { service, stopTimeoutMs } = this.#request;
     const slot = this.#slots.get(name);
     if (!slot) return;
-    const [isServing, ...areServing] = await Promise.all([name, ...remaining].map((one) => this.#serves(one)));
+    const [isServing, ...areServing] = await Promise.all([name, ...remaining].map((one) => this.#isServing(one)));
     if (isServing && !areServing.includes(true))
       throw new ZkdError('refused', `Cannot remove "${name}": no remaining container of "${service}" is in service`, {
         suggestions: [cmd`zkd containers ls ${service}`],
@@ -171,13 +171,13 @@ export class Planner {
     }
   }
 
-  async #serves(name: string): Promise<boolean> {
+  async #isServing(name: string): Promise<boolean> {
     if (this.#started.has(name)) return true;
     const container = this.#slots.get(name)?.container;
     if (container?.state !== 'running' || container.health === 'unhealthy') return false;
     if (isDrained(this.#marks, container.id)) return false;
     const instance = await findInstance(container.id, this.#context);
-    const queryBalancers = await followBalancers(instance, () => false, this.#context);
+    const queryBalancers = await createBalancerQuery(instance, () => false, this.#context);
     return (await queryBalancers()).every(({ state }) => state !== 'down');
   }
 }

@@ -2,15 +2,15 @@
 import { moveDelivered } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
-import { findLeaseHolder, leadPath, nextName, ORDER_LABEL, readMarks } from '../registry/index.js';
+import { findLeaseHolder, agentLeasePath, nextName, ORDER_LABEL, readMarks } from '../registry/index.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import { rollBack } from '../runtime/rollback.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { acceptsConnections, awaitServing } from './await-serving.js';
-import { carryOver } from './carry-over.js';
+import { copyNetworksAndFiles } from './carry-over.js';
 import { planUndrain } from './drain.js';
-import { findInstance, LOOK_EVERY_MS, type DeploymentContext, type Instance } from './instance.js';
-import { retire } from './retire.js';
+import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
+import { drainAndStop } from './retire.js';
 
 /** The name of the container that this one was made to replace. */
 export const REPLACES_LABEL = 'zkd.replaces';
@@ -21,7 +21,7 @@ interface Replacement {
   readonly old: ContainerSummary;
   readonly spec: ContainerSpec;
   /** The new container, if a killed rollout has left it running. */
-  readonly started: string | undefined;
+  readonly runningNextId: string | undefined;
   readonly order: Order;
   readonly stopTimeoutMs: number | undefined;
   /** Rejects if an earlier replacement has failed, or the given container. */
@@ -39,27 +39,31 @@ export function finalName({ name, labels }: ContainerSummary): string {
 }
 
 /** Returns the new container as it was before its checks. If they fail, removes it and restores the old one. */
-export async function replace(replacement: Replacement, context: DeploymentContext): Promise<ContainerDetails> {
-  const { old, spec, started, order, verify } = replacement;
+export async function replaceContainer(
+  replacement: Replacement,
+  context: DeploymentContext,
+): Promise<ContainerDetails> {
+  const { old, spec, runningNextId, order, verify } = replacement;
   const { engine } = context;
   await verify(undefined);
   if (order === 'stop-first') await awaitAgent(old, context);
   const labels = { ...spec.labels, [REPLACES_LABEL]: old.name, [ORDER_LABEL]: order };
-  const id = started ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
+  const id = runningNextId ?? (await engine.createContainer({ ...spec, name: nextName(old.name), labels }));
   const next = await handOver(replacement, id, context).catch(async (error: unknown) => {
-    throw await recover(error, replacement, id, context);
+    throw await rollBackReplacement(error, replacement, id, context);
   });
   // Its anonymous volumes stay, as after "docker rm".
   await engine.removeContainer(old.id, { force: true });
-  await takeName(id, old.name, context);
+  await renameToFinalName(id, old.name, context);
   return next;
 }
 
 /** Without an agent, the old container would be stopped for a new one that can never become ready. */
 async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Promise<void> {
   const { engine, session, root, signal, timeoutMs } = context;
-  const path = leadPath((await engine.identify()).id, root);
-  if (await retryUntil(() => findLeaseHolder(session, path), { timeoutMs, intervalMs: LOOK_EVERY_MS, signal })) return;
+  const path = agentLeasePath((await engine.identify()).id, root);
+  if (await retryUntil(() => findLeaseHolder(session, path), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }))
+    return;
   throw new ZkdError('timeout', `No agent is running to register a new container, so "${old.name}" was not stopped`, {
     suggestions: [cmd`zkd containers agent`],
     details: { container: old.name },
@@ -68,24 +72,28 @@ async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Pr
 
 /** Gets the new container serving and the old one stopped. All of this can be taken back. */
 async function handOver(replacement: Replacement, id: string, context: DeploymentContext): Promise<ContainerDetails> {
-  const { old, spec, started, order, stopTimeoutMs, verify } = replacement;
+  const { old, spec, runningNextId, order, stopTimeoutMs, verify } = replacement;
   const [before, next] = await Promise.all([findInstance(old.id, context), findInstance(id, context)]);
-  if (started === undefined) await carryOver(before, next.container, spec, context);
+  if (runningNextId === undefined) await copyNetworksAndFiles(before, next.container, spec, context);
   if (order === 'stop-first') {
     const didAccept = before.container.health === null && (await acceptsConnections(before));
-    await retire(old.id, stopTimeoutMs, context);
+    await drainAndStop(old.id, stopTimeoutMs, context);
     context.signal.throwIfAborted();
-    await start(next, async () => didAccept, context);
+    await startAndWait(next, async () => didAccept, context);
   } else {
-    await start(next, () => acceptsConnections(before), context);
+    await startAndWait(next, () => acceptsConnections(before), context);
     await verify(next.container);
-    await retire(old.id, stopTimeoutMs, context);
+    await drainAndStop(old.id, stopTimeoutMs, context);
   }
   await verify(next.container);
   return next.container;
 }
 
-async function start(next: Instance, mustAccept: () => Promise<boolean>, context: DeploymentContext): Promise<void> {
+async function startAndWait(
+  next: Instance,
+  mustAccept: () => Promise<boolean>,
+  context: DeploymentContext,
+): Promise<void> {
   const { engine, observer } = context;
   const { id, name, state } = next.container;
   const step = `start ${name}, and wait until it is ready`;
@@ -101,7 +109,7 @@ async function start(next: Instance, mustAccept: () => Promise<boolean>, context
 }
 
 /** Takes a failed replacement back, and returns the error. An interrupted one is left to the next run, if it serves. */
-async function recover(
+async function rollBackReplacement(
   error: unknown,
   replacement: Replacement,
   id: string,
@@ -111,18 +119,22 @@ async function recover(
   const { engine, observer, signal } = context;
   const name = nextName(old.name);
   const run = async (): Promise<void> => {
-    if (!signal.aborted) return takeBack(replacement, id, context);
+    if (!signal.aborted) return revertReplacement(replacement, id, context);
     if (order === 'start-first') return;
     const next = await engine.findContainer(id);
     if (next?.state === 'running')
       observer.warn(`${old.name} is stopped, and ${name} runs unchecked: run the command again to finish`);
-    else await swapBack(replacement, id, { ...context, signal: new AbortController().signal });
+    else await revertStopFirst(replacement, id, { ...context, signal: new AbortController().signal });
   };
   const description = order === 'stop-first' ? `put ${old.name} back into service` : `remove container ${name}`;
   return rollBack(error, [{ description, suggestions: [cmd`docker logs ${old.name}`], run }]);
 }
 
-export async function takeName(id: string, name: string, { engine, session }: DeploymentContext): Promise<void> {
+export async function renameToFinalName(
+  id: string,
+  name: string,
+  { engine, session }: DeploymentContext,
+): Promise<void> {
   await moveDelivered(session, await engine.identify(), nextName(name), name);
   await engine.renameContainer(id, name);
 }
@@ -130,34 +142,34 @@ export async function takeName(id: string, name: string, { engine, session }: De
 type Reversal = Pick<Replacement, 'old' | 'stopTimeoutMs'>;
 
 /** Lets the old container serve again, and removes the new one. */
-export async function takeBack(reversal: Reversal, nextId: string, context: DeploymentContext): Promise<void> {
+export async function revertReplacement(reversal: Reversal, nextId: string, context: DeploymentContext): Promise<void> {
   const { old, stopTimeoutMs } = reversal;
   const next = await context.engine.findContainer(nextId);
   if (next?.labels[ORDER_LABEL] === 'stop-first') {
-    const restored = await swapBack(reversal, nextId, context);
+    const restored = await revertStopFirst(reversal, nextId, context);
     if (restored) await awaitServing(restored, context);
     return;
   }
-  const restored = await restore(old, context);
+  const restored = await restoreOldContainer(old, context);
   if (restored) await awaitServing(restored, context);
-  await retire(nextId, stopTimeoutMs, context);
-  await discard(old, nextId, context);
+  await drainAndStop(nextId, stopTimeoutMs, context);
+  await removeNewContainer(old, nextId, context);
 }
 
 /** Takes a replacement back so that the two containers never run at the same time. Does not wait for the old one. */
-async function swapBack(
+async function revertStopFirst(
   { old, stopTimeoutMs }: Reversal,
   nextId: string,
   context: DeploymentContext,
 ): Promise<Instance | undefined> {
-  await retire(nextId, stopTimeoutMs, context);
-  const restored = await restore(old, context);
-  await discard(old, nextId, context);
+  await drainAndStop(nextId, stopTimeoutMs, context);
+  const restored = await restoreOldContainer(old, context);
+  await removeNewContainer(old, nextId, context);
   return restored;
 }
 
 /** Starts the old container and ends its drain. Returns undefined if no rollout has taken it out of service. */
-async function restore(old: ContainerSummary, context: DeploymentContext): Promise<Instance | undefined> {
+async function restoreOldContainer(old: ContainerSummary, context: DeploymentContext): Promise<Instance | undefined> {
   const { engine, session, observer } = context;
   const marks = await readMarks(session, (await engine.identify()).id);
   if (!marks.has(`replaced-${old.id}`)) return undefined;
@@ -174,7 +186,11 @@ async function restore(old: ContainerSummary, context: DeploymentContext): Promi
   return findInstance(old.id, context);
 }
 
-async function discard(old: ContainerSummary, nextId: string, { engine, session }: DeploymentContext): Promise<void> {
+async function removeNewContainer(
+  old: ContainerSummary,
+  nextId: string,
+  { engine, session }: DeploymentContext,
+): Promise<void> {
   await moveDelivered(session, await engine.identify(), nextName(old.name), null);
   await engine.removeContainer(nextId, { force: true, anonymousVolumes: true });
 }

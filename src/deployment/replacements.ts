@@ -1,13 +1,13 @@
 /** Plans the replacements of one rollout, and checks that those it has made keep working. */
 import { isUp, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
-import { lastLines, readMarks, SERVICE_LABEL } from '../registry/index.js';
+import { readLogTail, readMarks, SERVICE_LABEL } from '../registry/index.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { describeLosses } from './carry-over.js';
-import { findInstance, followBalancers, type DeploymentContext } from './instance.js';
+import { findInstance, createBalancerQuery, type DeploymentContext } from './instance.js';
 import { checkOrder, findExclusiveSources } from './order.js';
-import { isReplacement, replace, takeBack, type Order } from './replace.js';
-import { stopWithin } from './retire.js';
+import { isReplacement, replaceContainer, revertReplacement, type Order } from './replace.js';
+import { stopWithTimeout } from './retire.js';
 
 export interface ReplaceOptions {
   /** Default: depends on the volumes of each container. */
@@ -22,7 +22,7 @@ export interface Step {
 }
 
 /** The exit codes after `docker stop`: a clean exit, SIGKILL and SIGTERM. */
-const STOP_CODES: readonly (number | null)[] = [0, 137, 143];
+const STOP_EXIT_CODES: readonly (number | null)[] = [0, 137, 143];
 
 export class Replacements {
   readonly #service: string;
@@ -38,15 +38,15 @@ export class Replacements {
   }
 
   /**
-   * Plans one replacement. `spec` has the final settings. `started` is the new container, if a killed rollout has left
+   * Plans one replacement. `spec` has the final settings. `runningNextId` is the new container, if a killed rollout has left
    * it running. Rejects with `refused` if the two containers would have to run side by side, and cannot.
    */
-  async plan(old: ContainerSummary, spec: ContainerSpec, started: string | undefined): Promise<Step> {
+  async plan(old: ContainerSummary, spec: ContainerSpec, runningNextId: string | undefined): Promise<Step> {
     const { engine, observer } = this.#context;
     const { stopTimeoutMs } = this.#options;
     const exclusive = (await findExclusiveSources(engine, old, spec)).join(' and ');
     const order = this.#options.order ?? (exclusive === '' ? 'start-first' : 'stop-first');
-    if (started === undefined) await checkOrder(engine, old, spec, order);
+    if (runningNextId === undefined) await checkOrder(engine, old, spec, order);
     for (const loss of describeLosses(old, spec)) observer.warn(loss);
     const reason = exclusive === '' ? '' : `, because it is the only replica that writes to ${exclusive}`;
     return {
@@ -55,14 +55,17 @@ export class Replacements {
         if (order === 'stop-first' && isUp(old))
           observer.warn(`${old.name} is unavailable until its replacement is ready: it stops first${reason}`);
         const verify = (next: ContainerDetails | undefined): Promise<void> => this.verify(next);
-        const { id, restarts } = await replace({ old, spec, started, order, stopTimeoutMs, verify }, this.#context);
+        const { id, restarts } = await replaceContainer(
+          { old, spec, runningNextId, order, stopTimeoutMs, verify },
+          this.#context,
+        );
         this.#accepted.set(id, { name: old.name, restarts });
       },
     };
   }
 
   /** Plans to remove the new container that a killed rollout has left, and to let the old one serve again. */
-  planTakeBack(old: ContainerSummary, next: ContainerSummary): Step {
+  planRevert(old: ContainerSummary, next: ContainerSummary): Step {
     const { engine, session } = this.#context;
     const { stopTimeoutMs } = this.#options;
     return {
@@ -70,8 +73,8 @@ export class Replacements {
       run: async () => {
         const marks = await readMarks(session, (await engine.identify()).id);
         // The engine may still be stopping it for the killed rollout, and would ignore a start until then.
-        if (marks.has(`replaced-${old.id}`)) await stopWithin(old.id, stopTimeoutMs, engine);
-        await takeBack({ old, stopTimeoutMs }, next.id, this.#context);
+        if (marks.has(`replaced-${old.id}`)) await stopWithTimeout(old.id, stopTimeoutMs, engine);
+        await revertReplacement({ old, stopTimeoutMs }, next.id, this.#context);
       },
     };
   }
@@ -86,7 +89,7 @@ export class Replacements {
     const now = await engine.findContainer(container.id);
     const marks = await readMarks(session, (await engine.identify()).id);
     if (!now || marks.has(`drained-${now.id}`) || marks.has(`replaced-${now.id}`)) return;
-    const mayBeStopped = now.state === 'exited' && STOP_CODES.includes(now.exitCode) && !now.outOfMemory;
+    const mayBeStopped = now.state === 'exited' && STOP_EXIT_CODES.includes(now.exitCode) && !now.outOfMemory;
     if (mayBeStopped || now.state === 'paused') observer.warn(`${container.name} is up to date, but not running`);
     else this.#accepted.set(now.id, { name: container.name, restarts: now.restarts });
   }
@@ -102,7 +105,7 @@ export class Replacements {
     const results = await Promise.all(
       [...containers].map(async ([id, { name, restarts }]) => {
         const cause = await this.#findFailure(id, restarts);
-        return cause === undefined ? [] : [{ container: name, cause, log: await lastLines(engine, id) }];
+        return cause === undefined ? [] : [{ container: name, cause, log: await readLogTail(engine, id) }];
       }),
     );
     const failures = results.flat();
@@ -125,7 +128,7 @@ export class Replacements {
     if (now.state !== 'running') return `it is ${now.state}`;
     if (now.restarts > restarts) return 'it has exited, and the engine has restarted it';
     if (now.health === 'unhealthy' && now.labels[SERVICE_LABEL.health] !== 'ignore') return 'it is unhealthy';
-    const queryBalancers = await followBalancers(await findInstance(id, this.#context), () => false, this.#context);
+    const queryBalancers = await createBalancerQuery(await findInstance(id, this.#context), () => false, this.#context);
     const down = (await queryBalancers()).find(({ state }) => state === 'down');
     return down && `it fails the health check of balancer "${down.balancer}"`;
   }

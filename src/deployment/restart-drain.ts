@@ -1,7 +1,7 @@
 /** Drains an instance while `config sync` restarts it. A drain by a user or by another delivery stays as it is. */
 import type { RestartDrain, RestartDrainRequest } from '../configuration/index.js';
 import { hasCode, messageOf, ZkdError } from '../errors.js';
-import { changeRestartMark, isDrained, readMarks, restartMark, type Reachable } from '../registry/index.js';
+import { changeRestartMark, isDrained, readMarks, restartMark, type AddressedRegistration } from '../registry/index.js';
 import type { StepObserver } from '../runtime/step-observer.js';
 import { awaitServing } from './await-serving.js';
 import { waitUntilIdle } from './drain.js';
@@ -82,7 +82,7 @@ export class InstanceRestartDrain implements RestartDrain {
     });
   }
 
-  #changeMark(registrations: readonly Reachable[], isSet: boolean): Promise<boolean> {
+  #changeMark(registrations: readonly AddressedRegistration[], isSet: boolean): Promise<boolean> {
     const change = { containerId: this.#containerId, registrations, mark: this.#mark, isSet };
     return changeRestartMark(this.#context.session, this.#engineId, change);
   }

@@ -5,7 +5,7 @@ import { SERVICE_LABEL } from '../registry/index.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import { executeChange, type ChangeOptions } from '../runtime/change.js';
 import { planDrain } from './drain.js';
-import { findInstance, LOOK_EVERY_MS, type DeploymentContext } from './instance.js';
+import { findInstance, POLL_INTERVAL_MS, type DeploymentContext } from './instance.js';
 
 /** A drain is a step of a rollout that is already being applied. */
 const WITHIN_ROLLOUT: ChangeOptions = { dryRun: false, yes: true };
@@ -14,7 +14,11 @@ const WITHIN_ROLLOUT: ChangeOptions = { dryRun: false, yes: true };
  * Drains and stops a container. Connections that last longer than the time limit are cut: some never end. A container
  * that is stopped already gets no mark, so that a rollback leaves it stopped.
  */
-export async function retire(id: string, stopTimeoutMs: number | undefined, context: DeploymentContext): Promise<void> {
+export async function drainAndStop(
+  id: string,
+  stopTimeoutMs: number | undefined,
+  context: DeploymentContext,
+): Promise<void> {
   const { engine, observer } = context;
   const container = await engine.findContainer(id);
   if (!container || !isUp(container)) return;
@@ -24,16 +28,16 @@ export async function retire(id: string, stopTimeoutMs: number | undefined, cont
     if (!hasCode(error, 'timeout')) throw error;
     observer.warn(`${messageOf(error)}; it is stopped now`);
   });
-  await stopWithin(id, stopTimeoutMs, engine);
+  await stopWithTimeout(id, stopTimeoutMs, engine);
   for (const { path } of fixedRecords) await awaitRemoval(path, context);
 }
 
 /** Without a time limit, the container's own applies. */
-export const stopWithin = (id: string, timeoutMs: number | undefined, engine: Engine): Promise<void> =>
+export const stopWithTimeout = (id: string, timeoutMs: number | undefined, engine: Engine): Promise<void> =>
   engine.stopContainer(id, timeoutMs === undefined ? undefined : { timeoutMs });
 
 /** An agent that finds the path of a fixed id taken does not register the next container until its next resync. */
 async function awaitRemoval(path: string, { session, signal, timeoutMs }: DeploymentContext): Promise<void> {
   const isRemoved = async (): Promise<true | undefined> => !(await session.exists(path)) || undefined;
-  await retryUntil(isRemoved, { timeoutMs, intervalMs: LOOK_EVERY_MS, signal });
+  await retryUntil(isRemoved, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
 }

@@ -8,7 +8,7 @@ import { writeHistory } from './history.js';
 import type { DeploymentContext } from './instance.js';
 import type { ScheduleRequest } from './planner.js';
 import type { Step } from './replacements.js';
-import { schedule, type Schedule } from './schedule.js';
+import { buildSchedule, type Schedule } from './schedule.js';
 import { findServiceContainers } from './scope.js';
 
 interface RolloutRequest extends ScheduleRequest {
@@ -49,7 +49,7 @@ export async function planRollout(
       );
       const chosen = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // The pull, or the rollout that had the lease, may have changed which containers are up to date.
-      const current = await schedule(request, chosen?.id, context);
+      const current = await buildSchedule(request, chosen?.id, context);
       const result = report(current);
       await runSchedule(request, current, context);
       return result;
@@ -100,7 +100,7 @@ async function scheduleWithoutLease(
   context: DeploymentContext,
 ): Promise<Schedule> {
   try {
-    return await schedule(request, imageId, context);
+    return await buildSchedule(request, imageId, context);
   } catch (error) {
     if (!hasReason(error, 'no-such-container')) throw error;
     return scheduleWithoutLease(request, imageId, context);

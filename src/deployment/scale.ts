@@ -3,26 +3,26 @@ import { moveDelivered } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../engine/index.js';
 import { withRollback } from '../runtime/rollback.js';
 import { acceptsConnections, awaitServing } from './await-serving.js';
-import { carryOver } from './carry-over.js';
+import { copyNetworksAndFiles } from './carry-over.js';
 import { findInstance, type DeploymentContext } from './instance.js';
 import { REPLACES_LABEL } from './replace.js';
-import { retire } from './retire.js';
+import { drainAndStop } from './retire.js';
 
-/** `model` is the replica whose networks and files the new one gets. Removes the new one if it does not get ready. */
+/** `template` is the replica whose networks and files the new one gets. Removes the new one if it does not get ready. */
 export async function addReplica(
   spec: ContainerSpec,
-  model: string,
+  template: string,
   context: DeploymentContext,
 ): Promise<ContainerDetails> {
   const { engine, observer, signal } = context;
   const { name } = spec;
   const step = `start ${name}, and wait until it is ready`;
-  const sibling = await findInstance(model, context);
+  const sibling = await findInstance(template, context);
   // With this label, a repeated rollout checks the container like any other that a rollout has created.
   const id = await engine.createContainer({ ...spec, labels: { ...spec.labels, [REPLACES_LABEL]: name } });
   const start = async (): Promise<ContainerDetails> => {
     const instance = await findInstance(id, context);
-    await carryOver(sibling, instance.container, spec, context);
+    await copyNetworksAndFiles(sibling, instance.container, spec, context);
     await engine.startContainer(id);
     await awaitServing(instance, context, () => acceptsConnections(sibling));
     return instance.container;
@@ -45,7 +45,7 @@ export async function removeReplica(
   context: DeploymentContext,
 ): Promise<void> {
   const { engine, session } = context;
-  await retire(id, stopTimeoutMs, context);
+  await drainAndStop(id, stopTimeoutMs, context);
   await moveDelivered(session, await engine.identify(), name, null);
   await engine.removeContainer(id, { force: true });
 }

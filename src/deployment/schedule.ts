@@ -1,7 +1,7 @@
 /** Compares the present containers of a service with the desired ones, and returns the steps of a rollout. */
 import type { ContainerDetails } from '../engine/index.js';
 import { readMarks } from '../registry/index.js';
-import { desireUndo, desireUpdate, isSameRevision, nameOf, readRevision } from './desired.js';
+import { desiredAfterUndo, desiredAfterUpdate, isSameRevision, nameOf, readRevision } from './desired.js';
 import { readHistory, startHistory, type History, type Revision } from './history.js';
 import type { DeploymentContext } from './instance.js';
 import { Planner, type ScheduleRequest, type Slot } from './planner.js';
@@ -48,7 +48,7 @@ function isCatchingUp(desired: readonly Revision[], slots: ReadonlyMap<string, S
 }
 
 /** `imageId` belongs to the request's image, and is undefined if that has not been pulled yet. */
-export async function schedule(
+export async function buildSchedule(
   request: ScheduleRequest,
   imageId: string | undefined,
   context: DeploymentContext,
@@ -64,7 +64,9 @@ export async function schedule(
   // A drained container may have missed rollouts, so it is the last choice as the model of a new replica.
   const rank = ({ container }: Slot): number => Number(marks.has(`drained-${container.id}`));
   const present = [...slots.values()].sort((a, b) => rank(a) - rank(b)).map(({ revision }) => revision);
-  const { revisions, removed } = undo ? desireUndo(service, last, present) : desireUpdate(request, imageId, present);
+  const { revisions, removed } = undo
+    ? desiredAfterUndo(service, last, present)
+    : desiredAfterUpdate(request, imageId, present);
   const planner = new Planner(request, slots, marks, context);
   const added = revisions.filter((one) => !slots.has(nameOf(one)));
   for (const revision of revisions) await planner.update(revision);
@@ -79,7 +81,7 @@ export async function schedule(
   const changes = { present: present.filter((one) => selected.has(nameOf(one))), added: added.map(nameOf), removed };
   const continues = last && (undo || (added.length + removed.length === 0 && isCatchingUp(revisions, slots, last)));
   const history = continues ? { ...last, sequence: last.sequence + 1, isFinished: false } : startHistory(last, changes);
-  const hasNews = steps.length > 0 || last?.isFinished === false;
+  const hasChanges = steps.length > 0 || last?.isFinished === false;
   const image = (revisions[0] ?? present[0])?.spec.image ?? '';
-  return { steps, warnings, replacements, image, history: hasNews ? history : undefined };
+  return { steps, warnings, replacements, image, history: hasChanges ? history : undefined };
 }

@@ -43,7 +43,7 @@ function connectionOf({ env }: ContainerDetails): ConnectTarget | undefined {
 }
 
 /** Returns what the container belongs to, if that is known to be outside the scope. */
-export function otherOwner(container: ContainerDetails, { cluster, root }: Scope): string | undefined {
+export function findOtherOwner(container: ContainerDetails, { cluster, root }: Scope): string | undefined {
   const ensemble = ensembleOf(container);
   if (cluster !== undefined && ensemble !== undefined && ensemble !== cluster) return `ensemble "${ensemble}"`;
   // The default proves nothing: `containers run` needs the root only for --wait.
@@ -68,17 +68,17 @@ export async function findServiceContainers(service: string, context: ScopeConte
   const listed = await engine.listContainers({ [SERVICE_LABEL.service]: service, [RUN_LABEL]: true });
   const inspected = await Promise.all(listed.map(({ id }) => engine.findContainer(id)));
   const all = inspected.filter((container) => container !== undefined);
-  const candidates = all.filter((container) => otherOwner(container, context) === undefined);
+  const candidates = all.filter((container) => findOtherOwner(container, context) === undefined);
   const created = candidates.filter((container) => wasCreatedFor(container, context));
   // Earlier releases did not record the root, so only a record shows that their containers use another one.
   const isCertain = ({ labels }: ContainerDetails): boolean =>
     context.root === DEFAULT_ROOT || OWNER_LABEL.root in labels;
-  const doubtful = created.length > 0 ? created.filter((container) => !isCertain(container)) : candidates;
-  const own = [...created.filter(isCertain), ...(await selectRegistered(service, doubtful, context))];
+  const uncertain = created.length > 0 ? created.filter((container) => !isCertain(container)) : candidates;
+  const own = [...created.filter(isCertain), ...(await selectRegistered(service, uncertain, context))];
   const skipped = all.filter((container) => !own.includes(container)).map((one) => explainSkip(one, context));
   if (own.length > 0) return { own, skipped };
-  const place = all.length > 0 ? 'for this ensemble and root' : 'on this engine';
-  const message = `Service "${service}" has no container of "zkd containers run" ${place}`;
+  const scopeDescription = all.length > 0 ? 'for this ensemble and root' : 'on this engine';
+  const message = `Service "${service}" has no container of "zkd containers run" ${scopeDescription}`;
   throw new ZkdError('not-found', [message, ...skipped.map((line) => `  ${line}`)].join('\n'), {
     suggestions: [cmd`zkd containers ls`],
     details: { service },
@@ -86,7 +86,7 @@ export async function findServiceContainers(service: string, context: ScopeConte
 }
 
 function explainSkip(container: ContainerDetails, scope: Scope): string {
-  const owner = otherOwner(container, scope);
+  const owner = findOtherOwner(container, scope);
   if (owner !== undefined) return `${container.name} belongs to ${owner}`;
   if (wasCreatedFor(container, scope)) return `${container.name} is not registered below ${scope.root}`;
   const root = container.labels[OWNER_LABEL.root] ?? scope.root;
@@ -115,7 +115,7 @@ async function selectRegistered(
 
 /** Throws `not-found` for a container of another ensemble or root. */
 export function rejectOtherOwner(container: ContainerDetails, scope: Scope): void {
-  const owner = otherOwner(container, scope);
+  const owner = findOtherOwner(container, scope);
   if (owner === undefined) return;
   throw new ZkdError('not-found', `Container "${container.name}" is not registered here: it belongs to ${owner}`, {
     suggestions: [cmd`zkd containers ls`],

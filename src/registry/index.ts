@@ -1,29 +1,29 @@
 /** Registers containers as services in ZooKeeper. Commands and other modules import from here only. */
 export { addressHolders, type AddressHolders } from './records/address-holders.js';
-export { ADVERTISED } from './records/advertise.js';
-export { runAgent, type AgentContext, type AgentEntry, type AgentRules } from './agent/agent.js';
+export { ADVERTISE_MODES } from './records/advertise.js';
+export { runAgent, type AgentContext, type AgentLogEntry, type AgentRules } from './agent/agent.js';
 export { readAgentCluster } from './agent/agent-cluster.js';
-export { awaitRegistered, lastLines } from './run/await-registered.js';
+export { awaitRegistered, readLogTail } from './run/await-registered.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
 export { readDrift, type Drift } from './agent/drift.js';
 export { followRegistry } from './records/follow-registry.js';
 export { findRegistryId, identifyRegistry } from './records/identify-registry.js';
 export { joinContainers, type EngineView, type Registration } from './records/join-containers.js';
-export { HEALTH_POLICIES, labelledService, PAYLOADS, SERVICE_LABEL, springNote } from './records/labels.js';
+export { HEALTH_POLICIES, labelledService, PAYLOADS, SERVICE_LABEL, springPayloadWarning } from './records/labels.js';
 export { listRegistrations, viewEngine, type Registrations, type RegistryQuery } from './records/list-registrations.js';
 export { ensembleOf, isOfOtherEnsemble, OWNER_LABEL } from './records/ownership.js';
-export { planRegisterOnce, previewAgent, type OnceResult } from './agent/register-once.js';
+export { planRegisterOnce, previewAgent, type RegisterOnceResult } from './agent/register-once.js';
 export {
-  containerEnds,
-  findExitCode,
+  waitForContainerExit,
+  waitForExitCode,
   planDeregistration,
   planRegistration,
-  type Registered,
+  type RegisteredInstance,
 } from './agent/register.js';
 export type { RegistryView } from './records/read-registry.js';
 export { DEFAULT_ROOT, encodeName, servicePath } from './records/registry-paths.js';
 export { observeContainers } from './agent/follow-engine.js';
-export { choose, STRATEGIES, usableOf, type Reachable } from './records/resolve.js';
+export { chooseInstance, STRATEGIES, selectUsable, type AddressedRegistration } from './records/resolve.js';
 export { watchRegistrations, type RegistrationEvent } from './records/watch-registrations.js';
 export {
   changedSettings,
@@ -43,9 +43,9 @@ export {
   RUN_LABEL,
   type ContainerSettings,
   type RunRequest,
-  type WantedApp,
+  type DesiredApp,
 } from './run/run-plan.js';
-export { acquireLease, findLeaseHolder, leadPath } from './agent/leader-lease.js';
+export { acquireLease, findLeaseHolder, agentLeasePath } from './agent/leader-lease.js';
 export { nextName, ORDER_LABEL } from './run/stop-first.js';
 export { fullNetworkName } from './records/compose.js';
 export { describeSuccessor } from './run/successor.js';

@@ -3,7 +3,7 @@
  * commands change, a configuration that is checked, a master that counts its reloads. Answers in HAProxy's formats. Its
  * slots come from the file it was started with.
  */
-import { CONFIGURATION, FOLDER, MEMORY } from '../../src/balancer/model/names.js';
+import { CONFIGURATION_FILE, FOLDER, MEMORY_FILE } from '../../src/balancer/model/names.js';
 import { formatSections, parseSections } from '../../src/balancer/haproxy/sections.js';
 import type { ExecOptions, ExecResult } from '../../src/engine/index.js';
 import type { FakeContainer, FakeEngine } from './fake-engine.js';
@@ -64,24 +64,24 @@ export class FakeHaproxy {
     const mode = command[3] ?? '';
     this.onMode?.(container, mode);
     const input = parseSections(Buffer.from(stdin ?? ''));
-    if (mode === 'look' || mode === 'checks') return said(this.#show(container));
-    if (mode === 'hosts') return said(this.#addresses(input.get('names') ?? ''));
+    if (mode === 'look' || mode === 'checks') return withStdout(this.#show(container));
+    if (mode === 'hosts') return withStdout(this.#addresses(input.get('names') ?? ''));
     this.changes.push(mode);
     if (
-      input.get('seen-configuration') !== read(container, CONFIGURATION) ||
-      input.get('seen-memory') !== read(container, MEMORY)
+      input.get('seen-configuration') !== read(container, CONFIGURATION_FILE) ||
+      input.get('seen-memory') !== read(container, MEMORY_FILE)
     ) {
-      return said(formatSections({ stale: '' }));
+      return withStdout(formatSections({ stale: '' }));
     }
-    return said(this.#change(container, mode, input));
+    return withStdout(this.#change(container, mode, input));
   }
 
   #change(container: FakeContainer, mode: string, input: ReadonlyMap<string, string>): string {
     const configuration = input.get('configuration') ?? '';
     const master = this.#master(container);
     if (mode === 'runtime') for (const line of (input.get('commands') ?? '').split('\n')) command(master, line);
-    const words = this.onCheck(configuration);
-    if (words !== undefined) return formatSections({ refused: `${words}\n` });
+    const checkError = this.onCheck(configuration);
+    if (checkError !== undefined) return formatSections({ refused: `${checkError}\n` });
     if (mode === 'reload') {
       master.reloads += 1;
       if (!this.onReload(configuration)) {
@@ -95,13 +95,13 @@ export class FakeHaproxy {
     const certificate = input.get('certificate-file') ?? '';
     if (certificate !== '')
       container.files.put({ path: `${FOLDER}/${certificate}`, content: input.get('certificate') ?? '', ...OWNER });
-    container.files.put({ path: CONFIGURATION, content: configuration, ...OWNER });
-    container.files.put({ path: MEMORY, content: input.get('memory') ?? '', ...OWNER });
+    container.files.put({ path: CONFIGURATION_FILE, content: configuration, ...OWNER });
+    container.files.put({ path: MEMORY_FILE, content: input.get('memory') ?? '', ...OWNER });
     return this.#show(container);
   }
 
   #show(container: FakeContainer): string {
-    const files = { configuration: read(container, CONFIGURATION), memory: read(container, MEMORY) };
+    const files = { configuration: read(container, CONFIGURATION_FILE), memory: read(container, MEMORY_FILE) };
     if (this.silent.has(container.name)) return formatSections({ ...files, proc: '', state: '' });
     const { reloads, failed, worker, slots } = this.#master(container);
     const proc = `#<PID> <type> <reloads> <uptime> <version>\n1 master ${reloads} [failed: ${failed}] 0d00h00m00s 2.6.12\n# workers\n${worker} worker 0 0d00h00m00s 2.6.12\n# programs\n\n`;
@@ -136,14 +136,14 @@ export class FakeHaproxy {
   #master(container: FakeContainer): FakeMaster {
     const known = this.#masters.get(container.id);
     if (known?.startedAt === container.startedAt) return known;
-    const slots = slotsIn(read(container, CONFIGURATION));
+    const slots = slotsIn(read(container, CONFIGURATION_FILE));
     const master: FakeMaster = { startedAt: container.startedAt, reloads: 0, failed: 0, worker: 10, slots };
     this.#masters.set(container.id, master);
     return master;
   }
 }
 
-const said = (text: string): Partial<ExecResult> => ({ stdout: Buffer.from(text) });
+const withStdout = (text: string): Partial<ExecResult> => ({ stdout: Buffer.from(text) });
 const read = (container: FakeContainer, path: string): string => container.files.get(path)?.content?.toString() ?? '';
 
 function slotsIn(configuration: string): FakeSlot[] {

@@ -15,7 +15,7 @@ export interface HealthCheck {
 
 /** Parses the output of `show stat`. Servers in maintenance have no checks. */
 export function parseChecks(csv: string): HealthCheck[] {
-  const [head = [], ...rows] = csv.replace(/^# /, '').split('\n').map(cellsOf);
+  const [head = [], ...rows] = csv.replace(/^# /, '').split('\n').map(parseCsvLine);
   return rows.flatMap((row) => {
     const cell = (name: string): string => row[head.indexOf(name)] ?? '';
     const isOurs = [BACKEND, GUARDED_BACKEND].includes(cell('pxname')) && /^s\d+$/.test(cell('svname'));
@@ -30,7 +30,7 @@ export function parseChecks(csv: string): HealthCheck[] {
 }
 
 /** Cells with a comma or a quote are in quotes, and a quote in them is doubled. */
-const cellsOf = (line: string): string[] =>
+const parseCsvLine = (line: string): string[] =>
   [...line.matchAll(/(?:^|,)(?:"((?:[^"]|"")*)"|([^,]*))/g)].map(
     ([, quoted, plain = '']) => quoted?.replaceAll('""', '"') ?? plain,
   );

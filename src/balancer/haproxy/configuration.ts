@@ -3,9 +3,9 @@
  * has the same servers after a restart or reload; the free slots between them are `server-template`s. Pure.
  */
 import { createHash } from 'node:crypto';
-import { formatFurtherLines } from '../model/further-lines.js';
+import { formatCustomLines } from '../model/further-lines.js';
 import { BACKEND, FOLDER, GUARDED_BACKEND, PORT } from '../model/names.js';
-import { keyOf, type Server } from '../servers/servers.js';
+import { serverKey, type Server } from '../servers/servers.js';
 import { liveSettingsLine, type LiveSettings } from '../model/settings.js';
 import { HANDOVER_RULE, handoverSections, withoutHandover } from './handover.js';
 
@@ -15,7 +15,7 @@ export type Slots = readonly (Server | null)[];
 export const slotName = (index: number): string => `s${index + 1}`;
 
 /** Placeholder address of free slots. Nothing listens there, and free slots are in maintenance as well. */
-const NOWHERE = '127.0.0.1:9';
+const PLACEHOLDER_ADDRESS = '127.0.0.1:9';
 
 export const backendOf = ({ certificate, furtherLines }: LiveSettings): string =>
   certificate === null && furtherLines.length === 0 ? BACKEND : GUARDED_BACKEND;
@@ -28,23 +28,28 @@ export function formatConfiguration(settings: LiveSettings, slots: Slots, servic
     ...containerLines(slots),
     'global',
     // After a reload the old worker finishes its requests; connections that last longer than this are closed.
-    ...indent([`hard-stop-after ${settings.mode === 'http' ? hardStop(settings) : '1h'}`, 'mworker-max-reloads 20']),
+    ...indent([
+      `hard-stop-after ${settings.mode === 'http' ? hardStopTimeout(settings) : '1h'}`,
+      'mworker-max-reloads 20',
+    ]),
     // A server counts as healthy from the start of HAProxy until its first check.
     ...indent(['max-spread-checks 1ms']),
-    ...formatFurtherLines(settings.furtherLines, 'global'),
+    ...formatCustomLines(settings.furtherLines, 'global'),
     'defaults',
-    ...indent(settings.mode === 'http' ? [...HTTP, `timeout server ${settings.requestTimeoutMs}ms`] : TCP),
-    ...indent([...BOTH, ...DEAD_HOSTS]),
-    ...formatFurtherLines(settings.furtherLines, 'defaults'),
+    ...indent(
+      settings.mode === 'http' ? [...HTTP_DEFAULTS, `timeout server ${settings.requestTimeoutMs}ms`] : TCP_DEFAULTS,
+    ),
+    ...indent([...COMMON_DEFAULTS, ...KEEPALIVE_DEFAULTS]),
+    ...formatCustomLines(settings.furtherLines, 'defaults'),
     'frontend service',
     ...indent([...frontendLines(settings), `default_backend ${backendOf(settings)}`]),
-    ...formatFurtherLines(settings.furtherLines, 'frontend'),
+    ...formatCustomLines(settings.furtherLines, 'frontend'),
     // HAProxy warns of an "http-request" rule that comes after this one.
     ...indent(settings.mode === 'http' ? [HANDOVER_RULE] : []),
     `backend ${backendOf(settings)}`,
     ...indent(backendLines(settings, service)),
     // Before the servers, because a "default-server" applies only to those after it.
-    ...formatFurtherLines(settings.furtherLines, 'backend'),
+    ...formatCustomLines(settings.furtherLines, 'backend'),
     ...indent(slotLines(slots)),
     ...handoverSections(settings.mode, backendOf(settings)),
     '',
@@ -55,15 +60,15 @@ export function formatConfiguration(settings: LiveSettings, slots: Slots, servic
  * The configuration without its servers and comments. HAProxy needs a reload to apply any change in this part. A
  * missing handover is no reason for one: that reload would leave behind the very worker that the handover is meant for.
  */
-export const shapeOf = (configuration: string): string =>
+export const reloadRelevantPart = (configuration: string): string =>
   withoutHandover(configuration)
     .split('\n')
     .filter((line) => !/^(#|\s*server(-template)? s\d* )/.test(line))
     .join('\n');
 
 /** Parses the servers out of a configuration. */
-export function serversIn(configuration: string): Server[] {
-  const containers = containersIn(configuration);
+export function parseServers(configuration: string): Server[] {
+  const containers = parseContainerIds(configuration);
   const lines = [...configuration.matchAll(/^\s*server (s\d+) (?:\[([^\]]+)\]|([^:\s]+)):(\d+) weight (\d+)$/gm)];
   return lines.map(([, slot = '', bracketed, plain, port, weight]) => ({
     address: bracketed ?? plain ?? '',
@@ -80,13 +85,13 @@ const containerLines = (slots: Slots): string[] =>
   );
 
 /** Parses the ids of the servers' containers out of a configuration, by slot. */
-export const containersIn = (configuration: string): ReadonlyMap<string, string> =>
+export const parseContainerIds = (configuration: string): ReadonlyMap<string, string> =>
   new Map([...configuration.matchAll(/^# container (s\d+) (\w+)$/gm)].map(([, slot = '', id = '']) => [slot, id]));
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
 
 /** Requests that are under way when HAProxy reloads have their whole time. */
-const hardStop = ({ requestTimeoutMs }: LiveSettings): string =>
+const hardStopTimeout = ({ requestTimeoutMs }: LiveSettings): string =>
   requestTimeoutMs > 300_000 ? `${requestTimeoutMs}ms` : '5m';
 
 function frontendLines({ mode, certificate }: LiveSettings): string[] {
@@ -99,14 +104,20 @@ function frontendLines({ mode, certificate }: LiveSettings): string[] {
   return [`bind :${PORT}${tls}`, ...(isHttp ? forwarded : [])];
 }
 
-const BOTH = ['timeout connect 1s', 'timeout check 2s', 'timeout queue 5s', 'retries 3', 'option redispatch 1'];
+const COMMON_DEFAULTS = [
+  'timeout connect 1s',
+  'timeout check 2s',
+  'timeout queue 5s',
+  'retries 3',
+  'option redispatch 1',
+];
 
 /**
  * Ends connections to a host that has not answered for five seconds. "on-marked-down shutdown-sessions" would also cut
  * the requests that a server finishes while it stops.
  */
-const DEAD_HOSTS = ['option srvtcpka', 'srvtcpka-idle 2s', 'srvtcpka-intvl 1s', 'srvtcpka-cnt 3'];
-const HTTP = [
+const KEEPALIVE_DEFAULTS = ['option srvtcpka', 'srvtcpka-idle 2s', 'srvtcpka-intvl 1s', 'srvtcpka-cnt 3'];
+const HTTP_DEFAULTS = [
   'mode http',
   'timeout client 1m',
   'timeout http-request 10s',
@@ -120,9 +131,9 @@ const HTTP = [
   'option http-server-close',
 ];
 
-const TCP = ['mode tcp', 'timeout client 1h', 'timeout server 1h'];
+const TCP_DEFAULTS = ['mode tcp', 'timeout client 1h', 'timeout server 1h'];
 
-const cookieOf = (service: string): string => `ZKD-${createHash('sha256').update(service).digest('hex').slice(0, 8)}`;
+const cookieName = (service: string): string => `ZKD-${createHash('sha256').update(service).digest('hex').slice(0, 8)}`;
 
 function backendLines(settings: LiveSettings, service: string): string[] {
   const { mode, checkPath, checkHost, checkStatus, sticky, proxyProtocol } = settings;
@@ -132,7 +143,7 @@ function backendLines(settings: LiveSettings, service: string): string[] {
   // The cookie is made from a server's address and this key, so it stays the same after a restart.
   const cookie =
     mode === 'http' && sticky
-      ? [`cookie ${cookieOf(service)} insert indirect nocache httponly dynamic`, 'dynamic-cookie-key zkd']
+      ? [`cookie ${cookieName(service)} insert indirect nocache httponly dynamic`, 'dynamic-cookie-key zkd']
       : [];
   // A server that did not answer may still have processed the request, so only GET requests are retried.
   const retry =
@@ -156,12 +167,12 @@ function slotLines(slots: Slots): string[] {
   for (let index = 0; index < slots.length; index += 1) {
     const server = slots[index];
     if (server) {
-      lines.push(`server ${slotName(index)} ${keyOf(server)} weight ${server.weight}`);
+      lines.push(`server ${slotName(index)} ${serverKey(server)} weight ${server.weight}`);
       continue;
     }
     const first = index;
     while (index + 1 < slots.length && !slots[index + 1]) index += 1;
-    lines.push(`server-template s ${first + 1}-${index + 1} ${NOWHERE} disabled`);
+    lines.push(`server-template s ${first + 1}-${index + 1} ${PLACEHOLDER_ADDRESS} disabled`);
   }
   return lines;
 }

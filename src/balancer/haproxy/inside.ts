@@ -9,19 +9,19 @@ import { ZkdError } from '../../errors.js';
 import type { Certificate } from '../model/certificate.js';
 import { parseChecks, type HealthCheck } from './checks.js';
 import SCRIPT from './inside.pl';
-import { parseMaster, parseSlots, type Master, type RunningSlot } from './running.js';
+import { parseMaster, parseSlots, type MasterState, type RunningSlot } from './running.js';
 import { formatSections, parseSections } from './sections.js';
 
 export interface RunningState {
   readonly configuration: string;
   readonly memory: string;
   /** Undefined if HAProxy does not answer. */
-  readonly running: { readonly master: Master; readonly slots: readonly RunningSlot[] } | undefined;
-  /** What the health check of each server received, if all have failed. Only `lookAfterChecks` reads this. */
+  readonly running: { readonly master: MasterState; readonly slots: readonly RunningSlot[] } | undefined;
+  /** What the health check of each server received, if all have failed. Only `readStateAfterChecks` reads this. */
   readonly failedChecks: readonly HealthCheck[];
 }
 
-export interface Change {
+export interface HaproxyChange {
   readonly kind: 'runtime' | 'reload';
   readonly commands: readonly string[];
   readonly configuration: string;
@@ -36,45 +36,45 @@ export interface Change {
  * - `failed`: HAProxy did not start with the new configuration, and runs with the previous one.
  * - `unproven`: as `failed`, but it could not be verified that HAProxy runs with the previous one.
  */
-export type Outcome =
+export type ChangeOutcome =
   | { readonly kind: 'done'; readonly state: RunningState }
   | { readonly kind: 'stale' }
   | { readonly kind: 'refused' | 'failed' | 'unproven'; readonly words: string };
 
 /** Reads the files and HAProxy's state without changing anything. */
-export async function look(engine: Engine, container: string): Promise<RunningState> {
-  return stateIn(parseSections(await run(engine, container, 'look', {})));
+export async function readHaproxyState(engine: Engine, container: string): Promise<RunningState> {
+  return parseState(parseSections(await runScript(engine, container, 'look', {})));
 }
 
-/** Like `look`, after the first health checks. Waits at most four seconds for them. */
-export async function lookAfterChecks(engine: Engine, container: string): Promise<RunningState> {
-  return stateIn(parseSections(await run(engine, container, 'checks', {})));
+/** Like `readHaproxyState`, after the first health checks. Waits at most four seconds for them. */
+export async function readStateAfterChecks(engine: Engine, container: string): Promise<RunningState> {
+  return parseState(parseSections(await runScript(engine, container, 'checks', {})));
 }
 
 /** Applies a change, provided that the files are still as in `seen`. */
-export async function change(
+export async function applyHaproxyChange(
   engine: Engine,
   container: string,
   seen: RunningState,
-  { kind, ...wanted }: Change,
-): Promise<Outcome> {
-  const said = parseSections(
-    await run(engine, container, kind, {
+  { kind, ...desired }: HaproxyChange,
+): Promise<ChangeOutcome> {
+  const sections = parseSections(
+    await runScript(engine, container, kind, {
       'seen-configuration': seen.configuration,
       'seen-memory': seen.memory,
-      configuration: wanted.configuration,
-      memory: wanted.memory,
-      commands: wanted.commands.map((command) => `${command}\n`).join(''),
-      'certificate-file': wanted.certificate?.summary.file ?? '',
-      certificate: wanted.certificate?.pem ?? '',
+      configuration: desired.configuration,
+      memory: desired.memory,
+      commands: desired.commands.map((command) => `${command}\n`).join(''),
+      'certificate-file': desired.certificate?.summary.file ?? '',
+      certificate: desired.certificate?.pem ?? '',
     }),
   );
-  if (said.has('stale')) return { kind: 'stale' };
+  if (sections.has('stale')) return { kind: 'stale' };
   for (const outcome of ['refused', 'failed', 'unproven'] as const) {
-    const words = said.get(outcome);
+    const words = sections.get(outcome);
     if (words !== undefined) return { kind: outcome, words: words.trim() };
   }
-  return { kind: 'done', state: stateIn(said) };
+  return { kind: 'done', state: parseState(sections) };
 }
 
 /**
@@ -87,24 +87,24 @@ export async function lookUpHosts(
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string | null>> {
   if (names.length === 0) return new Map();
-  const output = await run(engine, container, 'hosts', { names: names.join('\n') });
+  const output = await runScript(engine, container, 'hosts', { names: names.join('\n') });
   const lines = output.toString().matchAll(/^(.+)\t(.*)$/gm);
   return new Map([...lines].map(([, name = '', address = '']) => [name, address === '' ? null : address]));
 }
 
-function stateIn(said: ReadonlyMap<string, string>): RunningState {
-  const master = parseMaster(said.get('proc') ?? '');
-  const slots = parseSlots(said.get('state') ?? '');
+function parseState(sections: ReadonlyMap<string, string>): RunningState {
+  const master = parseMaster(sections.get('proc') ?? '');
+  const slots = parseSlots(sections.get('state') ?? '');
   return {
-    configuration: said.get('configuration') ?? '',
-    memory: said.get('memory') ?? '',
+    configuration: sections.get('configuration') ?? '',
+    memory: sections.get('memory') ?? '',
     // If HAProxy 3 has failed to reload, the worker that still serves is not listed as the current one.
     running: master && slots ? { master, slots } : undefined,
-    failedChecks: parseChecks(said.get('failures') ?? ''),
+    failedChecks: parseChecks(sections.get('failures') ?? ''),
   };
 }
 
-async function run(
+async function runScript(
   engine: Engine,
   container: string,
   mode: string,
@@ -115,11 +115,11 @@ async function run(
     command: ['perl', '-e', SCRIPT, mode],
     ...(stdin !== '' && { stdin }),
   });
-  if (result.exitCode !== 0) throw notDone(container, result);
+  if (result.exitCode !== 0) throw scriptError(container, result);
   return result.stdout;
 }
 
-function notDone(container: string, { exitCode, stdout, stderr }: ExecResult): ZkdError {
+function scriptError(container: string, { exitCode, stdout, stderr }: ExecResult): ZkdError {
   const text = `${stderr.toString()}${stdout.toString()}`.trim();
   const details = { container, exitCode, words: text };
   if (/perl.*(not found|no such file)/i.test(text)) {

@@ -2,7 +2,7 @@
  * Parses HAProxy's state as its master socket reports it. The formats are those of the management guide for 2.6. Pure.
  */
 import { BACKEND, GUARDED_BACKEND } from '../model/names.js';
-import { keyOf, type Server } from '../servers/servers.js';
+import { serverKey, type Server } from '../servers/servers.js';
 import { slotName } from './configuration.js';
 
 /** A server slot of HAProxy. */
@@ -13,7 +13,7 @@ export interface RunningSlot extends Server {
   readonly isUp: boolean;
 }
 
-export interface Master {
+export interface MasterState {
   /** Number of reloads so far; each one starts a new generation. */
   readonly reloads: number;
   /** Number of failed reloads since the last successful one. */
@@ -27,7 +27,7 @@ export interface Master {
 /**
  * Parses the output of `show proc`. Returns undefined for any other text, for example while the master restarts itself.
  */
-export function parseMaster(text: string): Master | undefined {
+export function parseMaster(text: string): MasterState | undefined {
   const lines = text.split('\n');
   const [, reloads, failed] =
     lines.map((line) => /^\d+\s+master\s+(\d+) \[failed: (\d+)\]/.exec(line)).find((match) => match) ?? [];
@@ -48,11 +48,11 @@ export function parseMaster(text: string): Master | undefined {
  * Maintenance bits of `srv_admin_state`: set by command, inherited from another server, or after a failed lookup.
  * Servers disabled in the configuration have the first bit too.
  */
-const MAINTENANCE = 0x01 | 0x02 | 0x20;
-const RUNNING = '2';
+const MAINTENANCE_BITS = 0x01 | 0x02 | 0x20;
+const RUNNING_STATE = '2';
 const COLUMN = { backend: 1, name: 3, address: 4, state: 5, admin: 6, weight: 7, port: 18 } as const;
 
-const isOurs = (backend: string, server: string): boolean =>
+const isManagedServer = (backend: string, server: string): boolean =>
   [BACKEND, GUARDED_BACKEND].includes(backend) && /^s\d+$/.test(server);
 
 /**
@@ -62,24 +62,24 @@ const isOurs = (backend: string, server: string): boolean =>
 export function parseSlots(text: string): RunningSlot[] | undefined {
   const rows = text.split('\n').map((line) => line.split(' '));
   const slots = rows
-    .filter((row) => isOurs(row[COLUMN.backend] ?? '', row[COLUMN.name] ?? '') && row.length > COLUMN.port)
+    .filter((row) => isManagedServer(row[COLUMN.backend] ?? '', row[COLUMN.name] ?? '') && row.length > COLUMN.port)
     .map((row): RunningSlot => ({
       name: row[COLUMN.name] ?? '',
       address: row[COLUMN.address] ?? '',
       port: Number(row[COLUMN.port]),
       weight: Number(row[COLUMN.weight]),
-      isUsed: (Number(row[COLUMN.admin]) & MAINTENANCE) === 0,
-      isUp: row[COLUMN.state] === RUNNING,
+      isUsed: (Number(row[COLUMN.admin]) & MAINTENANCE_BITS) === 0,
+      isUp: row[COLUMN.state] === RUNNING_STATE,
     }));
   const inOrder = slots.sort((a, b) => Number(a.name.slice(1)) - Number(b.name.slice(1)));
   return inOrder.length > 0 && inOrder.every(({ name }, index) => name === slotName(index)) ? inOrder : undefined;
 }
 
-export const usedOf = (slots: readonly RunningSlot[]): RunningSlot[] => slots.filter(({ isUsed }) => isUsed);
+export const slotsInUse = (slots: readonly RunningSlot[]): RunningSlot[] => slots.filter(({ isUsed }) => isUsed);
 
 /** Whether HAProxy's slots match the wanted servers. */
-export function areApplied(slots: readonly RunningSlot[], wanted: readonly (Server | null)[]): boolean {
-  const describe = (server: Server | null): string => (server ? `${keyOf(server)} ${server.weight}` : '-');
+export function slotsMatch(slots: readonly RunningSlot[], desired: readonly (Server | null)[]): boolean {
+  const describe = (server: Server | null): string => (server ? `${serverKey(server)} ${server.weight}` : '-');
   const now = slots.map((slot) => describe(slot.isUsed ? slot : null));
-  return now.length === wanted.length && now.every((text, index) => text === describe(wanted[index] ?? null));
+  return now.length === desired.length && now.every((text, index) => text === describe(desired[index] ?? null));
 }

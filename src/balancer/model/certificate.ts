@@ -24,14 +24,14 @@ export interface PemFile {
   readonly text: string;
 }
 
-const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
+const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
 
 /**
  * Reads a certificate and its key, which may be in the same file. Rejects with `usage` whatever HAProxy could not use.
  * No message contains anything of the key.
  */
 export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certificate {
-  const chain = blocksIn(file, /CERTIFICATE$/).map((pem) => certificateOf(pem, file));
+  const chain = findPemBlocks(file, /CERTIFICATE$/).map((pem) => parseX509(pem, file));
   if (chain.length === 0) {
     throw new ZkdError(
       'usage',
@@ -41,30 +41,30 @@ export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certif
       },
     );
   }
-  const key = keyIn(keyFile);
+  const key = parsePrivateKey(keyFile);
   // HAProxy expects the server's certificate first, and then those of its authorities.
-  const own = chain.find((certificate) => certificate.checkPrivateKey(key));
-  if (!own)
+  const leaf = chain.find((certificate) => certificate.checkPrivateKey(key));
+  if (!leaf)
     throw new ZkdError(
       'usage',
       `The private key in ${keyFile.path} does not belong to the certificate in ${file.path}`,
     );
-  const certificates = [own, ...chain.filter((other) => other !== own)].map(String).join('');
+  const certificates = [leaf, ...chain.filter((other) => other !== leaf)].map(String).join('');
   const digest = createHash('sha256').update(certificates).digest('hex').slice(0, 16);
   return {
     summary: {
       file: `certificate-${digest}.pem`,
-      names: namesOf(own),
-      expiresAt: new Date(own.validTo).toISOString(),
+      names: namesOf(leaf),
+      expiresAt: new Date(leaf.validTo).toISOString(),
     },
     pem: `${certificates}${key.export({ type: 'pkcs8', format: 'pem' }).toString()}`,
   };
 }
 
-const blocksIn = ({ text }: PemFile, kind: RegExp): string[] =>
-  [...text.matchAll(BLOCK)].flatMap(([block, label = '']) => (kind.test(label) ? [block] : []));
+const findPemBlocks = ({ text }: PemFile, kind: RegExp): string[] =>
+  [...text.matchAll(PEM_BLOCK)].flatMap(([block, label = '']) => (kind.test(label) ? [block] : []));
 
-function certificateOf(pem: string, { path }: PemFile): X509Certificate {
+function parseX509(pem: string, { path }: PemFile): X509Certificate {
   try {
     return new X509Certificate(pem);
   } catch {
@@ -72,8 +72,8 @@ function certificateOf(pem: string, { path }: PemFile): X509Certificate {
   }
 }
 
-function keyIn(file: PemFile): KeyObject {
-  const [pem] = blocksIn(file, /PRIVATE KEY$/);
+function parsePrivateKey(file: PemFile): KeyObject {
+  const [pem] = findPemBlocks(file, /PRIVATE KEY$/);
   if (pem === undefined) {
     throw new ZkdError(
       'usage',
@@ -100,7 +100,7 @@ function namesOf({ subjectAltName, subject }: X509Certificate): string[] {
   return names ?? [/^CN=(.*)$/m.exec(subject)?.[1] ?? subject];
 }
 
-const SOON_MS = 14 * 24 * 60 * 60 * 1000;
+const EXPIRY_WARNING_MS = 14 * 24 * 60 * 60 * 1000;
 
 /** Returns a warning if the certificate has expired or will soon; null for any other. */
 export function expiryWarning({ expiresAt }: Pick<CertificateSummary, 'expiresAt'>, now = Date.now()): string | null {
@@ -108,7 +108,7 @@ export function expiryWarning({ expiresAt }: Pick<CertificateSummary, 'expiresAt
   const day = expiresAt.slice(0, 10);
   return leftMs <= 0
     ? `the certificate expired on ${day}`
-    : leftMs < SOON_MS
+    : leftMs < EXPIRY_WARNING_MS
       ? `the certificate expires on ${day}`
       : null;
 }

@@ -29,10 +29,10 @@ export const HAPROXY_UID = 99;
  * container.
  */
 export const FOLDER = '/zkd';
-export const CONFIGURATION = `${FOLDER}/haproxy.cfg`;
+export const CONFIGURATION_FILE = `${FOLDER}/haproxy.cfg`;
 /** Stores which servers were removed recently and when, and the last known addresses of host names. */
-export const MEMORY = `${FOLDER}/gone.json`;
-export const SOCKET = `${FOLDER}/master.sock`;
+export const MEMORY_FILE = `${FOLDER}/gone.json`;
+export const MASTER_SOCKET = `${FOLDER}/master.sock`;
 /** The port HAProxy listens on inside the container, also reachable from the container's network. */
 export const PORT = 8080;
 /** Name of the HAProxy backend that contains the servers. */
@@ -53,8 +53,8 @@ export function containerNameOf(service: string): string {
   const name = `zkd-lb-${service}`;
   if (CONTAINER_NAME.test(name) && service.length <= 63) return name;
   const digest = createHash('sha256').update(service).digest('hex').slice(0, 8);
-  const fitting = service.replaceAll(/[^a-zA-Z0-9_.-]+/g, '-').slice(0, 40);
-  return `zkd-lb-${fitting}-${digest}`;
+  const sanitized = service.replaceAll(/[^a-zA-Z0-9_.-]+/g, '-').slice(0, 40);
+  return `zkd-lb-${sanitized}-${digest}`;
 }
 
 export function parseContainerName(input: string): string {

@@ -7,7 +7,7 @@ import type { ContainerSummary, Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { storedFields } from '../../runtime/stored-format.js';
 import { isCertificateSummary, type CertificateSummary } from './certificate.js';
-import { isFurtherLines, type FurtherLine } from './further-lines.js';
+import { isCustomLineList, type CustomLine } from './further-lines.js';
 import { LABEL, ROLE, SCHEMA } from './names.js';
 
 export const MODES = ['http', 'tcp'] as const;
@@ -32,7 +32,7 @@ export interface FollowedRegistry {
 }
 
 /** Returns the ensemble or the servers of a registry, for messages. */
-export function nameRegistry({ cluster, connect }: FollowedRegistry): string {
+export function describeRegistry({ cluster, connect }: FollowedRegistry): string {
   return cluster === null ? (connect ?? 'an unknown ensemble') : `ensemble "${cluster}"`;
 }
 
@@ -65,7 +65,7 @@ export interface LiveSettings {
   /** With which HAProxy serves TLS; null for plain HTTP or TCP. */
   readonly certificate: CertificateSummary | null;
   /** Lines of the user for HAProxy's configuration. */
-  readonly furtherLines: readonly FurtherLine[];
+  readonly furtherLines: readonly CustomLine[];
   /** How long servers are kept that disappear from the registry all at once. */
   readonly holdMs: number;
   /** Number of servers that fit without a reload; grows with the service. */
@@ -92,8 +92,8 @@ export function parsePublication(input: string): Publication {
   const [, bracketed, plain, digits = ''] = /^(?:(?:\[([^\]]*)\]|([^:]*)):)?(\d{1,5})$/.exec(input) ?? [];
   const address = bracketed ?? plain ?? '127.0.0.1';
   const port = Number(digits);
-  const isFitting = bracketed === undefined ? isIP(address) === 4 : isIP(address) === 6;
-  if (digits === '' || !isFitting || port < 1 || port > 65_535) {
+  const isValidAddress = bracketed === undefined ? isIP(address) === 4 : isIP(address) === 6;
+  if (digits === '' || !isValidAddress || port < 1 || port > 65_535) {
     throw new ZkdError('usage', `Cannot publish ${JSON.stringify(input)}: give PORT (on 127.0.0.1) or ADDRESS:PORT`);
   }
   return { address, port };
@@ -157,25 +157,26 @@ export function readCreationSettings({ labels }: Pick<ContainerSummary, 'labels'
 function isCreationSettings(value: unknown): value is CreationSettings {
   if (typeof value !== 'object' || value === null) return false;
   const { service, registry, network, image, publish } = value as Partial<CreationSettings>;
-  const isPublished = publish === null || (typeof publish?.address === 'string' && typeof publish.port === 'number');
-  const isFollowing = typeof registry?.id === 'string' && typeof registry.root === 'string';
+  const hasValidPublish =
+    publish === null || (typeof publish?.address === 'string' && typeof publish.port === 'number');
+  const hasValidRegistry = typeof registry?.id === 'string' && typeof registry.root === 'string';
   return (
     typeof service === 'string' &&
     typeof network === 'string' &&
     typeof image === 'string' &&
-    isPublished &&
-    isFollowing
+    hasValidPublish &&
+    hasValidRegistry
   );
 }
 
-const MARK = '# zkd ';
+const SETTINGS_PREFIX = '# zkd ';
 
 /** Formats the comment line of HAProxy's configuration that stores the settings. */
 export function liveSettingsLine(settings: LiveSettings): string {
   // Earlier releases would drop all of the user's lines if they found one of the section "global" among them.
   const globalLines = settings.furtherLines.filter(({ section }) => section === 'global');
   const furtherLines = settings.furtherLines.filter(({ section }) => section !== 'global');
-  return `${MARK}${JSON.stringify({ ...settings, furtherLines, ...(globalLines.length > 0 && { globalLines }) })}`;
+  return `${SETTINGS_PREFIX}${JSON.stringify({ ...settings, furtherLines, ...(globalLines.length > 0 && { globalLines }) })}`;
 }
 
 /**
@@ -183,32 +184,32 @@ export function liveSettingsLine(settings: LiveSettings): string {
  * newer zkd knows, so that they are written back.
  */
 export function readLiveSettings(configuration: string): LiveSettings {
-  const line = configuration.split('\n').find((text) => text.startsWith(MARK)) ?? '';
-  const { globalLines, ...stored } = storedFields(line.slice(MARK.length)) ?? {};
-  const invalid = Object.entries(VALID).flatMap(([key, isValid]) => (isValid(stored[key]) ? [] : [key]));
+  const line = configuration.split('\n').find((text) => text.startsWith(SETTINGS_PREFIX)) ?? '';
+  const { globalLines, ...stored } = storedFields(line.slice(SETTINGS_PREFIX.length)) ?? {};
+  const invalid = Object.entries(VALIDATORS).flatMap(([key, isValid]) => (isValid(stored[key]) ? [] : [key]));
   const valid = Object.fromEntries(Object.entries(stored).filter(([key]) => !invalid.includes(key)));
   const settings: LiveSettings = { ...DEFAULTS, ...valid };
-  if (!isFurtherLines(globalLines)) return settings;
+  if (!isCustomLineList(globalLines)) return settings;
   const furtherLines = [...globalLines, ...settings.furtherLines].sort((a, b) => a.number - b.number);
   return { ...settings, furtherLines };
 }
 
-const isText = (value: unknown): boolean => typeof value === 'string';
-const isFlag = (value: unknown): boolean => typeof value === 'boolean';
-const isNumberFrom = (value: unknown, least: number): value is number => typeof value === 'number' && value >= least;
+const isString = (value: unknown): boolean => typeof value === 'string';
+const isBoolean = (value: unknown): boolean => typeof value === 'boolean';
+const isNumberAtLeast = (value: unknown, min: number): value is number => typeof value === 'number' && value >= min;
 
-const VALID: { readonly [Key in keyof LiveSettings]: (value: unknown) => boolean } = {
+const VALIDATORS: { readonly [Key in keyof LiveSettings]: (value: unknown) => boolean } = {
   mode: (value) => MODES.some((mode) => mode === value),
-  checkPath: isText,
-  checkHost: isText,
-  checkStatus: isText,
-  requestTimeoutMs: (value) => isNumberFrom(value, 1),
-  sticky: isFlag,
-  proxyProtocol: isFlag,
+  checkPath: isString,
+  checkHost: isString,
+  checkStatus: isString,
+  requestTimeoutMs: (value) => isNumberAtLeast(value, 1),
+  sticky: isBoolean,
+  proxyProtocol: isBoolean,
   certificate: isCertificateSummary,
-  furtherLines: isFurtherLines,
-  holdMs: (value) => isNumberFrom(value, 0),
-  slots: (value) => isNumberFrom(value, 1) && Number.isInteger(value) && value <= MAX_SLOTS,
+  furtherLines: isCustomLineList,
+  holdMs: (value) => isNumberAtLeast(value, 0),
+  slots: (value) => isNumberAtLeast(value, 1) && Number.isInteger(value) && value <= MAX_SLOTS,
 };
 
 export function parseJson(text: string): unknown {

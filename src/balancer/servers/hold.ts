@@ -5,25 +5,25 @@
  * known to have ended do not count, because that explains the missing records. Pure.
  */
 import { hostEntries, type Hosts } from './hosts.js';
-import { keyOf, type Server } from './servers.js';
+import { serverKey, type Server } from './servers.js';
 import { parseJson } from '../model/settings.js';
 
 /** A server that is not registered any more. */
-interface Gone {
+interface MissingServer {
   readonly key: string;
   /** Unix time in milliseconds. */
   readonly since: number;
   /** The server stays in use until the hold time has passed. */
   readonly isHeld: boolean;
 }
-export type Memory = readonly Gone[];
+export type ServerMemory = readonly MissingServer[];
 
-export interface Loss {
+export interface HoldInput {
   /** The servers that are registered now. */
   readonly registered: readonly Server[];
   /** The servers HAProxy currently sends requests to. */
   readonly present: readonly Server[];
-  readonly memory: Memory;
+  readonly memory: ServerMemory;
   /**
    * Keys of servers whose containers have ended or are ending, according to the engine. They do not indicate a registry
    * failure.
@@ -36,49 +36,57 @@ export interface Loss {
   readonly windowMs: number;
 }
 
-export interface Held {
+export interface HoldDecision {
   readonly kept: readonly Server[];
-  readonly memory: Memory;
+  readonly memory: ServerMemory;
   /** When the next hold ends (Unix time in milliseconds); null if no server is held. */
   readonly untilMs: number | null;
 }
 
 const NONE: ReadonlySet<string> = new Set();
 
-export function decideHold({ registered, present, memory, ended = NONE, now, holdMs, windowMs }: Loss): Held {
-  const keys = new Set(registered.map(keyOf));
+export function decideHold({
+  registered,
+  present,
+  memory,
+  ended = NONE,
+  now,
+  holdMs,
+  windowMs,
+}: HoldInput): HoldDecision {
+  const keys = new Set(registered.map(serverKey));
   const isMissing = (key: string): boolean => !keys.has(key) && !ended.has(key);
   const missing = new Map(
-    present.flatMap((server) => (isMissing(keyOf(server)) ? [[keyOf(server), server] as const] : [])),
+    present.flatMap((server) => (isMissing(serverKey(server)) ? [[serverKey(server), server] as const] : [])),
   );
   const known = memory.filter(({ key, since }) => isMissing(key) && since <= now);
   const fresh = [...missing.keys()].filter((key) => !known.some((gone) => gone.key === key));
-  const gone: Gone[] = [...known, ...fresh.map((key) => ({ key, since: now, isHeld: false }))];
+  const gone: MissingServer[] = [...known, ...fresh.map((key) => ({ key, since: now, isHeld: false }))];
   const recent = gone.filter(({ since }) => now - since < windowMs);
   const isMassLoss = keys.size === 0 || recent.length > keys.size;
-  const judged = gone.map((one) =>
-    isMassLoss && missing.has(one.key) && recent.includes(one) ? { ...one, isHeld: true } : one,
+  const evaluated = gone.map((entry) =>
+    isMassLoss && missing.has(entry.key) && recent.includes(entry) ? { ...entry, isHeld: true } : entry,
   );
-  const held = judged.filter(({ key, since, isHeld }) => isHeld && missing.has(key) && now - since < holdMs);
+  const held = evaluated.filter(({ key, since, isHeld }) => isHeld && missing.has(key) && now - since < holdMs);
   return {
     kept: held.flatMap(({ key }) => missing.get(key) ?? []),
-    memory: judged.filter((one) => held.includes(one) || (now - one.since < windowMs && !one.isHeld)),
+    memory: evaluated.filter((entry) => held.includes(entry) || (now - entry.since < windowMs && !entry.isHeld)),
     untilMs: held.length === 0 ? null : Math.min(...held.map(({ since }) => since + holdMs)),
   };
 }
 
 /** Formats the file in a balancer's container that stores these servers and the last addresses of host names. */
-export function formatMemory(memory: Memory, hosts: Hosts = new Map()): string {
+export function formatMemory(memory: ServerMemory, hosts: Hosts = new Map()): string {
   const entries = [...memory, ...hostEntries(hosts)];
   return entries.length === 0 ? '' : `${JSON.stringify(entries)}\n`;
 }
 
 /** Ignores invalid entries. */
-export function readMemory(text: string): Memory {
+export function parseMemory(text: string): ServerMemory {
   const saved = parseJson(text);
   if (!Array.isArray(saved)) return [];
-  return (saved as (Partial<Gone> | null)[]).filter(
-    (one): one is Gone =>
-      typeof one === 'object' && one !== null && typeof one.key === 'string' && typeof one.since === 'number',
+  return (saved as (Partial<MissingServer> | null)[]).filter(
+    (entry): entry is MissingServer =>
+      typeof entry === 'object' && entry !== null && typeof entry.key === 'string' && typeof entry.since === 'number',
   );
 }

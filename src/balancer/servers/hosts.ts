@@ -31,12 +31,14 @@ export const hostEntries = (hosts: Hosts): readonly KnownHost[] =>
   [...hosts].map(([host, address]) => ({ host, address }));
 
 /** Ignores invalid entries. */
-export function readHosts(memory: string): Hosts {
+export function parseHosts(memory: string): Hosts {
   const saved = parseJson(memory);
   if (!Array.isArray(saved)) return new Map();
   return new Map(
-    (saved as (Partial<KnownHost> | null)[]).flatMap((one) =>
-      typeof one?.host === 'string' && typeof one.address === 'string' ? [[one.host, one.address] as const] : [],
+    (saved as (Partial<KnownHost> | null)[]).flatMap((entry) =>
+      typeof entry?.host === 'string' && typeof entry.address === 'string'
+        ? [[entry.host, entry.address] as const]
+        : [],
     ),
   );
 }

@@ -3,11 +3,11 @@
  * a request must not reach a container of another service.
  */
 import type { Engine } from '../../engine/index.js';
-import { addressHolders, type AddressHolders, type Reachable } from '../../registry/index.js';
-import { keyOf, type Server } from './servers.js';
+import { addressHolders, type AddressHolders, type AddressedRegistration } from '../../registry/index.js';
+import { serverKey, type Server } from './servers.js';
 
 /** Length of the ids by which containers find each other. */
-const SHORT_ID = 12;
+const SHORT_ID_LENGTH = 12;
 
 export class ServerContainers {
   readonly #holders: AddressHolders;
@@ -17,25 +17,25 @@ export class ServerContainers {
   }
 
   /** The instances that are at their address. A record may be older than the addresses of the containers. */
-  present(instances: readonly Reachable[]): Reachable[] {
+  present(instances: readonly AddressedRegistration[]): AddressedRegistration[] {
     return instances.filter(
-      ({ address, container }) => container === null || !this.#holders.isOthers(address, container.id),
+      ({ address, container }) => container === null || !this.#holders.isHeldByOther(address, container.id),
     );
   }
 
   /** Keys of the servers whose address another container has now. */
   taken(servers: readonly Server[]): string[] {
     return servers
-      .filter(({ address, container }) => container !== undefined && this.#holders.isOthers(address, container))
-      .map(keyOf);
+      .filter(({ address, container }) => container !== undefined && this.#holders.isHeldByOther(address, container))
+      .map(serverKey);
   }
 
   /** Adds the container to each registered server. One that does not run at the moment is known from `before`. */
   identify(servers: readonly Server[], before: readonly Server[]): Server[] {
-    const known = new Map(before.map((server) => [keyOf(server), server.container]));
+    const known = new Map(before.map((server) => [serverKey(server), server.container]));
     return servers.map((server) => ({
       ...server,
-      container: this.#holders.find(server.address)?.slice(0, SHORT_ID) ?? known.get(keyOf(server)),
+      container: this.#holders.find(server.address)?.slice(0, SHORT_ID_LENGTH) ?? known.get(serverKey(server)),
     }));
   }
 }

@@ -1,6 +1,6 @@
 /** Converts registered instances to servers for HAProxy. Pure. */
 import { isIP } from 'node:net';
-import type { Reachable, Registration } from '../../registry/index.js';
+import type { AddressedRegistration, Registration } from '../../registry/index.js';
 import { compare } from '../../runtime/compare.js';
 
 export interface Server {
@@ -13,11 +13,11 @@ export interface Server {
   readonly container?: string | undefined;
 }
 
-export const keyOf = ({ address, port }: Pick<Server, 'address' | 'port'>): string =>
+export const serverKey = ({ address, port }: Pick<Server, 'address' | 'port'>): string =>
   isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 
 /** HAProxy's maximum weight. */
-const HEAVIEST = 256;
+const MAX_WEIGHT = 256;
 
 /**
  * Host names as DNS and container engines use them. Records may contain any text; only names that match are looked up.
@@ -27,20 +27,28 @@ const HOST_NAME = /^[\w.-]{1,253}$/;
 /**
  * Lists the host names among the addresses. HAProxy's socket accepts only IP addresses, so names are looked up first.
  */
-export const hostNamesOf = (instances: readonly Reachable[]): string[] => [
+export const hostNamesOf = (instances: readonly AddressedRegistration[]): string[] => [
   ...new Set(
     instances.map(({ address }) => address).filter((address) => isIP(address) === 0 && HOST_NAME.test(address)),
   ),
 ];
 
 /** The usable instances, and the drained ones: those are never held, because the registry has not lost them. */
-export const balancedOf = (registrations: readonly Registration[]): Reachable[] =>
-  registrations.filter((one): one is Reachable => (one.usable || one.drained) && one.problem === null);
+export const selectBalanced = (registrations: readonly Registration[]): AddressedRegistration[] =>
+  registrations.filter(
+    (registration): registration is AddressedRegistration =>
+      (registration.usable || registration.drained) && registration.problem === null,
+  );
 
-export const drainedOf = (instances: readonly Reachable[], addresses: ReadonlyMap<string, string>): string[] =>
+export const listDrainedKeys = (
+  instances: readonly AddressedRegistration[],
+  addresses: ReadonlyMap<string, string>,
+): string[] =>
   instances
     .filter(({ drained }) => drained)
-    .map(({ address, port }) => keyOf({ address: canonical(addresses.get(address) ?? address) ?? '', port }));
+    .map(({ address, port }) =>
+      serverKey({ address: normalizeAddress(addresses.get(address) ?? address) ?? '', port }),
+    );
 
 export interface Servers {
   readonly servers: readonly Server[];
@@ -52,46 +60,47 @@ export interface Servers {
  * Returns the servers of a service without duplicates, sorted by address and port. `addresses` maps host names to IP
  * addresses. Weights are scaled in proportion if some are outside HAProxy's range.
  */
-export function serversOf(
-  instances: readonly Reachable[],
+export function toServers(
+  instances: readonly AddressedRegistration[],
   addresses: ReadonlyMap<string, string> = new Map(),
 ): Servers {
   const found = new Map<string, Server>();
   const leftOut: string[] = [];
   for (const { address: named, port, weight } of instances.filter(({ drained }) => !drained)) {
-    const address = canonical(isIP(named) === 0 ? (addresses.get(named) ?? '') : named);
+    const address = normalizeAddress(isIP(named) === 0 ? (addresses.get(named) ?? '') : named);
     if (address === undefined || !Number.isInteger(port) || port < 1 || port > 65_535) leftOut.push(`${named}:${port}`);
-    else if (!found.has(keyOf({ address, port }))) found.set(keyOf({ address, port }), { address, port, weight });
+    else if (!found.has(serverKey({ address, port })))
+      found.set(serverKey({ address, port }), { address, port, weight });
   }
   const servers = [...found].sort(([a], [b]) => compare(a, b)).map(([, server]) => server);
-  return { servers: weighted(servers), leftOut };
+  return { servers: scaleWeights(servers), leftOut };
 }
 
 /**
  * Formats an IP address as HAProxy prints it. Returns undefined if it is invalid or means HAProxy's own container,
  * because requests would then loop forever.
  */
-function canonical(address: string): string | undefined {
+function normalizeAddress(address: string): string | undefined {
   const family = isIP(address);
   if (family === 0 || /^(127|0)\./.test(address)) return undefined;
   if (family === 4) return address;
   const host = URL.canParse(`http://[${address}]`) ? new URL(`http://[${address}]`).hostname.slice(1, -1) : '';
   const [, high, low] = /^::ffff:([\da-f]+):([\da-f]+)$/.exec(host) ?? [];
-  if (high !== undefined && low !== undefined) return canonical(dotted(high, low));
+  if (high !== undefined && low !== undefined) return normalizeAddress(toDottedQuad(high, low));
   // The first 96 bits are 0: loopback, unspecified, or an obsolete form of an IPv4 address.
   return host === '' || /^::([\da-f]+(:[\da-f]+)?)?$/.test(host) ? undefined : host;
 }
 
 /** Converts the last two parts of an IPv6 address to an IPv4 address. */
-const dotted = (...parts: readonly string[]): string =>
+const toDottedQuad = (...parts: readonly string[]): string =>
   parts.flatMap((part) => [parseInt(part, 16) >> 8, parseInt(part, 16) & 255]).join('.');
 
-function weighted(servers: readonly Server[]): readonly Server[] {
-  if (servers.every(({ weight }) => Number.isInteger(weight) && weight >= 1 && weight <= HEAVIEST)) return servers;
-  const heaviest = Math.max(...servers.map(({ weight }) => weight));
+function scaleWeights(servers: readonly Server[]): readonly Server[] {
+  if (servers.every(({ weight }) => Number.isInteger(weight) && weight >= 1 && weight <= MAX_WEIGHT)) return servers;
+  const highestWeight = Math.max(...servers.map(({ weight }) => weight));
   // Divide first: the product of two large weights may overflow to infinity.
   return servers.map((server) => ({
     ...server,
-    weight: Math.max(1, Math.round((server.weight / heaviest) * HEAVIEST)),
+    weight: Math.max(1, Math.round((server.weight / highestWeight) * MAX_WEIGHT)),
   }));
 }

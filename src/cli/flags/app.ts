@@ -9,7 +9,7 @@ import {
   SETTING_NAMES,
   type Removal,
   type SettingChanges,
-  type WantedApp,
+  type DesiredApp,
 } from '../../registry/index.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { containerFlags, containerSettings, type ContainerFlagValues } from './container.js';
@@ -60,13 +60,13 @@ export const connectEnvFlag = {
 export interface AppFlagValues extends FactFlagValues, ContainerFlagValues {
   readonly id?: string | undefined;
   readonly weight?: number | undefined;
-  readonly health?: WantedApp['health'];
-  readonly payload?: WantedApp['payload'];
+  readonly health?: DesiredApp['health'];
+  readonly payload?: DesiredApp['payload'];
   readonly 'connect-env'?: readonly string[] | undefined;
 }
 
-type App = Omit<WantedApp, 'service' | 'port' | 'replicas' | 'container'> & {
-  readonly container: Omit<WantedApp['container'], 'image'>;
+type App = Omit<DesiredApp, 'service' | 'port' | 'replicas' | 'container'> & {
+  readonly container: Omit<DesiredApp['container'], 'image'>;
 };
 
 /** `command` is what follows "--", if that was given. `env` is zkd's own environment. */

@@ -7,7 +7,7 @@ import {
   parseCheckHost,
   parseCheckPath,
   parseCheckStatus,
-  parseFurtherLines,
+  parseCustomLines,
   type Certificate,
   type LiveSettings,
 } from '../../balancer/index.js';
@@ -84,7 +84,7 @@ export const balancerFlags = {
   'haproxy-config': custom<LiveSettings['furtherLines']>({
     env: 'ZKD_HAPROXY_CONFIG',
     helpValue: 'FILE|none',
-    parse: async (input) => (input === 'none' ? [] : parseFurtherLines(await read('The HAProxy configuration', input))),
+    parse: async (input) => (input === 'none' ? [] : parseCustomLines(await read('The HAProxy configuration', input))),
     summary: "File with lines for HAProxy's global, defaults, frontend and backend. [default when created: none]",
   })(),
   hold: durationFlag({

@@ -2,7 +2,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { custom, option, string } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
-import { ADVERTISED, DEFAULT_ROOT, PAYLOADS } from '../../registry/index.js';
+import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../registry/index.js';
 import { checkPath } from '../../zookeeper/index.js';
 import { repeated } from './repeated.js';
 
@@ -51,7 +51,7 @@ function parseRoot(input: string): string {
 /** Flags that select the registered address. */
 export const advertiseFlags = {
   advertise: option({
-    options: ADVERTISED,
+    options: ADVERTISE_MODES,
     env: 'ZKD_ADVERTISE',
     default: 'network',
     summary: 'Which address to register.',

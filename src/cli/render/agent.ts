@@ -1,15 +1,15 @@
 /** Formats the events of an agent, one line each. */
-import type { AgentEntry, OnceResult } from '../../registry/index.js';
+import type { AgentLogEntry, RegisterOnceResult } from '../../registry/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 
-const LOOKS: Partial<Record<AgentEntry['event'], 'good' | 'warning' | 'bad'>> = {
+const LOOKS: Partial<Record<AgentLogEntry['event'], 'good' | 'warning' | 'bad'>> = {
   registered: 'good',
   changed: 'warning',
   deregistered: 'bad',
 };
 
-export function renderAgentEntry({ event, level, message }: AgentEntry, time: string, style: Style): string {
+export function renderAgentEntry({ event, level, message }: AgentLogEntry, time: string, style: Style): string {
   const look = LOOKS[event] ?? (level === 'warning' ? 'warning' : undefined);
   const word = event.padEnd('deregistered'.length);
   return `${style.faint(time)} ${look ? style[look](word) : word} ${message}`;
@@ -17,7 +17,7 @@ export function renderAgentEntry({ event, level, message }: AgentEntry, time: st
 
 const PREDICTIONS = { registered: 'would register', changed: 'would change', deregistered: 'would deregister' };
 
-export function renderRecordChanges(changes: OnceResult['changes'], style: Style, isDryRun: boolean): string[] {
+export function renderRecordChanges(changes: RegisterOnceResult['changes'], style: Style, isDryRun: boolean): string[] {
   return changes.map(({ type, service, id, container, address, port }) => {
     const label = isDryRun ? PREDICTIONS[type].padEnd('would deregister'.length) : type.padEnd('deregistered'.length);
     const where = type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`;

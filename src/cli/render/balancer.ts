@@ -1,5 +1,5 @@
 /** Formats load balancers for people. */
-import { expiryWarning, type BalancerSummary, type HealthCheck, type Synced } from '../../balancer/index.js';
+import { expiryWarning, type BalancerSummary, type HealthCheck, type SyncOutcome } from '../../balancer/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
@@ -47,7 +47,7 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
 });
 
 /** One line with the changes, e.g. `zkd-lb-web: added 10.0.0.2:80 (reload)`. */
-export function renderSynced(name: string, synced: Synced, style: Style, isDryRun = false): string {
+export function renderSynced(name: string, synced: SyncOutcome, style: Style, isDryRun = false): string {
   const { added, removed, reweighted, held, how } = synced;
   const list = (word: string, servers: readonly string[]): string[] =>
     servers.length > 0 ? [`${word} ${servers.join(', ')}`] : [];

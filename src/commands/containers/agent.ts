@@ -1,5 +1,5 @@
 import { boolean, option, string } from '@oclif/core/flags';
-import { findFollowers, runAgentWithBalancers } from '../../balancer/index.js';
+import { findRegistryBalancers, runAgentWithBalancers } from '../../balancer/index.js';
 import { advertiseFlags, rootFlag } from '../../cli/flags/registry.js';
 import { repeated } from '../../cli/flags/repeated.js';
 import { renderAgentEntry, renderRecordChanges } from '../../cli/render/agent.js';
@@ -13,13 +13,13 @@ import {
   findRegistryId,
   planRegisterOnce,
   previewAgent,
-  type AgentEntry,
+  type AgentLogEntry,
   type AgentRules,
-  type OnceResult,
+  type RegisterOnceResult,
 } from '../../registry/index.js';
 import { durationFlag } from '../../cli/flags/duration.js';
 
-interface PassResult extends OnceResult {
+interface PassResult extends RegisterOnceResult {
   readonly dryRun: boolean;
 }
 
@@ -85,10 +85,10 @@ With --json, each line of the log is a document.`;
   async run(): Promise<AgentResult> {
     const { flags } = await this.parse(ContainersAgent);
     const engine = await this.engine(flags);
-    const { advertise: how, explicit: isExplicit, payload, network, root, resync: resyncMs, 'on-exit': onExit } = flags;
+    const { advertise, explicit: isExplicit, payload, network, root, resync: resyncMs, 'on-exit': onExit } = flags;
     const hostAddress = flags['host-address'] ?? engine.endpoint.remoteHost ?? undefined;
     const given: AgentRules = {
-      how,
+      advertise,
       isExplicit,
       payload,
       network,
@@ -98,42 +98,42 @@ With --json, each line of the log is a document.`;
       hostAddress,
       tags: repeated(flags.tag),
     };
-    if (how === 'host' && hostAddress === undefined)
+    if (advertise === 'host' && hostAddress === undefined)
       throw new ZkdError('usage', '--advertise host requires --host-address');
     if (payload === 'spring')
       this.printWarning('Curator clients without Spring Cloud cannot read records with the Spring payload');
     const rules: AgentRules = { ...given, cluster: await this.identifyCluster(flags) };
-    if (flags.once) return this.#once(flags, rules);
+    if (flags.once) return this.#runOnce(flags, rules);
     if (this.isDryRun) return this.#preview(flags, rules);
     this.isStream = true;
     this.leavesSessions = onExit === 'keep';
-    const context = { engine, open: () => this.session(flags), tell: (entry: AgentEntry) => this.#tell(entry) };
+    const context = { engine, open: () => this.session(flags), log: (entry: AgentLogEntry) => this.#printEntry(entry) };
     await this.stream((signal) =>
       runAgentWithBalancers(rules, { ...context, signal }, (name, synced) => renderSynced(name, synced, PLAIN_STYLE)),
     );
     return {};
   }
 
-  async #once(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<PassResult> {
+  async #runOnce(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<PassResult> {
     const result = await this.inSession(flags, async (session) =>
       this.execute(await planRegisterOnce(rules, await this.engine(flags), session)),
     );
     if (result.problems.length > 0) this.endWith('partial');
-    return this.#show(result);
+    return this.#printResult(result);
   }
 
   #preview(flags: Parameters<typeof this.session>[0], rules: AgentRules): Promise<PassResult> {
     return this.inSession(flags, async (session) => {
       const engine = await this.engine(flags);
-      const result = this.#show(await previewAgent(rules, engine, session));
-      const balancers = await findFollowers(engine, { registryId: await findRegistryId(session), names: [] });
+      const result = this.#printResult(await previewAgent(rules, engine, session));
+      const balancers = await findRegistryBalancers(engine, { registryId: await findRegistryId(session), names: [] });
       for (const { name } of balancers)
         this.printInfo(`An agent also keeps the servers of balancer "${name}" up to date`);
       return result;
     });
   }
 
-  #show(result: OnceResult): PassResult {
+  #printResult(result: RegisterOnceResult): PassResult {
     for (const { container, problem } of result.problems) this.printWarning(`${container}: ${problem}`);
     for (const note of result.notes) this.printWarning(note);
     const { changes, registered } = result;
@@ -144,7 +144,7 @@ With --json, each line of the log is a document.`;
   }
 
   /** Changes are the result and go to stdout; everything else goes to stderr. */
-  #tell(logged: AgentEntry): void {
+  #printEntry(logged: AgentLogEntry): void {
     const isStart = logged.event === 'leading' || logged.event === 'standing-by';
     const entry = isStart ? { ...logged, message: this.withTarget(logged.message) } : logged;
     const time = new Date().toISOString();

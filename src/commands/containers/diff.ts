@@ -8,7 +8,7 @@ interface DiffResult {
   readonly drift: readonly Drift[];
 }
 
-const WORDS: Readonly<Record<Drift['kind'], string>> = {
+const DESCRIPTIONS: Readonly<Record<Drift['kind'], string>> = {
   unregistered: 'runs, but is not registered',
   gone: 'is registered, but its container does not run any more',
   unhealthy: 'is registered, but not healthy',
@@ -48,21 +48,21 @@ Records of other engines are compared only with each other.`;
   async run(): Promise<DiffResult> {
     const { flags } = await this.parse(ContainersDiff);
     const engine = await this.engine(flags);
-    const { advertise: how, explicit: isExplicit, network, root } = flags;
+    const { advertise, explicit: isExplicit, network, root } = flags;
     const hostAddress = flags['host-address'] ?? engine.endpoint.remoteHost ?? undefined;
     const cluster = await this.identifyCluster(flags);
-    const rules = { how, isExplicit, network, root, cluster, hostAddress, tags: [], payload: 'none' } as const;
+    const rules = { advertise, isExplicit, network, root, cluster, hostAddress, tags: [], payload: 'none' } as const;
     const { drift, problems, denied } = await this.inSession(flags, (session) => readDrift(session, engine, rules));
     for (const { container, problem } of problems) this.printWarning(`${container}: ${problem}`);
     for (const path of denied) this.printWarning(`"${path}" is not compared: access control denies reading it`);
     if (denied.length > 0) this.endWith('partial');
     if (drift.length > 0) this.endWith('negative');
-    this.printReport(drift.length === 0 ? ['no drift'] : drift.map((one) => this.#line(one)));
+    this.printReport(drift.length === 0 ? ['no drift'] : drift.map((one) => this.#formatLine(one)));
     return { drift };
   }
 
-  #line({ kind, service, id, container }: Drift): string {
-    const who = container === null ? '' : ` (${container})`;
-    return `${this.style.stdout.bad(kind.padEnd('unregistered'.length))} ${service}/${id}${who}: ${WORDS[kind]}`;
+  #formatLine({ kind, service, id, container }: Drift): string {
+    const suffix = container === null ? '' : ` (${container})`;
+    return `${this.style.stdout.bad(kind.padEnd('unregistered'.length))} ${service}/${id}${suffix}: ${DESCRIPTIONS[kind]}`;
   }
 }

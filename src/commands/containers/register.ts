@@ -5,11 +5,16 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag } from '../../cli/flags/confirm.js';
 import type { Engine } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { containerEnds, planRegistration, springNote, type Registered } from '../../registry/index.js';
+import {
+  waitForContainerExit,
+  planRegistration,
+  springPayloadWarning,
+  type RegisteredInstance,
+} from '../../registry/index.js';
 import { holdNode } from '../../znodes/index.js';
 import { formatServer, type ZooKeeperSession } from '../../zookeeper/index.js';
 
-interface RegisterResult extends Registered {
+interface RegisterResult extends RegisteredInstance {
   readonly dryRun: boolean;
 }
 
@@ -59,7 +64,7 @@ An existing record of the same container is replaced. If the record belongs to a
 
   async run(): Promise<RegisterResult> {
     const { args, flags } = await this.parse(ContainersRegister);
-    const { service, port, id, advertise: how, network, root, weight = 1, payload, persistent: isPersistent } = flags;
+    const { service, port, id, advertise, network, root, weight = 1, payload, persistent: isPersistent } = flags;
     const engine = await this.engine(flags);
     const hostAddress = flags['host-address'] ?? engine.endpoint.remoteHost ?? undefined;
     const request = {
@@ -67,7 +72,7 @@ An existing record of the same container is replaced. If the record belongs to a
       service,
       id,
       port,
-      how,
+      advertise,
       network,
       hostAddress,
       weight,
@@ -75,7 +80,7 @@ An existing record of the same container is replaced. If the record belongs to a
       isPersistent,
       ...factsOf(flags),
     };
-    if (payload === 'spring') this.printWarning(springNote(service));
+    if (payload === 'spring') this.printWarning(springPayloadWarning(service));
     return this.inSession(flags, async (session, signal) => {
       const plan = await planRegistration(session, engine, args.container, request);
       const registered = { ...(await this.execute(plan)), dryRun: this.isDryRun };
@@ -93,7 +98,7 @@ An existing record of the same container is replaced. If the record belongs to a
   async #hold(
     session: ZooKeeperSession,
     engine: Engine,
-    { path, container }: Registered,
+    { path, container }: RegisteredInstance,
     signal: AbortSignal,
   ): Promise<void> {
     const held = holdNode(session, path, (isThere) => {
@@ -105,7 +110,7 @@ An existing record of the same container is replaced. If the record belongs to a
     signal.addEventListener('abort', stop, { once: true });
     try {
       const onOutage = (cause: string): void => this.printWarning(`${cause}; the container stays registered`);
-      await Promise.race([held, containerEnds(engine, container, followed.signal, onOutage)]);
+      await Promise.race([held, waitForContainerExit(engine, container, followed.signal, onOutage)]);
     } finally {
       stop();
       held.catch(() => undefined);

@@ -4,19 +4,24 @@ import { rootFlag } from '../../cli/flags/registry.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { choose, STRATEGIES, usableOf, type Reachable } from '../../registry/index.js';
+import { chooseInstance, STRATEGIES, selectUsable, type AddressedRegistration } from '../../registry/index.js';
 import { formatServer } from '../../zookeeper/index.js';
 
-interface Resolved {
+interface ResolvedInstance {
   readonly service: string;
   readonly address: string;
   readonly port: number;
   readonly id: string;
 }
 
-type ResolveResult = Resolved | { readonly instances: readonly Resolved[] };
+type ResolveResult = ResolvedInstance | { readonly instances: readonly ResolvedInstance[] };
 
-const resolved = ({ service, address, port, id }: Reachable): Resolved => ({ service, address, port, id });
+const toResolvedInstance = ({ service, address, port, id }: AddressedRegistration): ResolvedInstance => ({
+  service,
+  address,
+  port,
+  id,
+});
 
 export default class ContainersResolve extends RegistryCommand<ResolveResult> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable', 'partial', 'denied'];
@@ -58,12 +63,12 @@ export default class ContainersResolve extends RegistryCommand<ResolveResult> {
     if (strategy === 'hash' && key === undefined) throw new ZkdError('usage', '--strategy hash requires --key');
     const found = await this.inSession(flags, async (session) => {
       const { registrations } = await this.registrations(flags, session, { root, service });
-      const usable = usableOf(registrations);
+      const usable = selectUsable(registrations);
       if (flags.all && usable.length > 0) return usable;
-      return [await choose(service, registrations, { strategy, key }, { session, root })];
+      return [await chooseInstance(service, registrations, { strategy, key }, { session, root })];
     });
     this.print(found.map(({ address, port }) => formatServer({ host: address, port })));
     const [first] = found;
-    return flags.all || !first ? { instances: found.map(resolved) } : resolved(first);
+    return flags.all || !first ? { instances: found.map(toResolvedInstance) } : toResolvedInstance(first);
   }
 }

@@ -10,7 +10,7 @@ import { SETTINGS } from '../../cluster/index.js';
 import { planRollout, type RolloutResult } from '../../deployment/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { changedSettings, springNote } from '../../registry/index.js';
+import { changedSettings, springPayloadWarning } from '../../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 interface ContainersRolloutResult extends RolloutResult {
@@ -75,7 +75,7 @@ After an interruption, run the command again. A second rollout of the service wa
         },
       );
     if (image === undefined && this.isExplicit('pull')) throw new ZkdError('usage', '--pull requires --image');
-    if (flags.payload === 'spring') this.printWarning(springNote(service));
+    if (flags.payload === 'spring') this.printWarning(springPayloadWarning(service));
 
     const request = { service, name, image, replicas, changes, undo, pull, order, stopTimeoutMs };
     const result = await this.execute(await planRollout(request, await this.deploying(flags)));

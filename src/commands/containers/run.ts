@@ -21,25 +21,25 @@ import {
   fullNetworkName,
   planContainers,
   servicePath,
-  springNote,
+  springPayloadWarning,
   type RunPreview,
   type RunRequest,
   type RunResult,
-  type WantedApp,
+  type DesiredApp,
 } from '../../registry/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { isLoopback } from '../../runtime/loopback.js';
 
-type WantedFlags = AppFlagValues & {
+type AppFlags = AppFlagValues & {
   readonly service: string;
   readonly port: number;
   readonly replicas?: number | undefined;
   readonly name?: string | undefined;
 };
 
-type PlaceFlags = SessionFlagValues &
+type TargetFlags = SessionFlagValues &
   EngineFlagValues & { readonly network?: string | undefined; readonly root: string };
 
 interface ContainersRunResult extends RunResult {
@@ -128,35 +128,35 @@ With --connect, you have to give --network, too.`;
   async run(): Promise<ContainersRunResult | ContainersRunDryRun> {
     const { args, flags: given } = await this.parse(ContainersRun);
     const flags = await this.onNetwork(given);
-    const wanted = await this.#wanted(args.image, flags);
-    checkRun(wanted);
+    const desired = await this.#desiredApp(args.image, flags);
+    checkRun(desired);
     // A reserved name would otherwise be rejected only by the wait, after the containers have started.
-    if (flags.wait) servicePath(flags.root, wanted.service);
-    if (wanted.payload === 'spring') this.printWarning(springNote(wanted.service));
+    if (flags.wait) servicePath(flags.root, desired.service);
+    if (desired.payload === 'spring') this.printWarning(springPayloadWarning(desired.service));
     const engine = await this.engine(flags);
-    const surroundings = await this.#surroundings(engine, flags);
+    const target = await this.#resolveTarget(engine, flags);
     const user =
-      flags['user-files'] === undefined ? undefined : await readUserFolder(flags['user-files'], surroundings.connect);
-    const container = { ...wanted.container, ...(user && { env: { ...user.env, ...wanted.container.env } }) };
+      flags['user-files'] === undefined ? undefined : await readUserFolder(flags['user-files'], target.connect);
+    const container = { ...desired.container, ...(user && { env: { ...user.env, ...desired.container.env } }) };
     // Connect first: without a session, `--wait` could not wait for the registration.
     const session = flags.wait ? await this.session(flags) : undefined;
     const signal = this.interruption();
     const plan = await planContainers(
-      { ...wanted, ...surroundings, container, files: user?.files },
+      { ...desired, ...target, container, files: user?.files },
       { engine, signal, pull: flags.pull, observer: await this.observer() },
     );
     const result = await this.execute(plan);
     if ('plan' in result) {
-      this.summarize(`${wanted.service}: ${result.plan.length > 0 ? 'would be changed' : 'nothing to do'}`);
+      this.summarize(`${desired.service}: ${result.plan.length > 0 ? 'would be changed' : 'nothing to do'}`);
       return { ...result, dryRun: true };
     }
-    if (session) await this.#wait(session, engine, result, flags);
+    if (session) await this.#waitForRegistrations(session, engine, result, flags);
     for (const { name, action } of result.containers) this.summarize(`${this.style.stdout.strong(name)}: ${action}`);
-    this.next(cmd`zkd containers ls ${wanted.service}`);
+    this.next(cmd`zkd containers ls ${desired.service}`);
     return { ...result, dryRun: false };
   }
 
-  async #wait(
+  async #waitForRegistrations(
     session: ZooKeeperSession,
     engine: Engine,
     { service, containers }: RunResult,
@@ -177,7 +177,7 @@ With --connect, you have to give --network, too.`;
     progress.end(step, 'done');
   }
 
-  async #wanted(image: string, flags: WantedFlags): Promise<WantedApp> {
+  async #desiredApp(image: string, flags: AppFlags): Promise<DesiredApp> {
     const { service, port, replicas = 1, name } = flags;
     const app = await appSettings(flags, this.isChildTyped ? this.childArgv : undefined, this.context.env);
     return {
@@ -190,9 +190,9 @@ With --connect, you have to give --network, too.`;
     };
   }
 
-  async #surroundings(
+  async #resolveTarget(
     engine: Engine,
-    flags: PlaceFlags,
+    flags: TargetFlags,
   ): Promise<Pick<RunRequest, 'network' | 'connect' | 'ensemble' | 'owner'>> {
     const given = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
     const cluster = await this.clusterMeant(flags);

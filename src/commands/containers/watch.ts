@@ -40,13 +40,13 @@ After a lost connection, the command reports how the registry differs from befor
       },
     );
     await this.stream(async () => {
-      for await (const event of events) if (!(await this.#tell(event))) break;
+      for await (const event of events) if (!(await this.#printEvent(event))) break;
     });
     return {};
   }
 
   /** Returns false if the reader has gone. */
-  #tell(event: RegistrationEvent): Promise<boolean> {
+  #printEvent(event: RegistrationEvent): Promise<boolean> {
     const { type, time, registration } = event;
     return this.writePart({ type, time, registration }, () => renderRegistrationEvent(event, this.style.stdout));
   }

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
-import { getBalancer, nameRegistry, planRemoval } from '../../balancer/index.js';
+import { getBalancer, describeRegistry, planRemoval } from '../../balancer/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
 import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
 import { engineFlags } from '../../cli/flags/engine.js';
@@ -37,7 +37,7 @@ export default class LbRm extends ZkdCommand<RmResult> {
     const engine = await this.engine(flags);
     const balancer = await getBalancer(engine, args.name);
     const { name, creation } = balancer;
-    this.nameTarget(nameRegistry(creation.registry));
+    this.nameTarget(describeRegistry(creation.registry));
     await this.execute(await planRemoval(engine, balancer, { force: flags.force }));
     this.summarize(`${this.style.stdout.strong(name)}: ${this.isDryRun ? 'would be removed' : 'removed'}`);
     return { balancer: name, service: creation.service, changed: true, dryRun: this.isDryRun };

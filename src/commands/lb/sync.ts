@@ -1,10 +1,10 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import {
-  findFollowers,
+  findRegistryBalancers,
   planSyncAll,
   reconcileBalancers,
-  type Synced,
+  type SyncOutcome,
   type SyncedBalancer,
 } from '../../balancer/index.js';
 import { renderSynced } from '../../cli/render/balancer.js';
@@ -59,7 +59,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
     if (flags.watch && !this.isDryRun) return this.#watch(flags, names);
     const balancers = await this.inSession(flags, async (session) => {
       const engine = await this.engine(flags);
-      const followers = await findFollowers(engine, { registryId: await findRegistryId(session), names });
+      const followers = await findRegistryBalancers(engine, { registryId: await findRegistryId(session), names });
       return this.execute(planSyncAll(session, engine, followers));
     });
     for (const { name, servers, error } of balancers) {
@@ -71,7 +71,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
     return { balancers, dryRun: this.isDryRun };
   }
 
-  #show(name: string, servers: Synced): void {
+  #show(name: string, servers: SyncOutcome): void {
     this.summarize(renderSynced(name, servers, this.style.stdout, this.isDryRun));
     for (const address of servers.leftOut)
       this.printWarning(`${name}: "${address}" is registered, but the balancer cannot use this address`);
@@ -82,7 +82,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
     this.runsUntilInterrupted = true;
     const engine = await this.engine(flags);
     const { registryId, windowMs } = await this.inSession(flags, async (session) => {
-      const followers = await findFollowers(engine, { registryId: await findRegistryId(session), names });
+      const followers = await findRegistryBalancers(engine, { registryId: await findRegistryId(session), names });
       const id = await identifyRegistry(session);
       this.printInfo(this.withTarget(`Watching: ${followers.length} balancer${followers.length === 1 ? '' : 's'}`));
       return { registryId: id, windowMs: session.timeoutMs };
@@ -93,7 +93,8 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
         open: () => this.session(flags),
         registryId,
         windowMs,
-        isMeant: ({ name, creation }) => names.length === 0 || names.includes(name) || names.includes(creation.service),
+        isSelected: ({ name, creation }) =>
+          names.length === 0 || names.includes(name) || names.includes(creation.service),
         signal,
         log: {
           synced: ({ name, creation }, synced) => {

@@ -34,7 +34,7 @@ interface LbUpDryRun extends UpPreview {
 }
 
 /** Time limit for connecting to the ensemble. It is shorter than the one for the image and HAProxy. */
-const CONNECT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 
 export default class LbUp extends SessionCommand<LbUpResult | LbUpDryRun> {
   static override exits: readonly ExitCodeName[] = [
@@ -118,16 +118,16 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     const signal = this.interruption();
     const { publish, network, image } = flags;
     const certificate = await readCertificate(flags);
-    this.#nameExpiry(certificate?.summary);
+    this.#warnAboutExpiry(certificate?.summary);
     const engine = await this.engine(flags);
     const cluster = await this.clusterMeant(flags);
-    const session = await this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_MS) });
+    const session = await this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_TIMEOUT_MS) });
     const options: UpOptions = {
       service: args.service,
       name: flags.name,
       registry: {
         cluster: cluster ?? null,
-        connect: cluster === undefined ? this.#connect(flags) : null,
+        connect: cluster === undefined ? this.#connectString(flags) : null,
         root: flags.root,
       },
       settings: {
@@ -156,8 +156,8 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     const { balancer } = result;
     if (flags.slots !== undefined && flags.slots < balancer.slots)
       this.printWarning(`the balancer keeps its ${balancer.slots} slots: their number can only grow`);
-    this.#nameIneffective(given, balancer);
-    if (certificate === undefined) this.#nameExpiry(balancer.certificate);
+    this.#warnAboutIneffectiveFlags(given, balancer);
+    if (certificate === undefined) this.#warnAboutExpiry(balancer.certificate);
     for (const other of networksToJoin)
       this.printWarning(
         `the servers are on network "${other}", and the balancer is not: repeat this with --network ${other}`,
@@ -171,13 +171,13 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     this.summarize(`${this.style.stdout.strong(name)}: ${changed ? 'would be changed' : 'nothing to do'}`);
   }
 
-  #nameExpiry(certificate: UpResult['balancer']['certificate'] | undefined): void {
+  #warnAboutExpiry(certificate: UpResult['balancer']['certificate'] | undefined): void {
     const warning = certificate && expiryWarning(certificate);
     if (warning) this.printWarning(warning);
   }
 
   /** Names the flags that do nothing with the balancer's other settings. */
-  #nameIneffective(given: object, { checkPath, mode }: UpResult['balancer']): void {
+  #warnAboutIneffectiveFlags(given: object, { checkPath, mode }: UpResult['balancer']): void {
     const without = (flags: readonly string[], needed: string): void => {
       for (const flag of flags) if (flag in given) this.printWarning(`--${flag} has no effect without ${needed}`);
     };
@@ -185,7 +185,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     if (mode === 'tcp') without(['request-timeout'], '--mode http');
   }
 
-  #connect({ connect }: SessionFlagValues): string | null {
+  #connectString({ connect }: SessionFlagValues): string | null {
     return connect === undefined ? null : formatConnectString(connect);
   }
 

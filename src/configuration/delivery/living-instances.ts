@@ -4,7 +4,7 @@ import { isUp, type ContainerSummary, type Labels } from '../../engine/index.js'
 import {
   isOfOtherEnsemble,
   labelledService,
-  leadPath,
+  agentLeasePath,
   listRegistrations,
   OWNER_LABEL,
   readAgentCluster,
@@ -27,7 +27,7 @@ export async function findCandidates(
   view: EngineView,
 ): Promise<ContainerSummary[]> {
   const labelled = labelledAs(service, view);
-  const path = leadPath(view.engine.id, root);
+  const path = agentLeasePath(view.engine.id, root);
   if (labelled.length === 0 || !(await session.exists(path))) return [];
   const cluster = await readAgentCluster(session, path);
   return labelled.filter(

@@ -123,8 +123,8 @@ class Reconciler {
       this.#followSources(),
       observeContainers(this.#context.engine, this.#observer, {
         signal: this.#context.signal,
-        onLook: () => undefined,
-        onEngine: () => this.#loop.wake(),
+        onRefresh: () => undefined,
+        onAvailabilityChange: () => this.#loop.wake(),
       }),
       ...(wanted.kind === 'service' ? [this.#followService(wanted.service)] : []),
     ];

@@ -9,7 +9,7 @@ import { findAbandoned, recordTerm, type Election } from './term-record.js';
 import type { ChildEnd } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';
 import { within } from '../../runtime/async/within.js';
-import { containerEnds, findExitCode } from '../../registry/index.js';
+import { waitForContainerExit, waitForExitCode } from '../../registry/index.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import { pause } from '../../runtime/async/pause.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -137,7 +137,7 @@ export function containerWork(request: ContainerRequest): GuardedWork {
         if (!hasCode(error, 'engine-unavailable')) throw error;
         return neverStarted(messageOf(error));
       }
-      return startedContainer(request, findExitCode(events, container.id), over);
+      return startedContainer(request, waitForExitCode(events, container.id), over);
     },
   };
 }
@@ -163,7 +163,7 @@ function startedContainer(
   const fromEngine = async (): Promise<number | null | undefined> => {
     const exitCode = await reported.catch(() => undefined);
     if (exitCode !== undefined) return exitCode;
-    await containerEnds(engine, id, over.signal);
+    await waitForContainerExit(engine, id, over.signal);
     return over.signal.aborted ? undefined : (await engine.findContainer(id).catch(() => undefined))?.exitCode;
   };
   const ended = async (): Promise<ChildEnd> => {

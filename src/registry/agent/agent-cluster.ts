@@ -15,7 +15,7 @@ export async function readAgentCluster(session: ZooKeeperSession, leadPath: stri
 }
 
 /** An agent that may not write the note can still register containers. */
-export async function noteAgentCluster(
+export async function writeAgentCluster(
   session: ZooKeeperSession,
   leadPath: string,
   cluster: string | undefined,

@@ -10,15 +10,15 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { holdNode } from '../../znodes/index.js';
 import { formatServer, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { watchMarks, type Marks } from '../records/marks.js';
-import { noteAgentCluster } from './agent-cluster.js';
+import { writeAgentCluster } from './agent-cluster.js';
 import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
 import { followEngine } from './follow-engine.js';
 import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
-import { leadPath, acquireLease } from './leader-lease.js';
-import { wantedRecords, type RegistrationRules, type WantedRecords } from '../records/wanted-records.js';
+import { agentLeasePath, acquireLease } from './leader-lease.js';
+import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/wanted-records.js';
 
 /** Delay before failed ZooKeeper requests are retried. */
-const AGAIN_MS = 1000;
+const RETRY_DELAY_MS = 1000;
 
 export interface AgentRules extends RegistrationRules {
   readonly resyncMs: number;
@@ -27,7 +27,7 @@ export interface AgentRules extends RegistrationRules {
 }
 
 /** A log entry of the agent. */
-export interface AgentEntry {
+export interface AgentLogEntry {
   readonly level: 'info' | 'warning';
   readonly event:
     | 'leading'
@@ -50,7 +50,7 @@ export interface AgentContext {
   readonly engine: Engine;
   readonly open: () => Promise<ZooKeeperSession>;
   readonly signal: AbortSignal;
-  readonly tell: (entry: AgentEntry) => void;
+  readonly log: (entry: AgentLogEntry) => void;
   /** Called each time this agent becomes the leader, for other work that only one agent per engine may do. */
   readonly onLead?: (session: ZooKeeperSession) => void;
 }
@@ -69,8 +69,8 @@ class Agent {
   readonly #context: AgentContext;
   readonly #identity: EngineIdentity;
   readonly #observer: ContainerObserver;
-  readonly #looked: Promise<void>;
-  #onLooked: () => void = () => undefined;
+  readonly #firstListing: Promise<void>;
+  #onFirstListing: () => void = () => undefined;
   /** Undefined while this agent is not the leader. */
   #reconciler: RecordReconciler | undefined;
   #session: ZooKeeperSession | undefined;
@@ -78,7 +78,7 @@ class Agent {
   /** Path of the node that represents this agent's lead. */
   #leadNode: string | undefined;
   /** Whether the records that earlier agents left behind have been removed. */
-  #isCleared = false;
+  #areLeftoversCleared = false;
   #fail: (error: unknown) => void = () => undefined;
   /** Problems already reported for each container, so that each is reported only once. */
   readonly #reported = new Map<string, ReadonlySet<string>>();
@@ -86,14 +86,14 @@ class Agent {
   readonly #conflicting = new Set<string>();
   readonly #reconciling = new Set<string>();
   readonly #pending = new Set<string>();
-  #again: NodeJS.Timeout | undefined;
-  get #isTryingAgain(): boolean {
-    return this.#again !== undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
+  get #isRetryScheduled(): boolean {
+    return this.#retryTimer !== undefined;
   }
 
   #isConnected = true;
   /** Whether it was reported that ZooKeeper does not answer. */
-  #isWaiting = false;
+  #isOutageReported = false;
 
   constructor(rules: AgentRules, context: AgentContext, identity: EngineIdentity) {
     this.#rules = rules;
@@ -103,7 +103,7 @@ class Agent {
       onChange: (id) => void this.#reconcile(id),
       stopGraceMs: STOP_GRACE_MS,
     });
-    this.#looked = new Promise((resolve) => (this.#onLooked = resolve));
+    this.#firstListing = new Promise((resolve) => (this.#onFirstListing = resolve));
   }
 
   async run(): Promise<void> {
@@ -112,11 +112,11 @@ class Agent {
     const following = followEngine(engine, this.#observer, {
       resyncMs: this.#rules.resyncMs,
       signal: AbortSignal.any([signal, over.signal]),
-      onLook: () => {
-        this.#onLooked();
+      onRefresh: () => {
+        this.#onFirstListing();
         void this.#verify();
       },
-      onEngine: (problem) => this.#tellEngine(problem),
+      onAvailabilityChange: (problem) => this.#reportEngine(problem),
     });
     try {
       const failed = new Promise<never>((_, reject) => {
@@ -128,21 +128,21 @@ class Agent {
       await Promise.race([this.#register(), failed]);
     } finally {
       over.abort();
-      clearTimeout(this.#again);
+      clearTimeout(this.#retryTimer);
     }
   }
 
   /** Leads with one session after another until the signal aborts. */
   async #register(): Promise<void> {
-    const { signal, tell } = this.#context;
+    const { signal, log } = this.#context;
     let session = await this.#context.open();
     for (;;) {
       try {
         await this.#lead(session);
       } catch (error) {
-        if (signal.aborted) return this.#leave(session);
+        if (signal.aborted) return this.#shutDown(session);
         if (!isSessionOver(error)) throw error;
-        tell({ level: 'warning', event: 'session', message: `${messageOf(error)}; opening a new session` });
+        log({ level: 'warning', event: 'session', message: `${messageOf(error)}; opening a new session` });
       }
       this.#reconciler = undefined;
       await session.close();
@@ -154,9 +154,9 @@ class Agent {
 
   /** Opens a new session and retries until it succeeds; returns undefined if the signal aborts first. */
   async #reopen(): Promise<ZooKeeperSession | undefined> {
-    const { signal, tell, open } = this.#context;
+    const { signal, log, open } = this.#context;
     const onOutage = (error: unknown, isFirst: boolean): void => {
-      if (isFirst) tell({ level: 'warning', event: 'connection', message: `${messageOf(error)}; trying again` });
+      if (isFirst) log({ level: 'warning', event: 'connection', message: `${messageOf(error)}; trying again` });
     };
     return outlastUntilAborted({ signal, isOutage: () => true, onOutage }, open);
   }
@@ -166,23 +166,26 @@ class Agent {
    * lost.
    */
   async #lead(session: ZooKeeperSession): Promise<never> {
-    const { signal, tell } = this.#context;
+    const { signal, log } = this.#context;
     const { id: engineId, name } = this.#identity;
-    const { path } = await acquireLease(session, leadPath(engineId, this.#rules.root), signal, (leader) => {
-      tell({
+    const { path } = await acquireLease(session, agentLeasePath(engineId, this.#rules.root), signal, (leader) => {
+      log({
         level: 'info',
         event: 'standing-by',
         message: `Another agent registers the containers of ${name}: ${leader}; standing by`,
       });
     });
     this.#leadNode = path;
-    this.#isCleared = false;
+    this.#areLeftoversCleared = false;
     this.#isConnected = true;
-    await unlessAborted(noteAgentCluster(session, leadPath(engineId, this.#rules.root), this.#rules.cluster), signal);
-    await unlessAborted(this.#looked, signal);
+    await unlessAborted(
+      writeAgentCluster(session, agentLeasePath(engineId, this.#rules.root), this.#rules.cluster),
+      signal,
+    );
+    await unlessAborted(this.#firstListing, signal);
     const { marks, watch } = await unlessAborted(watchMarks(session, engineId), signal);
     this.#marks = marks;
-    tell({
+    log({
       level: 'info',
       event: 'leading',
       message: `Registering the containers of ${name} below ${this.#rules.root}`,
@@ -190,13 +193,13 @@ class Agent {
     const reconciler = new RecordReconciler(session, {
       mode: 'ephemeral',
       engineId,
-      onChange: (change) => this.#tellChange(change),
+      onChange: (change) => this.#reportChange(change),
     });
     this.#session = session;
     this.#reconciler = reconciler;
     this.#context.onLead?.(session);
     const held = Promise.race([
-      holdNode(session, path, (isThere) => this.#tellConnection(isThere)),
+      holdNode(session, path, (isConnected) => this.#reportConnection(isConnected)),
       this.#followMarks(session, watch),
     ]);
     held.catch(() => undefined);
@@ -220,7 +223,7 @@ class Agent {
     try {
       while (this.#reconciler && this.#pending.delete(id)) await this.#reconcileOnce(this.#reconciler, id);
     } catch (error) {
-      this.#tryAgain(error);
+      this.#scheduleRetry(error);
     } finally {
       this.#reconciling.delete(id);
     }
@@ -228,16 +231,16 @@ class Agent {
 
   async #reconcileOnce(reconciler: RecordReconciler, id: string): Promise<void> {
     const container = this.#observer.find(id);
-    const { records, problems, notes } = this.#wanted(container);
+    const { records, problems, notes } = this.#desiredRecords(container);
     const conflicts = await reconciler.reconcile(id, records);
     if (conflicts.length > 0) this.#conflicting.add(id);
     else this.#conflicting.delete(id);
-    this.#tellProblems(id, container, [...problems, ...conflicts, ...notes]);
+    this.#reportProblems(id, container, [...problems, ...conflicts, ...notes]);
   }
 
-  #wanted(container: ContainerDetails | undefined): WantedRecords {
+  #desiredRecords(container: ContainerDetails | undefined): DesiredRecords {
     if (!container || !this.#observer.isUp(container.id)) return { records: [], problems: [], notes: [] };
-    return wantedRecords(container, this.#rules, {
+    return desiredRecords(container, this.#rules, {
       identity: this.#identity,
       marks: this.#marks,
       find: (id) => this.#observer.find(id),
@@ -259,38 +262,38 @@ class Agent {
       const lost = await reconciler.verify();
       const gone = [...reconciler.containers].filter((id) => !this.#observer.find(id));
       await Promise.all([...lost, ...gone, ...this.#conflicting].map((id) => this.#reconcile(id)));
-      if (this.#isCleared) return;
+      if (this.#areLeftoversCleared) return;
       await reconciler.clearLeftovers(await readAgentRecords(session, this.#rules.root, this.#identity.id));
-      this.#isCleared = true;
+      this.#areLeftoversCleared = true;
     } catch (error) {
-      this.#tryAgain(error);
+      this.#scheduleRetry(error);
     }
   }
 
   /** Schedules a retry after a ZooKeeper request has failed. `#register` handles the end of a session. */
-  #tryAgain(error: unknown): void {
+  #scheduleRetry(error: unknown): void {
     if (!(error instanceof ZkdError)) this.#fail(error);
-    const { signal, tell } = this.#context;
-    if (this.#isTryingAgain || signal.aborted) return;
+    const { signal, log } = this.#context;
+    if (this.#isRetryScheduled || signal.aborted) return;
     // A lost connection and an ended session are reported elsewhere.
     const isOver = hasReason(error, 'session-expired', 'closed');
-    const isSilent = this.#isConnected && !this.#isWaiting && !isOver;
-    if (isSilent) tell({ level: 'warning', event: 'connection', message: `${messageOf(error)}; trying again` });
-    this.#isWaiting ||= isSilent;
-    this.#again = setTimeout(() => void this.#retry(), AGAIN_MS);
+    const isUnreported = this.#isConnected && !this.#isOutageReported && !isOver;
+    if (isUnreported) log({ level: 'warning', event: 'connection', message: `${messageOf(error)}; trying again` });
+    this.#isOutageReported ||= isUnreported;
+    this.#retryTimer = setTimeout(() => void this.#retry(), RETRY_DELAY_MS);
   }
 
   async #retry(): Promise<void> {
-    this.#again = undefined;
+    this.#retryTimer = undefined;
     await this.#verify();
     await this.#reconcileAll();
-    if (!this.#reconciler || this.#isTryingAgain || !this.#isWaiting) return;
-    this.#isWaiting = false;
-    this.#context.tell({ level: 'info', event: 'connection', message: 'ZooKeeper answers again' });
+    if (!this.#reconciler || this.#isRetryScheduled || !this.#isOutageReported) return;
+    this.#isOutageReported = false;
+    this.#context.log({ level: 'info', event: 'connection', message: 'ZooKeeper answers again' });
   }
 
   /** Removes or keeps the records at the end, as the rules say. */
-  async #leave(session: ZooKeeperSession): Promise<void> {
+  async #shutDown(session: ZooKeeperSession): Promise<void> {
     const count = this.#reconciler?.size ?? 0;
     this.#reconciler = undefined;
     const isKept = this.#rules.onExit === 'keep';
@@ -298,13 +301,13 @@ class Agent {
     if (isKept && this.#leadNode !== undefined) await session.delete(this.#leadNode).catch(() => undefined);
     else await session.close();
     const what = isKept ? `kept for at most ${Math.round(session.timeoutMs / 1000)} s` : 'removed';
-    this.#context.tell({ level: 'info', event: 'stopped', message: `Stopped; records ${what}: ${count}` });
+    this.#context.log({ level: 'info', event: 'stopped', message: `Stopped; records ${what}: ${count}` });
   }
 
-  #tellChange(change: RecordChange): void {
+  #reportChange(change: RecordChange): void {
     const { type, path, service, id, container, address, port } = change;
     const where = type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`;
-    this.#context.tell({
+    this.#context.log({
       level: 'info',
       event: type,
       message: `${service}/${id}: ${container}${where}`,
@@ -316,13 +319,13 @@ class Agent {
     if (type === 'deregistered') for (const other of this.#conflicting) void this.#reconcile(other);
   }
 
-  #tellProblems(id: string, container: ContainerDetails | undefined, problems: readonly string[]): void {
+  #reportProblems(id: string, container: ContainerDetails | undefined, problems: readonly string[]): void {
     const reported = this.#reported.get(id);
     if (container) this.#reported.set(id, new Set(problems));
     else this.#reported.delete(id);
     for (const problem of problems) {
       if (!container || reported?.has(problem)) continue;
-      this.#context.tell({
+      this.#context.log({
         level: 'warning',
         event: 'problem',
         message: `${container.name}: ${problem}`,
@@ -331,21 +334,21 @@ class Agent {
     }
   }
 
-  #tellConnection(isThere: boolean): void {
-    this.#isConnected = isThere;
-    const message = isThere
+  #reportConnection(isConnected: boolean): void {
+    this.#isConnected = isConnected;
+    const message = isConnected
       ? 'Connected again'
       : 'The connection to ZooKeeper is lost; the records are removed unless it returns in time';
-    this.#context.tell({ level: isThere ? 'info' : 'warning', event: 'connection', message });
-    if (isThere) void this.#retry();
+    this.#context.log({ level: isConnected ? 'info' : 'warning', event: 'connection', message });
+    if (isConnected) void this.#retry();
   }
 
-  #tellEngine(problem: string | undefined): void {
+  #reportEngine(problem: string | undefined): void {
     const message =
       problem === undefined
         ? 'The engine answers again'
         : `${problem}; the records stay as they are until it answers again`;
-    this.#context.tell({ level: problem === undefined ? 'info' : 'warning', event: 'engine', message });
+    this.#context.log({ level: problem === undefined ? 'info' : 'warning', event: 'engine', message });
   }
 }
 

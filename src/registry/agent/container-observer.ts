@@ -9,12 +9,12 @@ import { eachOf } from '../../runtime/async/work-pool.js';
 /** A container that still runs this long after its stop signal counts as running again. */
 export const STOP_GRACE_MS = 60_000;
 /** Maximum number of concurrent inspections. */
-const AT_ONCE = 8;
+const MAX_CONCURRENT_INSPECTIONS = 8;
 /** The number of Docker's first real-time signal. */
 const FIRST_REALTIME_SIGNAL = 34;
-const KILL = 9;
+const SIGKILL_NUMBER = 9;
 
-interface Observed {
+interface ObservedContainer {
   details: ContainerDetails;
   /** When the container received its stop signal; null if it did not. */
   stoppingSinceMs: number | null;
@@ -31,9 +31,9 @@ export interface ObserverOptions {
 export class ContainerObserver {
   readonly #engine: Engine;
   readonly #options: Required<ObserverOptions>;
-  readonly #containers = new Map<string, Observed>();
+  readonly #containers = new Map<string, ObservedContainer>();
   /** Number of events per container. An answer requested before the latest event may be out of date. */
-  readonly #events = new Map<string, number>();
+  readonly #eventCounts = new Map<string, number>();
   readonly #inspecting = new Set<string>();
 
   constructor(engine: Engine, options: ObserverOptions) {
@@ -56,26 +56,26 @@ export class ContainerObserver {
   }
 
   /** Lists all containers: two requests, and one more for each new container. Rejects if the engine does not answer. */
-  async look(): Promise<void> {
-    const before = new Map(this.#events);
-    const isNewest = (id: string): boolean => before.get(id) === this.#events.get(id);
+  async refresh(): Promise<void> {
+    const before = new Map(this.#eventCounts);
+    const isNewest = (id: string): boolean => before.get(id) === this.#eventCounts.get(id);
     const listed = await this.#engine.listContainers({});
     const unknown = listed.filter(({ id }) => !this.#containers.has(id));
-    await eachOf(unknown, AT_ONCE, async ({ id }) => this.#inspect(id));
-    const there = new Set(listed.map(({ id }) => id));
-    const gone = this.ids.filter((id) => !there.has(id) && isNewest(id));
+    await eachOf(unknown, MAX_CONCURRENT_INSPECTIONS, async ({ id }) => this.#inspect(id));
+    const listedIds = new Set(listed.map(({ id }) => id));
+    const gone = this.ids.filter((id) => !listedIds.has(id) && isNewest(id));
     for (const id of gone) this.#containers.delete(id);
     for (const summary of listed) {
       const observed = this.#containers.get(summary.id);
       if (!observed || !isNewest(summary.id)) continue;
       observed.details = { ...observed.details, ...summary };
-      this.#endGrace(observed);
+      this.#expireStopGrace(observed);
     }
-    for (const id of [...gone, ...there]) this.#options.onChange(id);
+    for (const id of [...gone, ...listedIds]) this.#options.onChange(id);
   }
 
   /** Processes an event; resolves when its changes are applied. */
-  async hear({ type, action, id, attributes }: EngineEvent): Promise<void> {
+  async handleEvent({ type, action, id, attributes }: EngineEvent): Promise<void> {
     if (type === 'network') {
       const container = attributes['container'];
       if (container !== undefined && (action === 'connect' || action === 'disconnect'))
@@ -84,59 +84,60 @@ export class ContainerObserver {
     }
     if (type !== 'container') return;
     const health = /^health_status: (healthy|unhealthy|starting)$/.exec(action)?.[1] as ContainerHealth | undefined;
-    if (health !== undefined) await this.#tell(id, { health });
-    else if (action === 'kill') this.#killed(id, attributes['signal'] ?? '');
+    if (health !== undefined) await this.#applyUpdate(id, { health });
+    else if (action === 'kill') this.#onKill(id, attributes['signal'] ?? '');
     else if (action === 'rename')
-      await this.#tell(id, attributes['name'] === undefined ? {} : { name: attributes['name'] });
-    else if (action === 'start') await this.#started(id);
-    else if (action === 'destroy') this.#gone(id);
-    else if (STATES[action] !== undefined) await this.#tell(id, { state: STATES[action] });
+      await this.#applyUpdate(id, attributes['name'] === undefined ? {} : { name: attributes['name'] });
+    else if (action === 'start') await this.#onStart(id);
+    else if (action === 'destroy') this.#onDestroy(id);
+    else if (STATE_AFTER_ACTION[action] !== undefined)
+      await this.#applyUpdate(id, { state: STATE_AFTER_ACTION[action] });
   }
 
-  async #started(id: string): Promise<void> {
+  async #onStart(id: string): Promise<void> {
     const observed = this.#containers.get(id);
     if (observed) observed.stoppingSinceMs = null;
     await this.#inspectAgain(id);
   }
 
-  #gone(id: string): void {
-    this.#count(id);
+  #onDestroy(id: string): void {
+    this.#countEvent(id);
     this.#containers.delete(id);
     this.#options.onChange(id);
-    this.#events.delete(id);
+    this.#eventCounts.delete(id);
   }
 
   /** Applies what the event says without asking the engine; inspects the container if it is not known yet. */
-  async #tell(
+  async #applyUpdate(
     id: string,
-    known: { readonly state?: ContainerState; readonly health?: ContainerHealth; readonly name?: string },
+    update: { readonly state?: ContainerState; readonly health?: ContainerHealth; readonly name?: string },
   ): Promise<void> {
-    this.#count(id);
+    this.#countEvent(id);
     const observed = this.#containers.get(id);
     if (!observed) return this.#inspect(id);
-    observed.details = { ...observed.details, ...known };
+    observed.details = { ...observed.details, ...update };
     this.#options.onChange(id);
   }
 
   /** The engine reports every signal sent to a container; only SIGKILL and its stop signal stop it. */
-  #killed(id: string, signal: string): void {
+  #onKill(id: string, signal: string): void {
     const observed = this.#containers.get(id);
     if (!observed) return;
     const number = signalNumber(signal);
-    if (number !== KILL && number !== signalNumber(observed.details.stopSignal)) return;
-    this.#count(id);
+    if (number !== SIGKILL_NUMBER && number !== signalNumber(observed.details.stopSignal)) return;
+    this.#countEvent(id);
     observed.stoppingSinceMs = this.#options.now();
     this.#options.onChange(id);
   }
 
-  #endGrace(observed: Observed): void {
+  #expireStopGrace(observed: ObservedContainer): void {
     const { stoppingSinceMs } = observed;
     if (stoppingSinceMs !== null && this.#options.now() - stoppingSinceMs >= this.#options.stopGraceMs)
       observed.stoppingSinceMs = null;
   }
 
   #inspectAgain(id: string): Promise<void> {
-    this.#count(id);
+    this.#countEvent(id);
     return this.#inspect(id);
   }
 
@@ -146,9 +147,9 @@ export class ContainerObserver {
     this.#inspecting.add(id);
     try {
       for (;;) {
-        const count = this.#events.get(id);
+        const count = this.#eventCounts.get(id);
         const details = await this.#engine.findContainer(id);
-        if (count !== this.#events.get(id)) continue;
+        if (count !== this.#eventCounts.get(id)) continue;
         if (details)
           this.#containers.set(id, { details, stoppingSinceMs: this.#containers.get(id)?.stoppingSinceMs ?? null });
         else this.#containers.delete(id);
@@ -160,12 +161,16 @@ export class ContainerObserver {
     }
   }
 
-  #count(id: string): void {
-    this.#events.set(id, (this.#events.get(id) ?? 0) + 1);
+  #countEvent(id: string): void {
+    this.#eventCounts.set(id, (this.#eventCounts.get(id) ?? 0) + 1);
   }
 }
 
-const STATES: Readonly<Record<string, ContainerState>> = { die: 'exited', pause: 'paused', unpause: 'running' };
+const STATE_AFTER_ACTION: Readonly<Record<string, ContainerState>> = {
+  die: 'exited',
+  pause: 'paused',
+  unpause: 'running',
+};
 
 /** Accepts all forms that engines and images use: `15`, `TERM`, `SIGTERM`, `RTMIN+3`. NaN for anything else. */
 function signalNumber(signal: string): number {

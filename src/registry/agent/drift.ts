@@ -4,7 +4,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { ContainerObserver } from './container-observer.js';
 import { joinContainers, type Registration } from '../records/join-containers.js';
 import { readRegistry } from '../records/read-registry.js';
-import { wantedRecords, type RegistrationRules, type WantedRecord } from '../records/wanted-records.js';
+import { desiredRecords, type RegistrationRules, type DesiredRecord } from '../records/wanted-records.js';
 import { compare } from '../../runtime/compare.js';
 
 export interface Drift {
@@ -37,33 +37,33 @@ export async function readDrift(
   const [identity, { instances, denied }] = await Promise.all([
     engine.identify(),
     readRegistry(session, { root: rules.root }),
-    observer.look(),
+    observer.refresh(),
   ]);
   const containers = observer.ids.map((id) => observer.find(id)).filter((container) => container !== undefined);
-  const wanted = containers.map((container) => ({
+  const desired = containers.map((container) => ({
     container: container.name,
-    ...wantedRecords(container, rules, { identity, find: (id) => observer.find(id) }),
+    ...desiredRecords(container, rules, { identity, find: (id) => observer.find(id) }),
   }));
   const registrations = joinContainers(instances, { engine: identity, containers });
   return {
     drift: findDrift(
       registrations,
-      wanted.flatMap(({ records }) => records),
+      desired.flatMap(({ records }) => records),
     ),
-    problems: wanted.flatMap(({ container, problems }) => problems.map((problem) => ({ container, problem }))),
+    problems: desired.flatMap(({ container, problems }) => problems.map((problem) => ({ container, problem }))),
     denied,
   };
 }
 
 /** Sorted by service, then by id. */
-export function findDrift(registrations: readonly Registration[], wanted: readonly WantedRecord[]): Drift[] {
-  const of = new Map(wanted.map((one) => [one.path, one.record]));
+export function findDrift(registrations: readonly Registration[], desired: readonly DesiredRecord[]): Drift[] {
+  const desiredByPath = new Map(desired.map((one) => [one.path, one.record]));
   const known = new Set(
     registrations.flatMap((one) => [one.path, containerKey(one.service, one.container?.id, one.port)]),
   );
   // If several records have the same address, the first one counts as correct.
   const first = new Map(registrations.toReversed().map((one) => [addressKey(one), one]));
-  const missing = wanted
+  const missing = desired
     .filter(
       ({ path, record }) =>
         !known.has(path) && !known.has(containerKey(record.service, record.container.id, record.port)),
@@ -75,28 +75,28 @@ export function findDrift(registrations: readonly Registration[], wanted: readon
       container: container.name,
     }));
   const wrong = registrations.flatMap((registration): Drift[] => {
-    const isTwin = registration.address !== null && first.get(addressKey(registration)) !== registration;
-    const kind = kindOf(registration, of.get(registration.path), isTwin);
+    const isDuplicate = registration.address !== null && first.get(addressKey(registration)) !== registration;
+    const kind = classifyDrift(registration, desiredByPath.get(registration.path), isDuplicate);
     const { service, id, container } = registration;
     return kind === undefined ? [] : [{ kind, service, id, container: container?.name ?? null }];
   });
   return [...missing, ...wrong].sort((a, b) => compare(a.service, b.service) || compare(a.id, b.id));
 }
 
-function kindOf(
+function classifyDrift(
   registration: Registration,
-  wanted: WantedRecord['record'] | undefined,
-  isTwin: boolean,
+  desired: DesiredRecord['record'] | undefined,
+  isDuplicate: boolean,
 ): Drift['kind'] | undefined {
   const { stale, container, problem, format } = registration;
   if (stale) return 'gone';
   // A node in an unknown format may belong to another program.
   if (problem !== null && format !== 'unknown') return 'invalid';
   // If a label says to ignore the health check, the record is wanted, and this does not apply.
-  if (!wanted && (container?.health === 'unhealthy' || container?.health === 'starting')) return 'unhealthy';
-  if (isTwin) return 'duplicate';
-  const isSameContainer = wanted !== undefined && wanted.container.id === container?.id;
-  if (isSameContainer && (wanted.address !== registration.address || wanted.port !== registration.port))
+  if (!desired && (container?.health === 'unhealthy' || container?.health === 'starting')) return 'unhealthy';
+  if (isDuplicate) return 'duplicate';
+  const isSameContainer = desired !== undefined && desired.container.id === container?.id;
+  if (isSameContainer && (desired.address !== registration.address || desired.port !== registration.port))
     return 'different';
   return undefined;
 }

@@ -10,13 +10,13 @@ export interface FollowEngineOptions {
   readonly resyncMs: number;
   readonly signal: AbortSignal;
   /** Called after each full listing of the containers. */
-  readonly onLook: () => void;
+  readonly onRefresh: () => void;
   /** Called once with the reason when the engine becomes unavailable, and with undefined when it answers again. */
-  readonly onEngine: (problem: string | undefined) => void;
+  readonly onAvailabilityChange: (problem: string | undefined) => void;
 }
 
 /**
- * Follows the engine until the signal aborts, then resolves. The first call of `onLook` means that all containers are
+ * Follows the engine until the signal aborts, then resolves. The first call of `onRefresh` means that all containers are
  * known. Rejects if the first listing fails, and with any error other than an unavailable engine.
  */
 export async function followEngine(
@@ -24,17 +24,17 @@ export async function followEngine(
   observer: ContainerObserver,
   options: FollowEngineOptions,
 ): Promise<void> {
-  const { signal, onEngine } = options;
+  const { signal, onAvailabilityChange } = options;
   const engineWas: { seen: boolean; away: boolean } = { seen: false, away: false };
   const onOutage = (error: unknown): void => {
-    if (!engineWas.away) onEngine(messageOf(error));
+    if (!engineWas.away) onAvailabilityChange(messageOf(error));
     engineWas.away = true;
   };
   const isOutage = (error: unknown): boolean => engineWas.seen && isUnavailable(error);
   await outlastUntilAborted({ signal, isOutage, onOutage }, (recovered) =>
     followStream(engine, observer, options, () => {
       recovered();
-      if (engineWas.away) onEngine(undefined);
+      if (engineWas.away) onAvailabilityChange(undefined);
       Object.assign(engineWas, { seen: true, away: false });
     }),
   );
@@ -44,21 +44,21 @@ export async function followEngine(
 async function followStream(
   engine: Engine,
   observer: ContainerObserver,
-  { signal: whole, resyncMs, onLook }: FollowEngineOptions,
-  onThere: () => void,
+  { signal: parentSignal, resyncMs, onRefresh }: FollowEngineOptions,
+  onAvailable: () => void,
 ): Promise<void> {
-  const over = new AbortController();
-  const signal = AbortSignal.any([whole, over.signal]);
+  const controller = new AbortController();
+  const signal = AbortSignal.any([parentSignal, controller.signal]);
   // Subscribes before the first listing, so that no later change is missed.
   const events = engine.events({ labels: {}, signal });
   const look = async (): Promise<void> => {
-    await observer.look();
-    onLook();
+    await observer.refresh();
+    onRefresh();
   };
   const lookAgain = async (): Promise<void> => {
     for (;;) {
       await pause(resyncMs, signal);
-      if (isOver(signal)) return;
+      if (isAborted(signal)) return;
       await look();
     }
   };
@@ -66,26 +66,26 @@ async function followStream(
     const heard = new Set<Promise<void>>();
     for await (const event of events) {
       // Events are handled concurrently, because containers are independent of each other.
-      const hearing = observer.hear(event).finally(() => heard.delete(hearing));
-      hearing.catch((error: unknown) => over.abort(error));
+      const hearing = observer.handleEvent(event).finally(() => heard.delete(hearing));
+      hearing.catch((error: unknown) => controller.abort(error));
       heard.add(hearing);
     }
-    over.signal.throwIfAborted();
+    controller.signal.throwIfAborted();
   };
   const hearing = hear();
   hearing.catch(() => undefined);
   try {
     await look();
-    onThere();
+    onAvailable();
     await Promise.race([hearing, lookAgain()]);
-    if (!whole.aborted) over.signal.throwIfAborted();
+    if (!parentSignal.aborted) controller.signal.throwIfAborted();
   } finally {
-    over.abort();
+    controller.abort();
   }
 }
 
 /** A function, so that the compiler does not assume that `aborted` is unchanged after an `await`. */
-const isOver = (signal: AbortSignal): boolean => signal.aborted;
+const isAborted = (signal: AbortSignal): boolean => signal.aborted;
 
 /**
  * Keeps the observer up to date until the signal aborts. Engine errors are ignored here; the next pass reports them.

@@ -21,11 +21,11 @@ import { encodeName } from '../records/registry-paths.js';
 const PREFIX = 'turn-';
 
 /** Path below which the agents of an engine queue for the lease. */
-export const leadPath = (engineId: string, root: string): string =>
+export const agentLeasePath = (engineId: string, root: string): string =>
   joinPath(joinPath('/zkd/agents', encodeName(engineId)), encodeName(root));
 
 /** Describes this process to people who wait for it. The order of the queue depends on the node names only. */
-const self = (): Buffer => Buffer.from(JSON.stringify({ host: hostname(), pid: process.pid }));
+const describeSelf = (): Buffer => Buffer.from(JSON.stringify({ host: hostname(), pid: process.pid }));
 
 export interface LeaderLease {
   /** The node that represents the lease. */
@@ -46,19 +46,19 @@ export async function acquireLease(
 ): Promise<LeaderLease> {
   const path = await enqueue(session, base);
   for (let isReported = false; ; isReported = true) {
-    const before = await predecessor(session, path);
+    const before = await findPredecessor(session, path);
     if (before === undefined) return { path };
-    if (!isReported) onWait(await describe(session, before));
-    await unlessAborted(isGone(session, before), signal);
+    if (!isReported) onWait(await describeHolder(session, before));
+    await unlessAborted(waitForDeletion(session, before), signal);
   }
 }
 
 /** Takes the lease if it is free; otherwise returns a description of the process that has it. */
 export async function tryLease(session: ZooKeeperSession, base: string): Promise<LeaderLease | string> {
   const path = await enqueue(session, base);
-  const before = await predecessor(session, path);
+  const before = await findPredecessor(session, path);
   if (before === undefined) return { path };
-  const leader = await describe(session, before);
+  const leader = await describeHolder(session, before);
   await session.delete(path).catch(() => undefined);
   return leader;
 }
@@ -67,8 +67,8 @@ export async function tryLease(session: ZooKeeperSession, base: string): Promise
 export async function findLeaseHolder(session: ZooKeeperSession, base: string): Promise<string | undefined> {
   try {
     const { children } = await session.children(base);
-    const [first] = children.toSorted(compare);
-    return first === undefined ? undefined : await describe(session, joinPath(base, first));
+    const [first] = children.toSorted(compareNodes);
+    return first === undefined ? undefined : await describeHolder(session, joinPath(base, first));
   } catch (error) {
     if (hasReason(error, 'no-node')) return undefined;
     throw error;
@@ -77,7 +77,12 @@ export async function findLeaseHolder(session: ZooKeeperSession, base: string): 
 
 /** Creates this session's node in the queue. Rejects with `conflict` if its number would not tell who came first. */
 async function enqueue(session: ZooKeeperSession, base: string): Promise<string> {
-  const request = { path: joinPath(base, PREFIX), data: self(), parents: true, mode: 'ephemeral-sequential' } as const;
+  const request = {
+    path: joinPath(base, PREFIX),
+    data: describeSelf(),
+    parents: true,
+    mode: 'ephemeral-sequential',
+  } as const;
   const path = await createNode(session, request).catch((error: unknown) => {
     // All nodes have the same prefix, so a number that is given out twice is a name that exists.
     throw hasReason(error, 'node-exists') ? outOfNumbers(base, [base]) : error;
@@ -88,24 +93,26 @@ async function enqueue(session: ZooKeeperSession, base: string): Promise<string>
   throw outOfNumbers(base, [base]);
 }
 
-const compare = (one: string, other: string): number =>
+const compareNodes = (one: string, other: string): number =>
   compareSequence(one.slice(PREFIX.length), other.slice(PREFIX.length));
 
 /** The node right before this one in the queue; undefined for the first. */
-async function predecessor(session: ZooKeeperSession, path: string): Promise<string | undefined> {
+async function findPredecessor(session: ZooKeeperSession, path: string): Promise<string | undefined> {
   const base = parentPath(path) ?? '/';
   const { children } = await session.children(base);
-  const before = children.filter((name) => compare(name, nodeName(path)) < 0).sort((a, b) => compare(b, a))[0];
+  const before = children
+    .filter((name) => compareNodes(name, nodeName(path)) < 0)
+    .sort((a, b) => compareNodes(b, a))[0];
   return before === undefined ? undefined : joinPath(base, before);
 }
 
-async function isGone(session: ZooKeeperSession, path: string): Promise<void> {
+async function waitForDeletion(session: ZooKeeperSession, path: string): Promise<void> {
   const { node, watch } = await session.watchNode(path);
   if (!node) return;
   while ((await watch.next()) !== 'fired');
 }
 
-async function describe(session: ZooKeeperSession, path: string): Promise<string> {
+async function describeHolder(session: ZooKeeperSession, path: string): Promise<string> {
   try {
     const { host, pid } = storedFields((await session.get(path)).data) ?? {};
     return typeof host === 'string' && typeof pid === 'number' ? `process ${pid} on ${host}` : 'an unknown process';

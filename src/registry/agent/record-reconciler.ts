@@ -3,9 +3,9 @@ import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { Reason } from '../../reasons.js';
 import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { readRegistry, type Instance } from '../records/read-registry.js';
-import { formatRecord, parseRecord, unknownFields, type OwnRecord } from '../records/records.js';
-import type { WantedRecord } from '../records/wanted-records.js';
-import { dryRunWriter, pathTaken, sessionWriter, type RecordMode, type RecordWriter } from './record-writer.js';
+import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
+import type { DesiredRecord } from '../records/wanted-records.js';
+import { dryRunWriter, pathTakenError, sessionWriter, type RecordMode, type RecordWriter } from './record-writer.js';
 
 /** A change made to a record. */
 export interface RecordChange {
@@ -18,9 +18,9 @@ export interface RecordChange {
   readonly port: number;
 }
 
-interface Held {
+interface HeldRecord {
   readonly containerId: string;
-  readonly record: OwnRecord;
+  readonly record: ZkdRecord;
 }
 
 export interface ReconcilerOptions {
@@ -36,7 +36,7 @@ export class RecordReconciler {
   readonly #session: ZooKeeperSession;
   readonly #writer: RecordWriter;
   readonly #options: ReconcilerOptions;
-  readonly #held = new Map<string, Held>();
+  readonly #held = new Map<string, HeldRecord>();
 
   constructor(session: ZooKeeperSession, options: ReconcilerOptions) {
     this.#session = session;
@@ -57,12 +57,12 @@ export class RecordReconciler {
    * Reconciles the records of a container with the wanted ones; writes only what differs. Returns the problems of
    * single records. Rejects if ZooKeeper does not answer; safe to repeat.
    */
-  async reconcile(containerId: string, wanted: readonly WantedRecord[]): Promise<string[]> {
-    const paths = new Set(wanted.map(({ path }) => path));
-    const over = [...this.#held].filter(([path, held]) => held.containerId === containerId && !paths.has(path));
+  async reconcile(containerId: string, desired: readonly DesiredRecord[]): Promise<string[]> {
+    const paths = new Set(desired.map(({ path }) => path));
+    const obsolete = [...this.#held].filter(([path, held]) => held.containerId === containerId && !paths.has(path));
     const done = await Promise.all([
-      ...over.map(([path]) => this.#unlessRefused(() => this.#remove(path))),
-      ...wanted.map((one) => this.#unlessRefused(() => this.#keep(containerId, one))),
+      ...obsolete.map(([path]) => this.#catchRecordError(() => this.#remove(path))),
+      ...desired.map((one) => this.#catchRecordError(() => this.#upsert(containerId, one))),
     ]);
     return done.filter((problem) => problem !== undefined);
   }
@@ -79,7 +79,7 @@ export class RecordReconciler {
         // The record was reconciled meanwhile.
         if (this.#held.get(path) !== held) return undefined;
         this.#held.delete(path);
-        this.#tell('deregistered', path, held.record);
+        this.#report('deregistered', path, held.record);
         return held.containerId;
       }),
     );
@@ -94,7 +94,7 @@ export class RecordReconciler {
   async #clear({ path, stat, service, id, record }: Instance): Promise<void> {
     // A record of this session may have been written a moment ago.
     if (this.#held.has(path) || stat.ephemeralOwner === this.#session.id) return;
-    await this.#writer.delete(path, { version: stat.version }).catch(ignoring('no-node', 'bad-version'));
+    await this.#writer.delete(path, { version: stat.version }).catch(ignoreReasons('no-node', 'bad-version'));
     const { address, port } = record;
     this.#options.onChange({
       type: 'deregistered',
@@ -108,21 +108,21 @@ export class RecordReconciler {
   }
 
   /** Returns the message of an error that concerns a single record; throws all others, such as a lost connection. */
-  async #unlessRefused(work: () => Promise<void>): Promise<string | undefined> {
+  async #catchRecordError(work: () => Promise<void>): Promise<string | undefined> {
     try {
       await work();
       return undefined;
     } catch (error) {
-      const isOfOneRecord = error instanceof ZkdError && ['conflict', 'denied', 'usage'].includes(error.code);
-      if (isOfOneRecord || hasReason(error, 'newer-format')) return messageOf(error);
+      const isRecordError = error instanceof ZkdError && ['conflict', 'denied', 'usage'].includes(error.code);
+      if (isRecordError || hasReason(error, 'newer-format')) return messageOf(error);
       throw error;
     }
   }
 
-  async #keep(containerId: string, { path, record }: WantedRecord): Promise<void> {
+  async #upsert(containerId: string, { path, record }: DesiredRecord): Promise<void> {
     const held = this.#held.get(path);
-    if (held && held.containerId !== containerId) throw pathTaken(path);
-    if (!held) return this.#make(containerId, path, { ...record, registeredAtMs: Date.now() });
+    if (held && held.containerId !== containerId) throw pathTakenError(path);
+    if (!held) return this.#register(containerId, path, { ...record, registeredAtMs: Date.now() });
     const { registeredAtMs, unknown } = held.record;
     const next = { ...record, registeredAtMs, unknown };
     const data = formatRecord(next);
@@ -132,12 +132,12 @@ export class RecordReconciler {
     } catch (error) {
       if (!hasReason(error, 'no-node')) throw error;
       this.#held.delete(path);
-      return this.#make(containerId, path, next);
+      return this.#register(containerId, path, next);
     }
-    this.#holds(containerId, path, next, 'changed');
+    this.#remember(containerId, path, next, 'changed');
   }
 
-  async #make(containerId: string, path: string, record: OwnRecord): Promise<void> {
+  async #register(containerId: string, path: string, record: ZkdRecord): Promise<void> {
     const data = Buffer.from(formatRecord(record));
     // Persistent records usually exist already: reading first is cheaper than a create that fails. In a dry run,
     // no create fails because of an existing record.
@@ -152,18 +152,19 @@ export class RecordReconciler {
       if (found) return this.#takeOver(containerId, path, record, found);
       await this.#create(path, data);
     }
-    this.#holds(containerId, path, record, 'registered');
+    this.#remember(containerId, path, record, 'registered');
   }
 
   /**
    * Takes over a record of the same container, or one written by an agent of this engine. A node that belongs to
    * another session is recreated, because it would disappear when that session ends.
    */
-  async #takeOver(containerId: string, path: string, record: OwnRecord, before: NodeData): Promise<void> {
+  async #takeOver(containerId: string, path: string, record: ZkdRecord, before: NodeData): Promise<void> {
     const found = parseRecord(path, before.data);
     if (found.newer) throw found.newer;
-    const isOurs = found.containerId === containerId || (found.isAgents && found.engineId === this.#options.engineId);
-    if (!isOurs || this.#held.has(path)) throw pathTaken(path);
+    const isOurs =
+      found.containerId === containerId || (found.isAgentManaged && found.engineId === this.#options.engineId);
+    if (!isOurs || this.#held.has(path)) throw pathTakenError(path);
     const registeredAtMs = Date.parse(found.registeredAt ?? '') || record.registeredAtMs;
     // Unknown fields describe the previous container: keep them only if it is the same one.
     const unknown = found.containerId === containerId ? unknownFields(before.data) : undefined;
@@ -172,15 +173,15 @@ export class RecordReconciler {
     const isSame = data.equals(before.data);
     if (!this.#isOwn(before)) {
       // Both requests are sent together, so that the record is missing only for a moment.
-      const gone = this.#writer.delete(path, { version: before.stat.version }).catch(ignoring('no-node'));
+      const gone = this.#writer.delete(path, { version: before.stat.version }).catch(ignoreReasons('no-node'));
       await Promise.all([gone, this.#create(path, data)]);
     } else if (!isSame) await this.#writer.set(path, data, { version: before.stat.version });
     else return void this.#held.set(path, { containerId, record: next });
-    this.#holds(containerId, path, next, isSame ? 'registered' : 'changed');
+    this.#remember(containerId, path, next, isSame ? 'registered' : 'changed');
   }
 
   #read(path: string): Promise<NodeData | undefined> {
-    return this.#session.get(path).catch(ignoring('no-node'));
+    return this.#session.get(path).catch(ignoreReasons('no-node'));
   }
 
   #isOwn({ stat }: NodeData): boolean {
@@ -194,17 +195,17 @@ export class RecordReconciler {
   async #remove(path: string): Promise<void> {
     const held = this.#held.get(path);
     if (!held) return;
-    await this.#writer.delete(path).catch(ignoring('no-node'));
+    await this.#writer.delete(path).catch(ignoreReasons('no-node'));
     this.#held.delete(path);
-    this.#tell('deregistered', path, held.record);
+    this.#report('deregistered', path, held.record);
   }
 
-  #holds(containerId: string, path: string, record: OwnRecord, type: RecordChange['type']): void {
+  #remember(containerId: string, path: string, record: ZkdRecord, type: RecordChange['type']): void {
     this.#held.set(path, { containerId, record });
-    this.#tell(type, path, record);
+    this.#report(type, path, record);
   }
 
-  #tell(type: RecordChange['type'], path: string, { service, id, address, port, container }: OwnRecord): void {
+  #report(type: RecordChange['type'], path: string, { service, id, address, port, container }: ZkdRecord): void {
     this.#options.onChange({ type, path, service, id, address, port, container: container.name });
   }
 }
@@ -212,10 +213,10 @@ export class RecordReconciler {
 /** The records that agents of this engine have written, among which some may be left behind. */
 export async function readAgentRecords(session: ZooKeeperSession, root: string, engineId: string): Promise<Instance[]> {
   const { instances } = await readRegistry(session, { root });
-  return instances.filter(({ record }) => record.isAgents && record.engineId === engineId);
+  return instances.filter(({ record }) => record.isAgentManaged && record.engineId === engineId);
 }
 
-function ignoring(...reasons: readonly Reason[]) {
+function ignoreReasons(...reasons: readonly Reason[]) {
   return (error: unknown): undefined => {
     if (!hasReason(error, ...reasons)) throw error;
     return undefined;

@@ -24,7 +24,7 @@ export function dryRunWriter(): RecordWriter {
   const created = new Set<string>();
   return {
     async create(path) {
-      if (created.has(path)) throw pathTaken(path);
+      if (created.has(path)) throw pathTakenError(path);
       created.add(path);
     },
     set: async () => undefined,
@@ -32,7 +32,7 @@ export function dryRunWriter(): RecordWriter {
   };
 }
 
-export function pathTaken(path: string): ZkdError {
+export function pathTakenError(path: string): ZkdError {
   return new ZkdError('conflict', `Another instance is registered as "${path}"`, {
     details: { reason: 'node-exists', path },
   });

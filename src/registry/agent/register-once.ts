@@ -4,13 +4,13 @@ import { ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { readMarks } from '../records/marks.js';
-import { noteAgentCluster } from './agent-cluster.js';
+import { writeAgentCluster } from './agent-cluster.js';
 import { ContainerObserver } from './container-observer.js';
 import { readAgentRecords, RecordReconciler, type ReconcilerOptions, type RecordChange } from './record-reconciler.js';
-import { findLeaseHolder, leadPath, tryLease } from './leader-lease.js';
-import { wantedRecords, type RegistrationRules } from '../records/wanted-records.js';
+import { findLeaseHolder, agentLeasePath, tryLease } from './leader-lease.js';
+import { desiredRecords, type RegistrationRules } from '../records/wanted-records.js';
 
-export interface OnceResult {
+export interface RegisterOnceResult {
   /** Empty if everything was up to date. */
   readonly changes: readonly RecordChange[];
   /** Number of records after the call. */
@@ -25,18 +25,18 @@ export async function planRegisterOnce(
   rules: RegistrationRules,
   engine: Engine,
   session: ZooKeeperSession,
-): Promise<ChangePlan<OnceResult>> {
+): Promise<ChangePlan<RegisterOnceResult>> {
   const identity = await engine.identify();
-  const leaseBase = leadPath(identity.id, rules.root);
+  const leaseBase = agentLeasePath(identity.id, rules.root);
   const holder = await findLeaseHolder(session, leaseBase);
-  if (holder !== undefined) throw agentConflict(identity, holder);
+  if (holder !== undefined) throw agentConflictError(identity, holder);
   const context = { engine, session, identity };
   return {
     preview: () => reconcileOnce(rules, context, { mode: 'persistent', dryRun: true }),
     async apply() {
       const lease = await tryLease(session, leaseBase);
-      if (typeof lease === 'string') throw agentConflict(identity, lease);
-      await noteAgentCluster(session, leaseBase, rules.cluster);
+      if (typeof lease === 'string') throw agentConflictError(identity, lease);
+      await writeAgentCluster(session, leaseBase, rules.cluster);
       const result = await reconcileOnce(rules, context, { mode: 'persistent' });
       // If this fails, the lease ends with the session.
       await session.delete(lease.path).catch(() => undefined);
@@ -50,9 +50,9 @@ export async function previewAgent(
   rules: RegistrationRules,
   engine: Engine,
   session: ZooKeeperSession,
-): Promise<OnceResult> {
+): Promise<RegisterOnceResult> {
   const identity = await engine.identify();
-  const holder = await findLeaseHolder(session, leadPath(identity.id, rules.root));
+  const holder = await findLeaseHolder(session, agentLeasePath(identity.id, rules.root));
   if (holder === undefined)
     return reconcileOnce(rules, { engine, session, identity }, { mode: 'ephemeral', dryRun: true });
   const records = await readAgentRecords(session, rules.root, identity.id);
@@ -70,12 +70,12 @@ async function reconcileOnce(
   rules: RegistrationRules,
   { engine, session, identity }: PassContext,
   options: Pick<ReconcilerOptions, 'mode' | 'dryRun'>,
-): Promise<OnceResult> {
+): Promise<RegisterOnceResult> {
   const observer = new ContainerObserver(engine, { onChange: () => undefined, stopGraceMs: 0 });
   const [marks, records] = await Promise.all([
     readMarks(session, identity.id),
     readAgentRecords(session, rules.root, identity.id),
-    observer.look(),
+    observer.refresh(),
   ]);
   const changes: RecordChange[] = [];
   const reconciler = new RecordReconciler(session, {
@@ -89,17 +89,17 @@ async function reconcileOnce(
     observer.ids.map(async (id) => {
       const container = observer.find(id);
       if (!container) return;
-      const wanted = wantedRecords(container, rules, { identity, marks, find: (other) => observer.find(other) });
-      const conflicts = await reconciler.reconcile(id, wanted.records);
-      notes.push(...wanted.notes);
-      problems.push(...[...wanted.problems, ...conflicts].map((problem) => ({ container: container.name, problem })));
+      const desired = desiredRecords(container, rules, { identity, marks, find: (other) => observer.find(other) });
+      const conflicts = await reconciler.reconcile(id, desired.records);
+      notes.push(...desired.notes);
+      problems.push(...[...desired.problems, ...conflicts].map((problem) => ({ container: container.name, problem })));
     }),
   );
   await reconciler.clearLeftovers(records);
   return { changes, registered: reconciler.size, problems, notes: [...new Set(notes)] };
 }
 
-function agentConflict({ id, name }: EngineIdentity, agent: string): ZkdError {
+function agentConflictError({ id, name }: EngineIdentity, agent: string): ZkdError {
   return new ZkdError('conflict', `An agent registers the containers of ${name} already: ${agent}`, {
     details: { engine: id, agent },
   });

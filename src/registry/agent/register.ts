@@ -9,10 +9,10 @@ import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { serviceAddress, type Advertisement, type ServiceAddress } from '../records/advertise.js';
 import { isDrained, readMarks } from '../records/marks.js';
 import { readRegistry } from '../records/read-registry.js';
-import { formatRecord, parseRecord, unknownFields, type OwnRecord } from '../records/records.js';
+import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
 import { instancePath } from '../records/registry-paths.js';
 import { defaultInstanceId } from '../records/wanted-records.js';
-import { pathTaken } from './record-writer.js';
+import { pathTakenError } from './record-writer.js';
 
 export interface RegisterRequest extends Advertisement {
   readonly root: string;
@@ -22,12 +22,12 @@ export interface RegisterRequest extends Advertisement {
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight: number;
-  readonly payload: OwnRecord['payload'];
+  readonly payload: ZkdRecord['payload'];
   /** Whether the record outlives the session. */
   readonly isPersistent: boolean;
 }
 
-export interface Registered extends ServiceAddress {
+export interface RegisteredInstance extends ServiceAddress {
   readonly service: string;
   readonly id: string;
   readonly path: string;
@@ -44,7 +44,7 @@ export async function planRegistration(
   engine: Engine,
   name: string,
   request: RegisterRequest,
-): Promise<ChangePlan<Registered>> {
+): Promise<ChangePlan<RegisteredInstance>> {
   const [container, identity] = await Promise.all([findRunning(engine, name), engine.identify()]);
   const { root, service, tags, metadata, weight, payload, isPersistent } = request;
   const address = serviceAddress(container, { ...request, swarmAddress: identity.swarmAddress });
@@ -108,21 +108,21 @@ async function readReplaceable(
   const found = parseRecord(path, node.data);
   if (found.newer) throw found.newer;
   if (found.containerId === containerId) return node;
-  throw pathTaken(path).suggesting(['--id ANOTHER', cmd`zkd containers ls`]);
+  throw pathTakenError(path).suggesting(['--id ANOTHER', cmd`zkd containers ls`]);
 }
 
 async function writeRecord(
   session: ZooKeeperSession,
   path: string,
-  record: OwnRecord,
+  record: ZkdRecord,
   isPersistent: boolean,
 ): Promise<void> {
-  const make = (unknown?: OwnRecord['unknown']) => {
+  const createRecord = (unknown?: ZkdRecord['unknown']) => {
     const data = Buffer.from(formatRecord({ ...record, unknown }));
     return createNode(session, { path, data, parents: true, mode: isPersistent ? 'persistent' : 'ephemeral' });
   };
   try {
-    await make();
+    await createRecord();
     return;
   } catch (error) {
     if (!hasReason(error, 'node-exists')) throw error;
@@ -136,14 +136,14 @@ async function writeRecord(
       if (!hasReason(error, 'no-node')) throw error;
     }
   }
-  await make(before && unknownFields(before.data));
+  await createRecord(before && unknownFields(before.data));
 }
 
 /**
  * Resolves when the container no longer runs, or when the signal aborts. Waits while the engine is unavailable, and
  * calls `onOutage` with the cause when that begins.
  */
-export async function containerEnds(
+export async function waitForContainerExit(
   engine: Engine,
   name: string,
   signal: AbortSignal,
@@ -155,12 +155,12 @@ export async function containerEnds(
     const events = engine.events({ labels: {}, signal });
     const container = await engine.findContainer(name);
     recovered();
-    if (container?.state === 'running' || container?.state === 'paused') await findExitCode(events, container.id);
+    if (container?.state === 'running' || container?.state === 'paused') await waitForExitCode(events, container.id);
   });
 }
 
 /** Resolves when the container ends, or with undefined if the engine's event stream ends before. */
-export async function findExitCode(
+export async function waitForExitCode(
   events: AsyncIterable<EngineEvent>,
   containerId: string,
 ): Promise<number | undefined> {
@@ -177,26 +177,30 @@ export async function findExitCode(
 export async function planDeregistration(
   session: ZooKeeperSession,
   root: string,
-  what: string,
+  target: string,
 ): Promise<ChangePlan<string[]>> {
   const { instances, denied } = await readRegistry(session, { root });
-  const isMeant = ({ service, id, record }: (typeof instances)[number]): boolean =>
-    what.includes('/')
-      ? `${service}/${id}` === what
-      : record.container?.name === what ||
-        (what.length >= 12 && record.containerId !== null && record.containerId.startsWith(what));
-  const paths = instances.filter(isMeant).map(({ path }) => path);
-  const [closed] = denied;
-  if (paths.length === 0 && closed !== undefined) {
-    throw new ZkdError('denied', `Cannot find the records of "${what}": access control denies reading "${closed}"`, {
-      suggestions: ['Give credentials with --auth-file or ZKD_AUTH'],
-      details: { path: closed },
-    });
+  const isSelected = ({ service, id, record }: (typeof instances)[number]): boolean =>
+    target.includes('/')
+      ? `${service}/${id}` === target
+      : record.container?.name === target ||
+        (target.length >= 12 && record.containerId !== null && record.containerId.startsWith(target));
+  const paths = instances.filter(isSelected).map(({ path }) => path);
+  const [deniedPath] = denied;
+  if (paths.length === 0 && deniedPath !== undefined) {
+    throw new ZkdError(
+      'denied',
+      `Cannot find the records of "${target}": access control denies reading "${deniedPath}"`,
+      {
+        suggestions: ['Give credentials with --auth-file or ZKD_AUTH'],
+        details: { path: deniedPath },
+      },
+    );
   }
   if (paths.length === 0) {
-    throw new ZkdError('not-found', `Nothing is registered for "${what}"`, {
+    throw new ZkdError('not-found', `Nothing is registered for "${target}"`, {
       suggestions: [cmd`zkd containers ls`],
-      details: { instance: what },
+      details: { instance: target },
     });
   }
   return { preview: () => paths, apply: () => deleteRecords(session, paths) };

@@ -4,19 +4,22 @@
  */
 import type { ContainerSummary } from '../../engine/index.js';
 
-type Located = Pick<ContainerSummary, 'id' | 'state' | 'networks' | 'networkMode'>;
+type NetworkedContainer = Pick<ContainerSummary, 'id' | 'state' | 'networks' | 'networkMode'>;
 
 export interface AddressHolders {
   /** The id of the container with this address. */
   find(address: string): string | undefined;
   /** Whether another container than this one has the address. */
-  isOthers(address: string, containerId: string): boolean;
+  isHeldByOther(address: string, containerId: string): boolean;
 }
 
-const hasAddress = ({ state }: Located): boolean => state === 'running' || state === 'paused';
+const hasAddress = ({ state }: NetworkedContainer): boolean => state === 'running' || state === 'paused';
 
 /** `networks`: the names of those to look at. Default: all. */
-export function addressHolders(containers: readonly Located[], networks?: ReadonlySet<string>): AddressHolders {
+export function addressHolders(
+  containers: readonly NetworkedContainer[],
+  networks?: ReadonlySet<string>,
+): AddressHolders {
   const holders = new Map(
     // An engine that was killed still tells the old addresses of containers that ended.
     containers
@@ -28,15 +31,15 @@ export function addressHolders(containers: readonly Located[], networks?: Readon
       ),
   );
   // These have the address of the container whose network they share.
-  const guests = containers.filter(({ networkMode }) => networkMode.startsWith('container:')).map(({ id }) => id);
+  const sharingIds = containers.filter(({ networkMode }) => networkMode.startsWith('container:')).map(({ id }) => id);
   return {
     find: (address) => holders.get(address),
-    isOthers(address, containerId) {
+    isHeldByOther(address, containerId) {
       const holder = holders.get(address);
       return (
         holder !== undefined &&
         !holder.startsWith(containerId) &&
-        !guests.some((guest) => guest.startsWith(containerId))
+        !sharingIds.some((guest) => guest.startsWith(containerId))
       );
     },
   };

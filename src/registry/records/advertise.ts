@@ -1,18 +1,18 @@
 /** Determines the address at which other programs can reach a container. Pure. */
 import { ZkdError } from '../../errors.js';
 import type { ContainerSummary, ExposedPort } from '../../engine/index.js';
-import { inProject } from './compose.js';
+import { withProjectPrefix } from './compose.js';
 import { isLoopback } from '../../runtime/loopback.js';
 
 /**
  * `network`: the container's own address on a network; `published`: the address where the engine publishes the port;
  * `host`: the engine's host, for containers on its network.
  */
-export const ADVERTISED = ['network', 'published', 'host'] as const;
-export type Advertised = (typeof ADVERTISED)[number];
+export const ADVERTISE_MODES = ['network', 'published', 'host'] as const;
+export type AdvertiseMode = (typeof ADVERTISE_MODES)[number];
 
 export interface Advertisement {
-  readonly how: Advertised;
+  readonly advertise: AdvertiseMode;
   /** The port the program in the container listens on. */
   readonly port: number;
   readonly protocol?: ExposedPort['protocol'];
@@ -29,7 +29,7 @@ export interface ServiceAddress {
   readonly port: number;
 }
 
-type InProject = Partial<Pick<ContainerSummary, 'labels'>>;
+type ComposeLabels = Partial<Pick<ContainerSummary, 'labels'>>;
 
 const isWildcard = (address: string): boolean => ['', '0.0.0.0', '::'].includes(address);
 
@@ -39,16 +39,16 @@ const isWildcard = (address: string): boolean => ['', '0.0.0.0', '::'].includes(
  * container can reach it.
  */
 export function serviceAddress(
-  container: Pick<ContainerSummary, 'name' | 'networks' | 'exposedPorts'> & InProject,
-  { how, port, protocol = 'tcp', network, hostAddress, swarmAddress }: Advertisement,
+  container: Pick<ContainerSummary, 'name' | 'networks' | 'exposedPorts'> & ComposeLabels,
+  { advertise, port, protocol = 'tcp', network, hostAddress, swarmAddress }: Advertisement,
 ): ServiceAddress {
-  switch (how) {
+  switch (advertise) {
     case 'network': {
       const address = networkAddress(container, network);
       // Each host has the addresses of a bridge for other containers. An overlay network has no gateway.
-      const isOfOneHost = container.networks.some((one) => one.address === address && one.gateway !== undefined);
+      const isHostLocal = container.networks.some((one) => one.address === address && one.gateway !== undefined);
       const open = bindingsOf(container, { port, protocol }).find((one) => !isLoopback(one.hostAddress));
-      if (swarmAddress === undefined || network !== undefined || !isOfOneHost || !open) return { address, port };
+      if (swarmAddress === undefined || network !== undefined || !isHostLocal || !open) return { address, port };
       return {
         address: hostAddress ?? (isWildcard(open.hostAddress) ? swarmAddress : open.hostAddress),
         port: open.hostPort,
@@ -57,18 +57,18 @@ export function serviceAddress(
     case 'published':
       return publishedAddress(container, { port, protocol }, hostAddress);
     case 'host':
-      if (hostAddress === undefined) throw noHostAddress('--advertise host');
+      if (hostAddress === undefined) throw missingHostAddressError('--advertise host');
       return { address: hostAddress, port };
   }
 }
 
 function networkAddress(
-  { name, networks, labels }: Pick<ContainerSummary, 'name' | 'networks'> & InProject,
-  wanted: string | undefined,
+  { name, networks, labels }: Pick<ContainerSummary, 'name' | 'networks'> & ComposeLabels,
+  requestedNetwork: string | undefined,
 ): string {
   const attached = networks.filter(({ address }) => address !== '');
   const names = attached.map((network) => network.name);
-  if (wanted === undefined && attached.length > 1) {
+  if (requestedNetwork === undefined && attached.length > 1) {
     throw new ZkdError(
       'usage',
       `Container "${name}" is on several networks: choose the one to register with --network`,
@@ -78,10 +78,16 @@ function networkAddress(
       },
     );
   }
-  const full = wanted === undefined || names.includes(wanted) ? wanted : inProject(wanted, labels);
+  const full =
+    requestedNetwork === undefined || names.includes(requestedNetwork)
+      ? requestedNetwork
+      : withProjectPrefix(requestedNetwork, labels);
   const found = attached.find((network) => full === undefined || network.name === full);
   if (found) return found.address;
-  const what = wanted === undefined ? 'has no network address of its own' : `has no address on network "${wanted}"`;
+  const what =
+    requestedNetwork === undefined
+      ? 'has no network address of its own'
+      : `has no address on network "${requestedNetwork}"`;
   throw new ZkdError('conflict', `Container "${name}" ${what}`, {
     suggestions:
       names.length > 0 ? names.map((one) => `--network ${one}`) : ['--advertise host --host-address ADDRESS'],
@@ -122,11 +128,11 @@ function publishedAddress(
       },
     );
   }
-  if (isWildcard(binding.hostAddress)) throw noHostAddress('a port that is published on every address');
+  if (isWildcard(binding.hostAddress)) throw missingHostAddressError('a port that is published on every address');
   return { address: binding.hostAddress, port: binding.hostPort };
 }
 
-function noHostAddress(what: string): ZkdError {
+function missingHostAddressError(what: string): ZkdError {
   return new ZkdError('usage', `--host-address is required for ${what}`, {
     suggestions: ['--host-address ADDRESS', '--advertise network'],
   });

@@ -4,7 +4,7 @@ import type { ChangePlan } from '../../runtime/change.js';
 import { rollBack, withRollback } from '../../runtime/rollback.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { EngineView, Registration } from './join-containers.js';
-import { drainedBy, isDrained, readMarks, removeMark, setMark } from './marks.js';
+import { drainedContainerOf, isDrained, readMarks, removeMark, setMark } from './marks.js';
 import { parseRecord, withDrained } from './records.js';
 
 interface DrainChange {
@@ -24,12 +24,12 @@ export async function planDrainMark(
   checkDrainable(registrations);
   const marks = await readMarks(session, engine.id);
   const own = mark && `${mark}-${containerId}`;
-  const isOver = (name: string): boolean => {
-    const id = drainedBy(name);
+  const isObsolete = (name: string): boolean => {
+    const id = drainedContainerOf(name);
     if (id === undefined) return false;
     return id === containerId ? name !== own : containers.every((one) => one.id !== id);
   };
-  const obsolete = [...marks].filter(isOver);
+  const obsolete = [...marks].filter(isObsolete);
   const wasDrained = isDrained(marks, containerId);
   const changed = wasDrained !== (mark !== null);
   const restoreMarks = async (): Promise<void> => {
@@ -45,13 +45,13 @@ export async function planDrainMark(
       const rewritten: string[] = [];
       try {
         for (const { path } of registrations) {
-          await rewrite(session, path, mark !== null);
+          await setDrainedFlag(session, path, mark !== null);
           rewritten.push(path);
         }
       } catch (error) {
         const undo = async (): Promise<void> => {
           await restoreMarks();
-          await Promise.all(rewritten.map((path) => rewrite(session, path, wasDrained)));
+          await Promise.all(rewritten.map((path) => setDrainedFlag(session, path, wasDrained)));
         };
         const description = `restore the drain state of container ${containerId.slice(0, 12)}`;
         throw await rollBack(error, [{ description, run: undo }]);
@@ -73,8 +73,8 @@ export async function changeRestartMark(
   engineId: string,
   { containerId, registrations, mark, isSet }: RestartMarkChange,
 ): Promise<boolean> {
-  const rewriteAll = async (wanted: boolean): Promise<void> => {
-    for (const { path } of registrations.filter(isDrainable)) await rewrite(session, path, wanted);
+  const rewriteAll = async (shouldDrain: boolean): Promise<void> => {
+    for (const { path } of registrations.filter(isDrainable)) await setDrainedFlag(session, path, shouldDrain);
   };
   if (isSet) {
     checkDrainable(registrations);
@@ -107,15 +107,15 @@ function checkDrainable(registrations: readonly Registration[]): void {
 }
 
 /** An agent does the same, but not every record has one. */
-async function rewrite(session: ZooKeeperSession, path: string, wanted: boolean): Promise<void> {
+async function setDrainedFlag(session: ZooKeeperSession, path: string, shouldDrain: boolean): Promise<void> {
   try {
     const { data, stat } = await session.get(path);
     const record = parseRecord(path, data);
     if (record.newer) throw record.newer;
-    if (record.isDrained !== wanted)
-      await session.set(path, Buffer.from(withDrained(data.toString(), wanted)), { version: stat.version });
+    if (record.isDrained !== shouldDrain)
+      await session.set(path, Buffer.from(withDrained(data.toString(), shouldDrain)), { version: stat.version });
   } catch (error) {
-    if (hasReason(error, 'bad-version')) return rewrite(session, path, wanted);
+    if (hasReason(error, 'bad-version')) return setDrainedFlag(session, path, shouldDrain);
     if (!hasReason(error, 'no-node')) throw error;
   }
 }

@@ -8,7 +8,7 @@ import { isInstancePath, isServicePath, servicePath } from './registry-paths.js'
 import { Notifier } from '../../runtime/async/notifier.js';
 
 /** Changes within this time lead to a single view. */
-const MOMENT_MS = 5;
+const DEBOUNCE_MS = 5;
 
 /**
  * Yields a full view of the registrations below the root, or of one service, at once and after each change. Never ends:
@@ -20,31 +20,31 @@ export async function* followRegistry(
   context: WatchContext,
 ): AsyncGenerator<RegistryView, never, undefined> {
   const base = service === undefined ? root : servicePath(root, service);
-  const over = new AbortController();
-  const signal = AbortSignal.any([context.signal, over.signal]);
-  const followed = new Followed(root);
-  const watching = followed.watch(base, { ...context, signal });
+  const controller = new AbortController();
+  const signal = AbortSignal.any([context.signal, controller.signal]);
+  const cache = new RegistryCache(root);
+  const watching = cache.watch(base, { ...context, signal });
   // Aborts a signal instead of racing `watching` with each wait: every race would add a handler to this long-lived
   // promise, which is a memory leak.
-  watching.catch((error: unknown) => over.abort(error));
+  watching.catch((error: unknown) => controller.abort(error));
   try {
     for (;;) {
-      await unlessAborted(followed.news(), signal);
-      await sleep(MOMENT_MS);
-      yield followed.view();
+      await unlessAborted(cache.waitForChange(), signal);
+      await sleep(DEBOUNCE_MS);
+      yield cache.view();
     }
   } finally {
-    over.abort();
+    controller.abort();
     await watching.catch(() => undefined);
   }
 }
 
-class Followed {
+class RegistryCache {
   readonly #root: string;
   readonly #instances = new Map<string, Instance>();
   readonly #denied = new Set<string>();
-  #isWhole = false;
-  #hasNews = false;
+  #isLoaded = false;
+  #hasChanges = false;
   readonly #notifier = new Notifier();
 
   constructor(root: string) {
@@ -56,20 +56,20 @@ class Followed {
       { path, recursive: true, fromStart: true },
       {
         ...context,
-        onStart: (isThere) => {
-          this.#isWhole = true;
-          context.onStart?.(isThere);
-          this.#changed();
+        onStart: (exists) => {
+          this.#isLoaded = true;
+          context.onStart?.(exists);
+          this.#markChanged();
         },
         onDenied: (denied) => {
           context.onDenied?.(denied);
           if (!isServicePath(this.#root, denied) && !isInstancePath(this.#root, denied)) return;
           this.#denied.add(denied);
-          this.#changed();
+          this.#markChanged();
         },
         onNoLongerDenied: (denied) => {
           context.onNoLongerDenied?.(denied);
-          if (this.#denied.delete(denied)) this.#changed();
+          if (this.#denied.delete(denied)) this.#markChanged();
         },
       },
     );
@@ -78,23 +78,23 @@ class Followed {
       if (!isInstancePath(this.#root, event.path)) continue;
       if (event.node) this.#instances.set(event.path, instanceOf(event.path, event.node));
       else this.#instances.delete(event.path);
-      this.#changed();
+      this.#markChanged();
     }
     throw new Error('watching a tree has no end');
   }
 
   /** Resolves when something has changed since the last view. */
-  async news(): Promise<void> {
-    if (!this.#hasNews || !this.#isWhole) await this.#notifier.next();
+  async waitForChange(): Promise<void> {
+    if (!this.#hasChanges || !this.#isLoaded) await this.#notifier.next();
   }
 
   view(): RegistryView {
-    this.#hasNews = false;
+    this.#hasChanges = false;
     return viewOf([...this.#instances.values()], [...this.#denied]);
   }
 
-  #changed(): void {
-    this.#hasNews = true;
-    if (this.#isWhole) this.#notifier.notify();
+  #markChanged(): void {
+    this.#hasChanges = true;
+    if (this.#isLoaded) this.#notifier.notify();
   }
 }

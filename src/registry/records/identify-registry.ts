@@ -15,7 +15,7 @@ const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
  * with `conflict` if its node contains anything else.
  */
 export async function identifyRegistry(session: ZooKeeperSession): Promise<string> {
-  return (await findRegistryId(session)) ?? (await make(session)) ?? (await readAgain(session));
+  return (await findRegistryId(session)) ?? (await createRegistryId(session)) ?? (await readAfterSync(session));
 }
 
 /** Returns the id of the registry, or undefined if it has none yet. Changes nothing. */
@@ -34,7 +34,7 @@ export async function findRegistryId(session: ZooKeeperSession): Promise<string 
 }
 
 /** Returns undefined if another client created the id first. */
-async function make(session: ZooKeeperSession): Promise<string | undefined> {
+async function createRegistryId(session: ZooKeeperSession): Promise<string | undefined> {
   const id = randomUUID();
   try {
     await createNode(session, { path: PATH, data: Buffer.from(id), parents: true });
@@ -46,7 +46,7 @@ async function make(session: ZooKeeperSession): Promise<string | undefined> {
 }
 
 /** The other client may have written through another server: `sync` makes its write visible here. */
-async function readAgain(session: ZooKeeperSession): Promise<string> {
+async function readAfterSync(session: ZooKeeperSession): Promise<string> {
   await session.sync(PATH);
   const id = await findRegistryId(session);
   if (id !== undefined) return id;

@@ -63,12 +63,12 @@ export function joinContainers(instances: readonly Instance[], view: EngineView 
   return instances.map((instance) => {
     const { service, id, path, record, stat } = instance;
     const found = find?.(record);
-    const container = found && view ? describe(found, view.engine) : elsewhere(record);
+    const container = found && view ? describeFromEngine(found, view.engine) : describeFromRecord(record);
     const isMissing = view !== undefined && record.engineId === view.engine.id && record.containerId !== null && !found;
     const isStale = isMissing || (found !== undefined && found.state !== 'running');
     const { name, address, port, format, tags, metadata, weight, problem } = record;
     // Also if its container is on another host: from here, the address leads to the one that has it here.
-    const isOthers = container !== null && address !== null && holders?.isOthers(address, container.id) === true;
+    const isOthers = container !== null && address !== null && holders?.isHeldByOther(address, container.id) === true;
     const isUnhealthy =
       isStale || (container !== null && (container.health === 'unhealthy' || container.health === 'starting'));
     return {
@@ -101,7 +101,7 @@ function containerFinder({ engine, containers }: EngineView): (record: ServiceRe
   const byId = new Map<string, ContainerSummary[]>();
   const byAddress = new Map<string, ContainerSummary>();
   for (const container of containers) {
-    const start = container.id.slice(0, SHORTEST_ID);
+    const start = container.id.slice(0, MIN_ID_LENGTH);
     byId.set(start, [...(byId.get(start) ?? []), container]);
     if (container.state !== 'running') continue;
     const addresses = [
@@ -113,7 +113,7 @@ function containerFinder({ engine, containers }: EngineView): (record: ServiceRe
   return ({ containerId, engineId, address, port }) => {
     if (engineId !== null && engineId !== engine.id) return undefined;
     if (containerId !== null)
-      return byId.get(containerId.slice(0, SHORTEST_ID))?.find(({ id }) => id.startsWith(containerId));
+      return byId.get(containerId.slice(0, MIN_ID_LENGTH))?.find(({ id }) => id.startsWith(containerId));
     return address === null || port === null
       ? undefined
       : (byAddress.get(address) ?? byAddress.get(addressKey(address, port)));
@@ -121,15 +121,18 @@ function containerFinder({ engine, containers }: EngineView): (record: ServiceRe
 }
 
 /** Minimum length of a container id in a record. */
-const SHORTEST_ID = 12;
+const MIN_ID_LENGTH = 12;
 const addressKey = (address: string, port: number): string => `${address} ${port}`;
 
-function describe({ id, name, image, state, health }: ContainerSummary, engine: EngineIdentity): RegisteredContainer {
+function describeFromEngine(
+  { id, name, image, state, health }: ContainerSummary,
+  engine: EngineIdentity,
+): RegisteredContainer {
   return { id, name, image, state, health, host: engine.name };
 }
 
 /** What the record itself says about a container that the engine did not report. */
-function elsewhere({ container, engineName, containerId }: ServiceRecord): RegisteredContainer | null {
+function describeFromRecord({ container, engineName, containerId }: ServiceRecord): RegisteredContainer | null {
   if (!container || containerId === null || engineName === null) return null;
   return { id: containerId, name: container.name, image: container.image, state: null, health: null, host: engineName };
 }

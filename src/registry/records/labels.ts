@@ -3,9 +3,9 @@
  * meaning as in registrator (its `bridge/util.go` and `bridge.go`, v7), and zkd's own labels. Pure.
  */
 import type { ContainerDetails, ExposedPort } from '../../engine/index.js';
-import type { Advertised } from './advertise.js';
+import type { AdvertiseMode } from './advertise.js';
 import { isOneOff } from './compose.js';
-import type { OwnRecord } from './records.js';
+import type { ZkdRecord } from './records.js';
 
 /** Labels that control how a container is registered. */
 export const SERVICE_LABEL = {
@@ -35,35 +35,36 @@ export const HEALTH_POLICIES = ['required', 'ignore'] as const;
 export type HealthPolicy = (typeof HEALTH_POLICIES)[number];
 
 /** The payload that a record contains for Curator clients. */
-export const PAYLOADS = ['none', 'spring'] as const satisfies readonly OwnRecord['payload'][];
+export const PAYLOADS = ['none', 'spring'] as const satisfies readonly ZkdRecord['payload'][];
 
 /** Label of containers that zkd manages itself; they are not registered as services. */
-const OWN_LABEL = 'zkd.schema';
+const MANAGED_LABEL = 'zkd.schema';
 
-const isLeftOut = (labels: Labelled['labels']): boolean => labels[OWN_LABEL] !== undefined || isOneOff(labels);
+const isExcluded = (labels: LabelledContainer['labels']): boolean =>
+  labels[MANAGED_LABEL] !== undefined || isOneOff(labels);
 
 /** The service that a container names in its labels, whether it is registered yet or not. */
-export const labelledService = (labels: Labelled['labels']): string | undefined =>
-  isLeftOut(labels) || labels['SERVICE_IGNORE']
+export const labelledService = (labels: LabelledContainer['labels']): string | undefined =>
+  isExcluded(labels) || labels['SERVICE_IGNORE']
     ? undefined
     : labels[SERVICE_LABEL.service] || labels['SERVICE_NAME'] || undefined;
 
-export type Labelled = Pick<ContainerDetails, 'image' | 'labels' | 'env'> & {
+export type LabelledContainer = Pick<ContainerDetails, 'image' | 'labels' | 'env'> & {
   /** The ports of the container's network and those declared for it. */
   readonly exposedPorts: readonly ExposedPort[];
 };
 
 export interface LabelRules {
-  readonly how: Advertised;
+  readonly advertise: AdvertiseMode;
   /** Whether only containers with an explicit service name are registered. */
   readonly isExplicit: boolean;
   /** Added to every instance. */
   readonly tags: readonly string[];
-  readonly payload: OwnRecord['payload'];
+  readonly payload: ZkdRecord['payload'];
 }
 
 /** One port of a container as an instance of a service. */
-export interface WantedService {
+export interface DesiredService {
   readonly service: string;
   readonly id: string | undefined;
   readonly port: number;
@@ -71,11 +72,11 @@ export interface WantedService {
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight: number;
-  readonly payload: OwnRecord['payload'];
+  readonly payload: ZkdRecord['payload'];
 }
 
-export interface WantedServices {
-  readonly services: readonly WantedService[];
+export interface DesiredServices {
+  readonly services: readonly DesiredService[];
   readonly network: string | undefined;
   readonly health: HealthPolicy;
   /** Settings that cannot be applied. */
@@ -84,16 +85,16 @@ export interface WantedServices {
   readonly notes: readonly string[];
 }
 
-const NOTHING: WantedServices = { services: [], network: undefined, health: 'required', problems: [], notes: [] };
+const NO_SERVICES: DesiredServices = { services: [], network: undefined, health: 'required', problems: [], notes: [] };
 
 /**
  * Returns the services to register for a container. A published port counts; if network or host addresses are
  * registered, so does a port that is only exposed, provided the container names a service for it.
  */
-export function servicesOf(container: Labelled, rules: LabelRules): WantedServices {
+export function servicesOf(container: LabelledContainer, rules: LabelRules): DesiredServices {
   const { labels } = container;
-  if (isLeftOut(labels)) return NOTHING;
-  const own = ownLabels(labels);
+  if (isExcluded(labels)) return NO_SERVICES;
+  const own = parseZkdLabels(labels);
   const problems = [...own.problems];
   const ports = portsOf(container, rules, own, problems);
   const services = ports.flatMap(({ port, protocol }) => {
@@ -101,7 +102,7 @@ export function servicesOf(container: Labelled, rules: LabelRules): WantedServic
     if (settings.ignore) return [];
     const given = own.service ?? settings.name;
     if (given === '' && rules.isExplicit) return [];
-    const name = given || baseName(container.image);
+    const name = given || imageBaseName(container.image);
     const service = ports.length > 1 && !settings.isNamedByPort ? `${name}-${port}` : name;
     const tags = [...settings.tags, ...own.tags, ...rules.tags, ...(protocol === 'udp' ? ['udp'] : [])];
     const { weight } = own;
@@ -118,15 +119,15 @@ export function servicesOf(container: Labelled, rules: LabelRules): WantedServic
       },
     ];
   });
-  const notes = own.payload === 'spring' ? services.map(({ service }) => springNote(service)) : [];
+  const notes = own.payload === 'spring' ? services.map(({ service }) => springPayloadWarning(service)) : [];
   return { services, network: labels[SERVICE_LABEL.network] || undefined, health: own.health, problems, notes };
 }
 
 /** The note shown wherever the Spring payload is requested. */
-export const springNote = (service: string): string =>
+export const springPayloadWarning = (service: string): string =>
   `Curator clients without Spring Cloud cannot read the records of "${service}", because these have the Spring payload`;
 
-interface OwnLabels {
+interface ZkdLabels {
   readonly service: string | undefined;
   readonly port: number | undefined;
   readonly id: string | undefined;
@@ -134,22 +135,22 @@ interface OwnLabels {
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight: number;
   readonly health: HealthPolicy;
-  readonly payload: OwnRecord['payload'] | undefined;
+  readonly payload: ZkdRecord['payload'] | undefined;
   readonly problems: readonly string[];
 }
 
-function ownLabels(labels: Labelled['labels']): OwnLabels {
+function parseZkdLabels(labels: LabelledContainer['labels']): ZkdLabels {
   const problems: string[] = [];
-  const read = <T>(key: string, parse: (text: string) => T | undefined, wanted: string): T | undefined => {
+  const read = <T>(key: string, parse: (text: string) => T | undefined, expected: string): T | undefined => {
     const text = labels[key] ?? '';
     const value = text === '' ? undefined : parse(text);
-    if (text !== '' && value === undefined) problems.push(`label ${key}=${text} is ignored: it must be ${wanted}`);
+    if (text !== '' && value === undefined) problems.push(`label ${key}=${text} is ignored: it must be ${expected}`);
     return value;
   };
   const oneOf =
-    <T extends string>(words: readonly T[]) =>
+    <T extends string>(choices: readonly T[]) =>
     (text: string) =>
-      words.find((word) => word === text);
+      choices.find((variable) => variable === text);
   const metadata = Object.entries(labels).flatMap(([key, value]) =>
     key.startsWith(METADATA_LABEL) ? [[key.slice(METADATA_LABEL.length), value] as const] : [],
   );
@@ -176,22 +177,28 @@ function asWeight(text: string): number | undefined {
 
 type Port = Pick<ExposedPort, 'port' | 'protocol'>;
 
-function portsOf(container: Labelled, { how }: LabelRules, own: OwnLabels, problems: string[]): readonly Port[] {
+function portsOf(
+  container: LabelledContainer,
+  { advertise }: LabelRules,
+  own: ZkdLabels,
+  problems: string[],
+): readonly Port[] {
   const { exposedPorts } = container;
   if (own.port !== undefined)
     return [exposedPorts.find(({ port }) => port === own.port) ?? { port: own.port, protocol: 'tcp' }];
   const isNamed = ({ port }: Port): boolean =>
     own.service !== undefined || portSettings(container, String(port)).name !== '';
-  const counts = (one: ExposedPort): boolean => one.bindings.length > 0 || (how !== 'published' && isNamed(one));
-  const ports = exposedPorts.filter(counts);
+  const isEligible = (one: ExposedPort): boolean =>
+    one.bindings.length > 0 || (advertise !== 'published' && isNamed(one));
+  const ports = exposedPorts.filter(isEligible);
   if (own.service !== undefined && ports.length !== 1) {
     const what =
-      ports.length === 0 ? `has no ${how === 'published' ? 'published' : 'exposed'} port` : 'has several ports';
+      ports.length === 0 ? `has no ${advertise === 'published' ? 'published' : 'exposed'} port` : 'has several ports';
     problems.push(`${what}: set the label ${SERVICE_LABEL.port} to the port of "${own.service}"`);
     return [];
   }
   const unpublished =
-    how === 'published' ? exposedPorts.filter((one) => one.bindings.length === 0 && isNamed(one)) : [];
+    advertise === 'published' ? exposedPorts.filter((one) => one.bindings.length === 0 && isNamed(one)) : [];
   problems.push(...unpublished.map(({ port }) => `port ${port} is not published`));
   return ports;
 }
@@ -209,21 +216,21 @@ interface PortSettings {
  * Reads the `SERVICE_` settings for a port. `SERVICE_<port>_<key>` overrides `SERVICE_<key>`, which applies to all
  * ports; a label overrides a variable of the same name.
  */
-function portSettings({ env, labels }: Labelled, port: string): PortSettings {
-  const said = new Map<string, string>();
+function portSettings({ env, labels }: LabelledContainer, port: string): PortSettings {
+  const settings = new Map<string, string>();
   const ofPort = new Set<string>();
-  for (const [word, value] of [...Object.entries(env), ...Object.entries(labels)]) {
-    if (!word.startsWith('SERVICE_')) continue;
-    const key = word.slice('SERVICE_'.length).toLowerCase();
+  for (const [variable, value] of [...Object.entries(env), ...Object.entries(labels)]) {
+    if (!variable.startsWith('SERVICE_')) continue;
+    const key = variable.slice('SERVICE_'.length).toLowerCase();
     if (ofPort.has(key)) continue;
     const [, number, rest] = /^([+-]?\d+)_(.*)$/s.exec(key) ?? [];
-    if (number === undefined || rest === undefined) said.set(key, value);
+    if (number === undefined || rest === undefined) settings.set(key, value);
     else if (number === port) {
-      said.set(rest, value);
+      settings.set(rest, value);
       ofPort.add(rest);
     }
   }
-  const { name = '', id = '', tags = '', ignore = '', ...metadata } = Object.fromEntries(said);
+  const { name = '', id = '', tags = '', ignore = '', ...metadata } = Object.fromEntries(settings);
   return { name, id, tags: splitTags(tags), ignore: ignore !== '', metadata, isNamedByPort: ofPort.has('name') };
 }
 
@@ -236,6 +243,6 @@ export function splitTags(text: string): string[] {
 }
 
 /** The image's name without registry, path, tag and digest. */
-function baseName(image: string): string {
+function imageBaseName(image: string): string {
   return (image.split('/').at(-1) ?? image).split(/[:@]/)[0] ?? image;
 }

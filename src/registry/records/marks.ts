@@ -26,13 +26,13 @@ export const gateMark = (root: string, service: string, session: string): string
 export const passMark = (session: string, containerId: string): string => `passed-${session}-${containerId}`;
 
 /** Returns the id of the container that this mark drains; undefined for other marks. */
-export function drainedBy(mark: string): string | undefined {
+export function drainedContainerOf(mark: string): string | undefined {
   const [kind = '', containerId] = mark.split('-');
   return DRAIN_MARKS.includes(kind) ? containerId : undefined;
 }
 
 export const isDrained = (marks: Marks, containerId: string): boolean =>
-  [...marks].some((mark) => drainedBy(mark) === containerId);
+  [...marks].some((mark) => drainedContainerOf(mark) === containerId);
 
 export function awaitsConfiguration(marks: Marks, root: string, service: string, containerId: string): boolean {
   const gate = gateMark(root, service, '');

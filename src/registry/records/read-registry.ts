@@ -32,7 +32,7 @@ export async function readRegistry(
   { root, service }: { readonly root: string; readonly service?: string | undefined },
 ): Promise<RegistryView> {
   const denied: string[] = [];
-  const look = async <T>(path: string, read: (path: string) => Promise<T>): Promise<T | undefined> => {
+  const readIfAllowed = async <T>(path: string, read: (path: string) => Promise<T>): Promise<T | undefined> => {
     try {
       return await read(path);
     } catch (error) {
@@ -42,19 +42,19 @@ export async function readRegistry(
       return undefined;
     }
   };
-  const names = async (path: string): Promise<readonly string[]> =>
-    (await look(path, (there) => session.children(there)))?.children ?? [];
+  const listChildren = async (path: string): Promise<readonly string[]> =>
+    (await readIfAllowed(path, (nodePath) => session.children(nodePath)))?.children ?? [];
   const readInstance = async (parent: string, node: string): Promise<Instance | undefined> => {
     const path = joinPath(parent, node);
-    const found = await look(path, (there) => session.get(there));
+    const found = await readIfAllowed(path, (nodePath) => session.get(nodePath));
     if (!found) return undefined;
     return instanceOf(path, found);
   };
   const readService = async (path: string): Promise<(Instance | undefined)[]> =>
-    Promise.all((await names(path)).map((node) => readInstance(path, node)));
+    Promise.all((await listChildren(path)).map((node) => readInstance(path, node)));
   const paths =
     service === undefined
-      ? (await names(root)).filter((node) => isServiceNode(root, node)).map((node) => joinPath(root, node))
+      ? (await listChildren(root)).filter((node) => isServiceNode(root, node)).map((node) => joinPath(root, node))
       : [servicePath(root, service)];
   const found = (await Promise.all(paths.map(readService))).flat().filter((instance) => instance !== undefined);
   return viewOf(found, denied);
@@ -65,12 +65,12 @@ export function instanceOf(path: string, { data, stat }: NodeData): Instance {
   const [service = '', id = ''] = path.split('/').slice(-2).map(decodeName);
   const record = parseRecord(path, data);
   // A percent-encoded name can contain control characters, which must not get into files and commands.
-  const isNamed = isOneLine(service) && isOneLine(id);
+  const hasValidName = isOneLine(service) && isOneLine(id);
   return {
     service,
     id,
     path,
-    record: isNamed ? record : { ...record, problem: record.problem ?? 'has control characters in its name' },
+    record: hasValidName ? record : { ...record, problem: record.problem ?? 'has control characters in its name' },
     stat,
   };
 }

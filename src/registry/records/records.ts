@@ -37,7 +37,7 @@ export interface ServiceRecord {
   readonly engineId: string | null;
   readonly engineName: string | null;
   /** Whether an agent keeps the record up to date. */
-  readonly isAgents: boolean;
+  readonly isAgentManaged: boolean;
   /** Why the record could not be read. */
   readonly problem: string | null;
   /** Set if a newer zkd wrote the record's `zkd` field: the field was not read, and the record must not be changed. */
@@ -45,7 +45,7 @@ export interface ServiceRecord {
 }
 
 /** A record as zkd writes it. */
-export interface OwnRecord {
+export interface ZkdRecord {
   readonly service: string;
   readonly id: string;
   readonly address: string;
@@ -58,7 +58,7 @@ export interface OwnRecord {
   readonly container: { readonly id: string; readonly name: string; readonly image: string };
   readonly engine: { readonly id: string; readonly name: string };
   /** Whether an agent wrote the record and may delete it. */
-  readonly isAgents?: boolean;
+  readonly isAgentManaged?: boolean;
   readonly isDrained?: boolean;
   /** The {@link unknownFields} of the record that this one replaces. */
   readonly unknown?: Readonly<Record<string, unknown>> | undefined;
@@ -71,14 +71,14 @@ const VERSION = 1;
 const SPRING_CLASS = 'org.springframework.cloud.zookeeper.discovery.ZookeeperInstance';
 const DEFAULT_WEIGHT = 1;
 
-const text = (value: unknown): string | null => (typeof value === 'string' ? value : null);
+const asString = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
-const texts = (value: unknown): string[] =>
+const asStringList = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 
 /** Converts numbers and booleans to text; omits objects and arrays. */
-function textMap(value: unknown): Record<string, string> {
+function asStringMap(value: unknown): Record<string, string> {
   if (!isObject(value)) return {};
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, item]) =>
@@ -92,7 +92,7 @@ function textMap(value: unknown): Record<string, string> {
  * null by default, because readers with another payload class fail on any other value; with the Spring payload, plain
  * Curator readers fail for the service. zkd's own data is in the field `zkd`, which Curator ignores.
  */
-export function formatRecord(record: OwnRecord): string {
+export function formatRecord(record: ZkdRecord): string {
   const {
     service,
     id,
@@ -104,7 +104,7 @@ export function formatRecord(record: OwnRecord): string {
     weight,
     container,
     engine,
-    isAgents = false,
+    isAgentManaged = false,
   } = record;
   const { unknown = { version: VERSION } } = record;
   const payload =
@@ -128,7 +128,7 @@ export function formatRecord(record: OwnRecord): string {
       weight,
       container,
       engine: { id: engine.id, name: engine.name },
-      ...(isAgents && { keeper: 'agent' }),
+      ...(isAgentManaged && { keeper: 'agent' }),
     },
   });
   return record.isDrained ? withDrained(json, true) : json;
@@ -143,7 +143,7 @@ export function withDrained(json: string, isDrained: boolean): string {
     ...record,
     ...(isObject(payload) &&
       payload['@class'] === SPRING_CLASS && {
-        payload: { ...payload, metadata: { ...textMap(payload['metadata']), ...status } },
+        payload: { ...payload, metadata: { ...asStringMap(payload['metadata']), ...status } },
       }),
     zkd: { ...(isObject(zkd) && zkd), drained: isDrained || undefined },
     enabled: isDrained ? false : undefined,
@@ -154,7 +154,7 @@ export function withDrained(json: string, isDrained: boolean): string {
  * Returns those fields of the `zkd` field that this version does not write, but a newer one may. They include the
  * format version, so that the text of an unchanged record stays the same. Undefined if there is no `zkd` field.
  */
-export function unknownFields(data: Buffer): OwnRecord['unknown'] {
+export function unknownFields(data: Buffer): ZkdRecord['unknown'] {
   const own = storedFields(data)?.['zkd'];
   if (!isObject(own)) return undefined;
   return Object.fromEntries(Object.entries(own).filter(([key]) => !OWN_FIELDS.includes(key)));
@@ -192,7 +192,7 @@ function nerveJson(node: string): string | undefined {
   return match?.[1] === undefined ? undefined : Buffer.from(match[1], 'base64url').toString('utf8');
 }
 
-const NOTHING = {
+const EMPTY_FIELDS = {
   registeredAt: null,
   tags: [],
   metadata: {},
@@ -203,28 +203,28 @@ const NOTHING = {
   container: null,
   engineId: null,
   engineName: null,
-  isAgents: false,
+  isAgentManaged: false,
   problem: null,
 } as const;
 
 function unknownRecord(node: string, problem: string): ServiceRecord {
-  return { ...NOTHING, format: 'unknown', name: node, address: null, port: null, problem };
+  return { ...EMPTY_FIELDS, format: 'unknown', name: node, address: null, port: null, problem };
 }
 
 /** Validates an instance's address and port. Invalid values appear in `problem` only. */
-function addressIn(address: unknown, port: unknown): Pick<ServiceRecord, 'address' | 'port' | 'problem'> {
+function parseEndpoint(address: unknown, port: unknown): Pick<ServiceRecord, 'address' | 'port' | 'problem'> {
   const host = typeof address === 'string' && isAddress(address) ? address : null;
   const number = asPort(port) ?? null;
   const problems = [
-    ...(host === null ? [lack('address', address)] : []),
-    ...(number === null ? [lack('port', port)] : []),
+    ...(host === null ? [describeInvalid('address', address)] : []),
+    ...(number === null ? [describeInvalid('port', port)] : []),
   ];
   return { address: host, port: number, problem: problems.length === 0 ? null : `has ${problems.join(' and ')}` };
 }
 
-function lack(what: string, said: unknown): string {
-  if (said === undefined || said === null || said === '') return `no ${what}`;
-  return `the invalid ${what} ${typeof said === 'string' ? `"${said}"` : JSON.stringify(said)}`;
+function describeInvalid(field: string, said: unknown): string {
+  if (said === undefined || said === null || said === '') return `no ${field}`;
+  return `the invalid ${field} ${typeof said === 'string' ? `"${said}"` : JSON.stringify(said)}`;
 }
 
 /** A container's id, or the start of it. A start shorter than 12 characters could match several containers. */
@@ -242,27 +242,27 @@ function parseCurator(
   const own = newer ? {} : said;
   const container = isObject(own['container']) ? own['container'] : {};
   const engine = isObject(own['engine']) ? own['engine'] : {};
-  const payload = isObject(record['payload']) ? textMap(record['payload']['metadata']) : {};
+  const payload = isObject(record['payload']) ? asStringMap(record['payload']['metadata']) : {};
   const { instance_status: status, ...metadata } = payload;
   const time = record['registrationTimeUTC'];
-  const containerName = text(container['name']);
+  const containerName = asString(container['name']);
   return {
-    ...NOTHING,
+    ...EMPTY_FIELDS,
     format,
-    name: containerName ?? text(record['name']) ?? nodeName(path),
+    name: containerName ?? asString(record['name']) ?? nodeName(path),
     // A service may have a TLS port only.
-    ...addressIn(record['address'], record['port'] ?? record['sslPort']),
+    ...parseEndpoint(record['address'], record['port'] ?? record['sslPort']),
     registeredAt: typeof time === 'number' && Math.abs(time) <= 8.64e15 ? new Date(time).toISOString() : null,
-    tags: texts(own['tags']),
-    metadata: { ...metadata, ...textMap(own['metadata']) },
+    tags: asStringList(own['tags']),
+    metadata: { ...metadata, ...asStringMap(own['metadata']) },
     weight: weightOf(own['weight']),
     isOutOfService: record['enabled'] === false || (status !== undefined && status !== 'UP'),
     isDrained: record['enabled'] === false && own['drained'] === true,
     containerId: containerIdOf(container['id']),
-    container: containerName === null ? null : { name: containerName, image: text(container['image']) ?? '' },
-    engineId: text(engine['id']),
-    engineName: text(engine['name']),
-    isAgents: own['keeper'] === 'agent',
+    container: containerName === null ? null : { name: containerName, image: asString(container['image']) ?? '' },
+    engineId: asString(engine['id']),
+    engineName: asString(engine['name']),
+    isAgentManaged: own['keeper'] === 'agent',
     ...(newer && { newer }),
   };
 }
@@ -270,23 +270,23 @@ function parseCurator(
 /** Uses registrator's field names. Its `ContainerID` is the container's host name, by default the start of the id. */
 function parseRegistrator(node: string, record: Readonly<Record<string, unknown>>): ServiceRecord {
   return {
-    ...NOTHING,
+    ...EMPTY_FIELDS,
     format: 'registrator',
-    name: text(record['Name']) ?? node,
-    ...addressIn(record['IP'], record['PublicPort']),
-    tags: texts(record['Tags']),
-    metadata: textMap(record['Attrs']),
+    name: asString(record['Name']) ?? node,
+    ...parseEndpoint(record['IP'], record['PublicPort']),
+    tags: asStringList(record['Tags']),
+    metadata: asStringMap(record['Attrs']),
     containerId: containerIdOf(record['ContainerID']),
   };
 }
 
 function parseNerve(node: string, record: Readonly<Record<string, unknown>>): ServiceRecord {
   return {
-    ...NOTHING,
+    ...EMPTY_FIELDS,
     format: 'nerve',
-    name: text(record['name']) ?? node,
-    ...addressIn(record['host'], record['port']),
-    metadata: textMap(record['labels']),
+    name: asString(record['name']) ?? node,
+    ...parseEndpoint(record['host'], record['port']),
+    metadata: asStringMap(record['labels']),
     weight: weightOf(record['weight']),
   };
 }

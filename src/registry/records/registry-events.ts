@@ -19,10 +19,10 @@ export function registryEvents(before: readonly Registration[], after: readonly 
     const old = known.get(registration.path);
     known.delete(registration.path);
     if (!old) events.push({ type: 'up', registration });
-    else if (gist(old) !== gist(registration)) events.push({ type: 'changed', registration });
+    else if (fingerprint(old) !== fingerprint(registration)) events.push({ type: 'changed', registration });
   }
   return [...[...known.values()].map((registration) => ({ type: 'down', registration }) as const), ...events];
 }
 
-const gist = ({ container, ...registration }: Registration): string =>
+const fingerprint = ({ container, ...registration }: Registration): string =>
   JSON.stringify({ ...registration, container: container?.name });

@@ -11,7 +11,7 @@ export const STRATEGIES = ['round-robin', 'random', 'hash'] as const;
 export type Strategy = (typeof STRATEGIES)[number];
 
 /** An instance that has an address and a port. */
-export type Reachable = Registration & { readonly address: string; readonly port: number };
+export type AddressedRegistration = Registration & { readonly address: string; readonly port: number };
 
 export interface Choice {
   readonly strategy: Strategy;
@@ -20,15 +20,18 @@ export interface Choice {
 }
 
 /** The usable instances, in the given order. */
-export function usableOf(registrations: readonly Registration[]): Reachable[] {
-  return registrations.filter((one): one is Reachable => one.usable && one.address !== null && one.port !== null);
+export function selectUsable(registrations: readonly Registration[]): AddressedRegistration[] {
+  return registrations.filter(
+    (instance): instance is AddressedRegistration =>
+      instance.usable && instance.address !== null && instance.port !== null,
+  );
 }
 
 /**
  * Chooses a usable instance by weight: twice the weight means twice as many choices, or with `hash` twice as many keys.
  * Rejects with `not-found` if there is no usable instance.
  */
-export async function choose(
+export async function chooseInstance(
   service: string,
   registrations: readonly Registration[],
   { strategy, key }: Choice,
@@ -37,16 +40,16 @@ export async function choose(
     root,
     random = Math.random,
   }: { readonly session: ZooKeeperSession; readonly root: string; readonly random?: () => number },
-): Promise<Reachable> {
-  const usable = usableOf(registrations);
-  if (usable.length === 0) throw noneToChoose(service, registrations.length);
+): Promise<AddressedRegistration> {
+  const usable = selectUsable(registrations);
+  if (usable.length === 0) throw noUsableInstanceError(service, registrations.length);
   switch (strategy) {
     case 'random':
-      return atShare(usable, random());
+      return pickByShare(usable, random());
     case 'hash':
-      return byHash(usable, key ?? '');
+      return pickByHash(usable, key ?? '');
     case 'round-robin':
-      return atPosition(usable, await nextPosition(session, root, service));
+      return pickByPosition(usable, await nextPosition(session, root, service));
   }
 }
 
@@ -54,32 +57,32 @@ export async function choose(
  * An instance has as many positions as its weight, at least one. They are counted and not stored in an array, because
  * anybody may write a weight of any size.
  */
-function atPosition(usable: readonly Reachable[], position: number): Reachable {
+function pickByPosition(usable: readonly AddressedRegistration[], position: number): AddressedRegistration {
   const weights = usable.map(({ weight }) => Math.max(1, Math.round(weight)));
-  let left = position % weights.reduce((sum, count) => sum + count, 0);
+  let remaining = position % weights.reduce((sum, count) => sum + count, 0);
   const chosen = usable.find((_, index) => {
-    left -= weights[index] ?? 0;
-    return left < 0;
+    remaining -= weights[index] ?? 0;
+    return remaining < 0;
   });
-  return chosen ?? (usable.at(-1) as Reachable);
+  return chosen ?? (usable.at(-1) as AddressedRegistration);
 }
 
-function noneToChoose(service: string, count: number): ZkdError {
-  const why = count === 0 ? 'nothing is registered' : `none of ${count} registered is healthy`;
-  return new ZkdError('not-found', `Service "${service}" has no usable instance: ${why}`, {
+function noUsableInstanceError(service: string, count: number): ZkdError {
+  const reason = count === 0 ? 'nothing is registered' : `none of ${count} registered is healthy`;
+  return new ZkdError('not-found', `Service "${service}" has no usable instance: ${reason}`, {
     details: { service, registered: count },
     suggestions: [cmd`zkd containers ls`],
   });
 }
 
 /** Returns the instance whose part of the total weight contains `share` (at least 0, below 1). */
-function atShare(usable: readonly Reachable[], share: number): Reachable {
-  let left = share * usable.reduce((sum, { weight }) => sum + weight, 0);
-  for (const one of usable) {
-    left -= one.weight;
-    if (left < 0) return one;
+function pickByShare(usable: readonly AddressedRegistration[], share: number): AddressedRegistration {
+  let remaining = share * usable.reduce((sum, { weight }) => sum + weight, 0);
+  for (const instance of usable) {
+    remaining -= instance.weight;
+    if (remaining < 0) return instance;
   }
-  return usable.at(-1) as Reachable;
+  return usable.at(-1) as AddressedRegistration;
 }
 
 /**
@@ -87,12 +90,12 @@ function atShare(usable: readonly Reachable[], share: number): Reachable {
  * moves only its own keys; a new one takes keys from all others evenly. Weighted by Schindelhauer and Schomaker's
  * logarithmic method.
  */
-function byHash(usable: readonly Reachable[], key: string): Reachable {
-  const draw = ({ id, weight }: Reachable): number => {
+function pickByHash(usable: readonly AddressedRegistration[], key: string): AddressedRegistration {
+  const score = ({ id, weight }: AddressedRegistration): number => {
     const hash = createHash('sha256').update(`${id}\0${key}`).digest();
     return -weight / Math.log((hash.readUIntBE(0, 6) + 0.5) / 2 ** 48);
   };
-  return usable.reduce((best, one) => (draw(one) > draw(best) ? one : best));
+  return usable.reduce((best, instance) => (score(instance) > score(best) ? instance : best));
 }
 
 /**
@@ -101,14 +104,14 @@ function byHash(usable: readonly Reachable[], key: string): Reachable {
  */
 async function nextPosition(session: ZooKeeperSession, root: string, service: string): Promise<number> {
   const path = joinPath('/zkd/round-robin', encodeName(servicePath(root, service)));
-  const nothing = Buffer.alloc(0);
+  const emptyData = Buffer.alloc(0);
   try {
-    return (await session.set(path, nothing)).version >>> 0;
+    return (await session.set(path, emptyData)).version >>> 0;
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;
   }
-  await createNode(session, { path, data: nothing, parents: true }).catch((error: unknown) => {
+  await createNode(session, { path, data: emptyData, parents: true }).catch((error: unknown) => {
     if (!hasReason(error, 'node-exists')) throw error;
   });
-  return (await session.set(path, nothing)).version >>> 0;
+  return (await session.set(path, emptyData)).version >>> 0;
 }

@@ -1,11 +1,11 @@
 /** Determines the records that a container should have in its current state. Pure. */
 import type { ContainerDetails, EngineIdentity, ExposedPort } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
-import { serviceAddress, type Advertised } from './advertise.js';
-import { labelledService, servicesOf, type LabelRules, type WantedService } from './labels.js';
+import { serviceAddress, type AdvertiseMode } from './advertise.js';
+import { labelledService, servicesOf, type LabelRules, type DesiredService } from './labels.js';
 import { awaitsConfiguration, isDrained, type Marks } from './marks.js';
 import { ensembleOf } from './ownership.js';
-import type { OwnRecord } from './records.js';
+import type { ZkdRecord } from './records.js';
 import { instancePath } from './registry-paths.js';
 
 export interface RegistrationRules extends LabelRules {
@@ -18,13 +18,13 @@ export interface RegistrationRules extends LabelRules {
   readonly hostAddress?: string | undefined;
 }
 
-export interface WantedRecord {
+export interface DesiredRecord {
   readonly path: string;
-  readonly record: Omit<OwnRecord, 'registeredAtMs'>;
+  readonly record: Omit<ZkdRecord, 'registeredAtMs'>;
 }
 
-export interface WantedRecords {
-  readonly records: readonly WantedRecord[];
+export interface DesiredRecords {
+  readonly records: readonly DesiredRecord[];
   /** Why services that may be meant to be registered are not. */
   readonly problems: readonly string[];
   /** Side effects of what is registered that may surprise other clients. */
@@ -42,11 +42,11 @@ export interface EngineFacts {
  * Returns the records of a running container. Returns none if it is stopped or paused, if its health check has not
  * succeeded, or while it waits for its configuration.
  */
-export function wantedRecords(
+export function desiredRecords(
   container: ContainerDetails,
   rules: RegistrationRules,
   engine: EngineFacts,
-): WantedRecords {
+): DesiredRecords {
   const ensemble = ensembleOf(container) ?? rules.cluster;
   if (rules.cluster !== undefined && ensemble !== rules.cluster) return { records: [], problems: [], notes: [] };
   const reachable = withNetwork(container, engine);
@@ -58,7 +58,7 @@ export function wantedRecords(
     recordOf(reachable, service, { ...rules, network: network ?? rules.network }, engine.identity),
   );
   const { marks = new Set() } = engine;
-  const mayServe = ({ record: { service } }: WantedRecord): boolean =>
+  const mayServe = ({ record: { service } }: DesiredRecord): boolean =>
     service !== labelledService(container.labels) || !awaitsConfiguration(marks, rules.root, service, container.id);
   const records = found.filter((one) => typeof one !== 'string').filter(mayServe);
   return {
@@ -73,22 +73,22 @@ export function wantedRecords(
 /** The default id of an instance, which is unique across all engines. */
 export const defaultInstanceId = (
   containerId: string,
-  { port, protocol = 'tcp' }: Pick<WantedService, 'port'> & Partial<WantedService>,
+  { port, protocol = 'tcp' }: Pick<DesiredService, 'port'> & Partial<DesiredService>,
 ) => `${containerId.slice(0, 12)}-${port}${protocol === 'udp' ? '-udp' : ''}`;
 
 /** Returns the record, or the reason why there cannot be one. */
 function recordOf(
   container: ContainerDetails,
-  wanted: WantedService,
-  { root, network, hostAddress, how }: RegistrationRules,
+  desired: DesiredService,
+  { root, network, hostAddress, advertise }: RegistrationRules,
   engine: EngineIdentity,
-): WantedRecord | string {
-  const { service, port, protocol, tags, metadata, weight, payload } = wanted;
-  const id = wanted.id ?? defaultInstanceId(container.id, wanted);
+): DesiredRecord | string {
+  const { service, port, protocol, tags, metadata, weight, payload } = desired;
+  const id = desired.id ?? defaultInstanceId(container.id, desired);
   const { id: containerId, name, image } = container;
   try {
     const address = serviceAddress(container, {
-      how: wayTo(container, how),
+      advertise: effectiveAdvertiseMode(container, advertise),
       port,
       protocol,
       network,
@@ -105,7 +105,7 @@ function recordOf(
       weight,
       container: { id: containerId, name, image },
       engine,
-      isAgents: true,
+      isAgentManaged: true,
     };
     return { path: instancePath(root, service, id), record };
   } catch (error) {
@@ -114,8 +114,8 @@ function recordOf(
 }
 
 /** A container on the host's network can be reached at the host's address only. */
-const wayTo = ({ networkMode }: ContainerDetails, how: Advertised): Advertised =>
-  networkMode === 'host' ? 'host' : how;
+const effectiveAdvertiseMode = ({ networkMode }: ContainerDetails, advertise: AdvertiseMode): AdvertiseMode =>
+  networkMode === 'host' ? 'host' : advertise;
 
 /**
  * Adds the declared ports. On the host's network these are published unchanged. A container that shares another one's
@@ -132,8 +132,8 @@ function withNetwork(container: ContainerDetails, engine: EngineFacts): Containe
   }
   const holder = networkMode.startsWith('container:') ? engine.find(networkMode.slice('container:'.length)) : undefined;
   if (!holder) return { ...container, exposedPorts: withDeclared(container.exposedPorts, declaredPorts) };
-  const ofHolder = declaredPorts.map((one) => holder.exposedPorts.find((other) => isSamePort(one, other)) ?? one);
-  return { ...container, networks: holder.networks, exposedPorts: ofHolder };
+  const holderPorts = declaredPorts.map((one) => holder.exposedPorts.find((other) => isSamePort(one, other)) ?? one);
+  return { ...container, networks: holder.networks, exposedPorts: holderPorts };
 }
 
 const isSamePort = (one: ExposedPort, other: ExposedPort): boolean =>

@@ -8,15 +8,15 @@ import {
   checkRun,
   CONNECT_VARIABLE,
   digest,
-  digests,
+  settingDigests,
   RUN_LABEL,
-  unordered,
+  sortedItems,
   type ContainerSettings,
   type RunRequest,
-  type WantedApp,
+  type DesiredApp,
 } from './run-plan.js';
 
-type InstanceSettings = Omit<WantedApp, 'service' | 'name' | 'replicas' | 'container'>;
+type InstanceSettings = Omit<DesiredApp, 'service' | 'name' | 'replicas' | 'container'>;
 export type AppSettings = InstanceSettings & Omit<ContainerSettings, 'image'>;
 
 /** The settings that a rollout can change, by the names of their flags. */
@@ -62,9 +62,9 @@ export interface SettingChanges {
 
 type Item = string | VolumeMount | NonNullable<ContainerSpec['ports']>[number];
 
-const LISTS: readonly SettingName[] = ['connect-env', 'tag', 'publish', 'volume'];
-const MAPS: readonly SettingName[] = ['env', 'label', 'metadata'];
-export const hasItems = (name: SettingName): boolean => LISTS.includes(name) || MAPS.includes(name);
+const LIST_SETTINGS: readonly SettingName[] = ['connect-env', 'tag', 'publish', 'volume'];
+const MAP_SETTINGS: readonly SettingName[] = ['env', 'label', 'metadata'];
+export const hasItems = (name: SettingName): boolean => LIST_SETTINGS.includes(name) || MAP_SETTINGS.includes(name);
 
 function keyOf(item: Item): string {
   if (typeof item === 'string') return item;
@@ -80,15 +80,15 @@ export function changedSettings({ set, unset }: SettingChanges): SettingName[] {
 }
 
 function changeValue(name: SettingName, present: unknown, { set, unset }: SettingChanges): unknown {
-  const given: unknown = set[SETTING_FIELDS[name]];
+  const value: unknown = set[SETTING_FIELDS[name]];
   const removals = unset.filter(({ setting }) => setting === name);
   const isKept = (key: string): boolean => !removals.some((one) => one.key === undefined || one.key === key);
-  if (MAPS.includes(name)) {
+  if (MAP_SETTINGS.includes(name)) {
     const kept = Object.entries(present as Labels).filter(([key]) => isKept(key));
-    return { ...Object.fromEntries(kept), ...(given as Labels | undefined) };
+    return { ...Object.fromEntries(kept), ...(value as Labels | undefined) };
   }
-  if (!LISTS.includes(name)) return given;
-  const added = (given ?? []) as readonly Item[];
+  if (!LIST_SETTINGS.includes(name)) return value;
+  const added = (value ?? []) as readonly Item[];
   const kept = (present as readonly Item[]).filter((item) => isKept(keyOf(item)));
   // The order of tags counts, so one that is given again keeps its position.
   if (name === 'tag') return [...kept, ...added.filter((item) => !kept.includes(item))];
@@ -109,12 +109,12 @@ function findConnectNames({ env = {}, labels }: ContainerSpec): string[] {
   let subsets: string[][] = [[]];
   for (const name of candidates.slice(0, MAX_CANDIDATES))
     subsets = subsets.flatMap((subset) => [subset, [...subset, name]]);
-  const match = subsets.find((subset) => digest(unordered(subset) ?? null) === expected);
+  const match = subsets.find((subset) => digest(sortedItems(subset) ?? null) === expected);
   return match ?? candidates.filter((name) => name !== CONNECT_VARIABLE);
 }
 
 /** Returns the mounts as the flag yields them, so that they have the same digest. */
-function givenMounts(mounts: readonly VolumeMount[] = []): VolumeMount[] {
+function normalizeMounts(mounts: readonly VolumeMount[] = []): VolumeMount[] {
   return mounts.flatMap(({ volume, hostPath, target, readOnly }): VolumeMount[] => {
     const rest = { target, ...(readOnly && { readOnly }) };
     if (hostPath !== undefined) return [{ hostPath, ...rest }];
@@ -145,7 +145,7 @@ export function readSettings(spec: ContainerSpec): AppSettings {
     payload: labels[SERVICE_LABEL.payload] as AppSettings['payload'],
     env: filterKeys(env, (name) => name !== CONNECT_VARIABLE && !connectNames.includes(name)),
     ports: spec.ports ?? [],
-    mounts: givenMounts(spec.mounts),
+    mounts: normalizeMounts(spec.mounts),
     labels: filterKeys(labels, (key) => !key.startsWith('zkd.')),
   };
 }
@@ -187,7 +187,7 @@ export function changeSettings(spec: ContainerSpec, changes: SettingChanges, rep
   if (names.length === 0) return spec;
   const changed = appContainer(request, spec.name);
   // The other digests stay: a limit from `docker update` must not make a later `containers run` a conflict.
-  const fresh = digests(request);
+  const fresh = settingDigests(request);
   const updated = Object.fromEntries(names.map(digestKey).map((key) => [key, fresh[key]]));
   const labels = {
     ...changed.labels,

@@ -11,8 +11,8 @@ import { SERVICE_LABEL } from '../records/labels.js';
 import { awaitsConfiguration, readMarks } from '../records/marks.js';
 import { encodeName, servicePath } from '../records/registry-paths.js';
 
-const LOOK_EVERY_MS = 200;
-const LOG_LINES_SHOWN = 8;
+const POLL_INTERVAL_MS = 200;
+const LOG_TAIL_LINES = 8;
 
 export interface AwaitRequest {
   readonly root: string;
@@ -35,7 +35,7 @@ interface Cause {
 
 const WAITS_FOR_FILE: Cause = { kind: 'configuration', text: 'waits for its file from "zkd config sync"' };
 
-interface Lack {
+interface UnregisteredContainer {
   readonly container: string;
   readonly cause: string;
   readonly log: readonly string[];
@@ -52,7 +52,7 @@ export async function awaitRegistered(session: ZooKeeperSession, engine: Engine,
     const view = await viewEngine(engine);
     found = (await listRegistrations(session, request, Promise.resolve(view))).registrations;
     const missing = containers.filter(
-      (id) => !found.some((registration) => isOf(registration, id) && isGood(registration)),
+      (id) => !found.some((registration) => belongsTo(registration, id) && isReady(registration)),
     );
     if (missing.length === 0) return 'registered';
     request.onWait?.(missing.length);
@@ -62,15 +62,15 @@ export async function awaitRegistered(session: ZooKeeperSession, engine: Engine,
       ? 'hopeless'
       : undefined;
   };
-  const outcome = await retryUntil(look, { timeoutMs, intervalMs: LOOK_EVERY_MS, signal });
-  if (outcome !== 'registered') throw await notRegistered(session, engine, request, found, outcome === 'hopeless');
+  const outcome = await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  if (outcome !== 'registered') throw await notRegisteredError(session, engine, request, found, outcome === 'hopeless');
 }
 
-const isOf = ({ container }: Registration, id: string): boolean => container?.id === id;
+const belongsTo = ({ container }: Registration, id: string): boolean => container?.id === id;
 /** With a weight of 0, an instance is deliberately not usable. */
-const isGood = ({ usable, weight }: Registration): boolean => usable || weight === 0;
+const isReady = ({ usable, weight }: Registration): boolean => usable || weight === 0;
 
-async function notRegistered(
+async function notRegisteredError(
   session: ZooKeeperSession,
   engine: Engine,
   { root, service, containers, timeoutMs }: AwaitRequest,
@@ -78,32 +78,34 @@ async function notRegistered(
   isHopeless: boolean,
 ): Promise<ZkdError> {
   const isMissing = (id: string): boolean =>
-    !found.some((registration) => isOf(registration, id) && isGood(registration));
+    !found.some((registration) => belongsTo(registration, id) && isReady(registration));
   const marks = await readMarks(session, (await engine.identify()).id);
   const taken = new Set(found.map((registration) => registration.id));
   const explained = await Promise.all(
     containers.filter(isMissing).map(async (id) => {
       const container = await engine.findContainer(id);
-      const record = found.find((registration) => isOf(registration, id));
+      const record = found.find((registration) => belongsTo(registration, id));
       const hasEnded = container !== undefined && container.state !== 'running' && container.state !== 'paused';
       const isWaiting = container?.state === 'running' && awaitsConfiguration(marks, root, service, id);
       const cause = isWaiting ? WAITS_FOR_FILE : causeOf(container, record, servicePath(root, service), taken);
       return {
         container: container?.name ?? id.slice(0, 12),
         cause,
-        log: hasEnded ? await lastLines(engine, id) : [],
+        log: hasEnded ? await readLogTail(engine, id) : [],
       };
     }),
   );
   const hasNoRecord = explained.some(({ cause }) => cause.kind === 'no-record');
-  const lacks = explained.map((entry): Lack => ({ ...entry, cause: entry.cause.text }));
-  const words = lacks.map(({ container, cause, log }) =>
+  const unregistered = explained.map((entry): UnregisteredContainer => ({ ...entry, cause: entry.cause.text }));
+  const lines = unregistered.map(({ container, cause, log }) =>
     [`  ${container}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
-  const why = isHopeless ? 'cannot all be registered' : `are not all registered within ${formatDurationMs(timeoutMs)}`;
-  return new ZkdError('timeout', [`The containers of service "${service}" ${why}`, ...words].join('\n'), {
+  const reason = isHopeless
+    ? 'cannot all be registered'
+    : `are not all registered within ${formatDurationMs(timeoutMs)}`;
+  return new ZkdError('timeout', [`The containers of service "${service}" ${reason}`, ...lines].join('\n'), {
     suggestions: [...(hasNoRecord ? [cmd`zkd containers agent`] : []), cmd`zkd containers ls ${service}`],
-    details: { service, lacking: lacks },
+    details: { service, lacking: unregistered },
   });
 }
 
@@ -121,8 +123,8 @@ function causeOf(
     return { kind: 'record', text: `another instance is registered as ${path}/${encodeName(id)}` };
   if (!record) return { kind: 'no-record', text: `no record of it below ${path}: is an agent running?` };
   if (record.drained) return { kind: 'record', text: 'is drained' };
-  const why = record.problem ?? 'it is marked as out of service, or another container has its address';
-  return { kind: 'record', text: `its record ${record.path} cannot be used: ${why}` };
+  const reason = record.problem ?? 'it is marked as out of service, or another container has its address';
+  return { kind: 'record', text: `its record ${record.path} cannot be used: ${reason}` };
 }
 
 function findContainerProblem(container: ContainerDetails): string | undefined {
@@ -136,10 +138,10 @@ function findContainerProblem(container: ContainerDetails): string | undefined {
   return health === 'unhealthy' ? 'is unhealthy' : undefined;
 }
 
-export async function lastLines(engine: Engine, id: string): Promise<string[]> {
+export async function readLogTail(engine: Engine, id: string): Promise<string[]> {
   const lines: string[] = [];
   try {
-    for await (const { line } of engine.logs(id, { tail: LOG_LINES_SHOWN })) lines.push(line);
+    for await (const { line } of engine.logs(id, { tail: LOG_TAIL_LINES })) lines.push(line);
   } catch {
     // The container is gone, or its log driver does not allow reading.
   }

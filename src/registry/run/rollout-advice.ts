@@ -8,7 +8,7 @@ import { containerNames, type RunRequest } from './run-plan.js';
 import { findSurplus, removalAdvice, type Conflict } from './run-steps.js';
 import { describeSuccessor } from './successor.js';
 
-const CHANGEABLE = new Set(['IMAGE', ...SETTING_NAMES.map(digestKey)]);
+const CHANGEABLE_KEYS = new Set(['IMAGE', ...SETTING_NAMES.map(digestKey)]);
 
 /** Stands for a value that may contain a secret. */
 const PLACEHOLDER = 'COMMAND';
@@ -23,16 +23,16 @@ export async function adviseOnConflicts(
   const containers = existing.filter(({ name }) => conflicts.some(({ container }) => container === name));
   if (containers.some(({ labels }) => isOfOtherEnsemble(labels, request.owner?.cluster))) return [];
   const keys = new Set(conflicts.flatMap(({ differs }) => differs ?? ['unknown']));
-  if ([...keys].some((key) => !CHANGEABLE.has(key))) return removalAdvice(conflicts);
+  if ([...keys].some((key) => !CHANGEABLE_KEYS.has(key))) return removalAdvice(conflicts);
   const specs = await Promise.all(containers.map((one) => describeSuccessor(engine, one, one.image)));
   const present = specs.map((spec) => readSettings(spec).env ?? {});
-  const lacksUser = request.files !== undefined && present.some((env) => !('ZKD_TLS_CERT' in env));
-  if (lacksUser) return removalAdvice(conflicts);
+  const isUserMissing = request.files !== undefined && present.some((env) => !('ZKD_TLS_CERT' in env));
+  if (isUserMissing) return removalAdvice(conflicts);
 
   const { command, env = {}, healthCheck, image } = request.container;
   const differs = (name: SettingName): boolean => keys.has(digestKey(name));
   const variables = differs('env') ? compareVariables(env, present) : { changed: [], removed: [] };
-  const words = [
+  const args = [
     ...selectContainers(request, existing),
     ...(keys.has('IMAGE') ? ['--image', image] : []),
     ...variables.changed.flatMap((name) => ['--env', name]),
@@ -46,7 +46,7 @@ export async function adviseOnConflicts(
     ...(hasPlaceholder ? [`fill in ${PLACEHOLDER}`] : []),
   ];
   const before = conditions.length > 0 ? `, ${conditions.join(', ')} and run` : '';
-  return [advice`To update them${before}: ${cmd`zkd containers rollout ${request.service} ${words}`}`];
+  return [advice`To update them${before}: ${cmd`zkd containers rollout ${request.service} ${args}`}`];
 }
 
 type Variables = Readonly<Record<string, string>>;
@@ -65,8 +65,8 @@ function selectContainers(request: RunRequest, existing: readonly ContainerSumma
   const surplus = findSurplus(request, existing);
   const ofService = existing.filter(({ labels }) => labels[SERVICE_LABEL.service] === service).map((one) => one.name);
   const hasOthers = ofService.some((one) => !names.includes(one) && !surplus.includes(one));
-  const lacksSome = surplus.length === 0 && names.some((one) => !ofService.includes(one));
-  return [...(hasOthers ? ['--name', name] : []), ...(lacksSome ? ['--replicas', String(replicas)] : [])];
+  const areReplicasMissing = surplus.length === 0 && names.some((one) => !ofService.includes(one));
+  return [...(hasOthers ? ['--name', name] : []), ...(areReplicasMissing ? ['--replicas', String(replicas)] : [])];
 }
 
 const pairsOf = (pairs: Variables = {}): string[] => Object.entries(pairs).map(([key, value]) => `${key}=${value}`);

@@ -13,10 +13,10 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { adviseOnConflicts } from './rollout-advice.js';
 import { appContainer, type RunRequest } from './run-plan.js';
 import {
-  actionOn,
+  actionFor,
   conflictOf,
   findConflicts,
-  nameConflict,
+  nameConflictError,
   planRun,
   type RunAction,
   type RunPlan,
@@ -58,10 +58,10 @@ export interface RunContext {
 }
 
 /** How long to wait until the engine lists a container whose name is taken. */
-const SHOWN_WITHIN_MS = 5000;
+const LISTING_TIMEOUT_MS = 5000;
 
-type Done = Omit<RunContainer, 'address'>;
-interface Failed {
+type CompletedStep = Omit<RunContainer, 'address'>;
+interface FailedStep {
   readonly name: string;
   readonly error: unknown;
 }
@@ -79,7 +79,7 @@ export async function planContainers(
   const existing = await engine.listContainers({});
   const conflicts = findConflicts(request, existing);
   if (conflicts.length > 0)
-    throw nameConflict(conflicts, await adviseOnConflicts(request, conflicts, existing, engine));
+    throw nameConflictError(conflicts, await adviseOnConflicts(request, conflicts, existing, engine));
   const plan = planRun(request, existing);
   checkNoneReplaced(plan, existing);
   if (plan.surplus.length > 0)
@@ -121,13 +121,13 @@ async function applyRun(request: RunRequest, plan: RunPlan, context: RunContext)
   }
   const outcomes = await Promise.all(
     plan.steps.map((step) =>
-      perform(step, request, context).catch((error: unknown): Failed => ({ name: step.name, error })),
+      runStep(step, request, context).catch((error: unknown): FailedStep => ({ name: step.name, error })),
     ),
   );
   signal.throwIfAborted();
-  const done = outcomes.filter((outcome): outcome is Done => 'id' in outcome);
-  const failed = outcomes.filter((outcome): outcome is Failed => 'error' in outcome);
-  if (failed.length > 0) throw notAll(request, done, failed);
+  const done = outcomes.filter((outcome): outcome is CompletedStep => 'id' in outcome);
+  const failed = outcomes.filter((outcome): outcome is FailedStep => 'error' in outcome);
+  if (failed.length > 0) throw incompleteRunError(request, done, failed);
   return {
     service: request.service,
     containers: await withAddresses(engine, done, request.network),
@@ -154,7 +154,11 @@ async function planPull(request: RunRequest, context: RunContext): Promise<reado
   return steps;
 }
 
-async function perform({ name, id, action }: RunStep, request: RunRequest, context: RunContext): Promise<Done> {
+async function runStep(
+  { name, id, action }: RunStep,
+  request: RunRequest,
+  context: RunContext,
+): Promise<CompletedStep> {
   const { engine, signal } = context;
   signal.throwIfAborted();
   if (id === undefined) return create(name, request, context);
@@ -163,7 +167,7 @@ async function perform({ name, id, action }: RunStep, request: RunRequest, conte
   return { id, name, action };
 }
 
-async function create(name: string, request: RunRequest, { engine, signal }: RunContext): Promise<Done> {
+async function create(name: string, request: RunRequest, { engine, signal }: RunContext): Promise<CompletedStep> {
   let id: string;
   try {
     id = await engine.createContainer(appContainer(request, name));
@@ -185,7 +189,7 @@ async function create(name: string, request: RunRequest, { engine, signal }: Run
   return { id, name, action: 'created' };
 }
 
-interface Taken {
+interface NameTakenContext {
   readonly engine: Engine;
   readonly signal: AbortSignal;
   readonly error: unknown;
@@ -195,19 +199,23 @@ interface Taken {
  * The name was free a moment ago: another zkd may be running the same command. Uses its container if the settings
  * match.
  */
-async function adoptContainer(name: string, request: RunRequest, { engine, signal, error }: Taken): Promise<Done> {
+async function adoptContainer(
+  name: string,
+  request: RunRequest,
+  { engine, signal, error }: NameTakenContext,
+): Promise<CompletedStep> {
   // The engine reserves the name before it lists the container (seen with 20.10).
   const other = await retryUntil(() => engine.findContainer(name), {
-    timeoutMs: SHOWN_WITHIN_MS,
+    timeoutMs: LISTING_TIMEOUT_MS,
     intervalMs: 50,
     signal,
   });
   if (!other) throw error;
   const conflicts = conflictOf(request, other);
-  if (conflicts.length > 0) throw nameConflict(conflicts);
+  if (conflicts.length > 0) throw nameConflictError(conflicts);
   if (request.files) await engine.writeFiles(other.id, request.files);
-  if (actionOn(other) === 'started') await engine.startContainer(other.id);
-  return { id: other.id, name, action: actionOn(other) };
+  if (actionFor(other) === 'started') await engine.startContainer(other.id);
+  return { id: other.id, name, action: actionFor(other) };
 }
 
 async function start(engine: Engine, id: string, network: string): Promise<void> {
@@ -221,7 +229,11 @@ async function start(engine: Engine, id: string, network: string): Promise<void>
   }
 }
 
-function notAll({ service, replicas }: RunRequest, done: readonly Done[], failed: readonly Failed[]): ZkdError {
+function incompleteRunError(
+  { service, replicas }: RunRequest,
+  done: readonly CompletedStep[],
+  failed: readonly FailedStep[],
+): ZkdError {
   const [first] = failed;
   const cause =
     first?.error instanceof ZkdError
@@ -245,11 +257,11 @@ function notAll({ service, replicas }: RunRequest, done: readonly Done[], failed
     const message = [cause.message, ...others.map(describeFailedRollback)].join('\n');
     return new ZkdError(cause.code, message, { cause: cause.cause, suggestions, details });
   }
-  const words = errors.map(({ name, error }) => `  ${name}: ${error}`);
+  const lines = errors.map(({ name, error }) => `  ${name}: ${error}`);
   const names = done.map(({ name }) => name).join(', ');
   return new ZkdError(
     'partial',
-    [`Only some of the ${replicas} containers of service "${service}" run: ${names}`, ...words].join('\n'),
+    [`Only some of the ${replicas} containers of service "${service}" run: ${names}`, ...lines].join('\n'),
     {
       cause: first?.error,
       suggestions,
@@ -258,7 +270,7 @@ function notAll({ service, replicas }: RunRequest, done: readonly Done[], failed
   );
 }
 
-async function withAddresses(engine: Engine, done: readonly Done[], network: string): Promise<RunContainer[]> {
+async function withAddresses(engine: Engine, done: readonly CompletedStep[], network: string): Promise<RunContainer[]> {
   const seen = await engine.listContainers({});
   const addressOf = (container: ContainerSummary | undefined): string | null =>
     container?.networks.find(({ name }) => name === network)?.address || null;

@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import type { ContainerSpec, FileEntry } from '../../engine/index.js';
 import { METADATA_LABEL, SERVICE_LABEL, type HealthPolicy } from '../records/labels.js';
 import { CONNECT_VARIABLE, ownerLabels, RUN_LABEL, type Owner } from '../records/ownership.js';
-import type { OwnRecord } from '../records/records.js';
+import type { ZkdRecord } from '../records/records.js';
 import { EXPLICIT_LABEL, listExplicitNames } from './explicit-names.js';
 
 export { CONNECT_VARIABLE, RUN_LABEL };
@@ -26,7 +26,7 @@ export type ContainerSettings = Pick<
 >;
 
 /** The wanted containers, independent of network and ensemble. */
-export interface WantedApp {
+export interface DesiredApp {
   readonly service: string;
   /** The port that the program in the container listens on. */
   readonly port: number;
@@ -41,11 +41,11 @@ export interface WantedApp {
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight?: number | undefined;
   readonly health?: HealthPolicy | undefined;
-  readonly payload?: OwnRecord['payload'] | undefined;
+  readonly payload?: ZkdRecord['payload'] | undefined;
   readonly container: ContainerSettings;
 }
 
-export interface RunRequest extends WantedApp {
+export interface RunRequest extends DesiredApp {
   readonly network: string;
   /** The connection string as it is valid on that network. */
   readonly connect: string;
@@ -59,10 +59,11 @@ export interface RunRequest extends WantedApp {
 const CONTAINER_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;
 
 /** Throws `usage` for settings that are invalid or cannot be combined. */
-export function checkRun({ service, name, replicas, id, connectNames, tags, container }: WantedApp): void {
+export function checkRun({ service, name, replicas, id, connectNames, tags, container }: DesiredApp): void {
   const { ports = [], env = {}, labels = {} } = container;
-  const unfit = connectNames.find((one) => !/^[^=\s]+$/.test(one));
-  if (unfit !== undefined) throw new ZkdError('usage', `${JSON.stringify(unfit)} is not a valid name of a variable`);
+  const invalidName = connectNames.find((one) => !/^[^=\s]+$/.test(one));
+  if (invalidName !== undefined)
+    throw new ZkdError('usage', `${JSON.stringify(invalidName)} is not a valid name of a variable`);
   const taken = [CONNECT_VARIABLE, ...connectNames].find((one) => one in env);
   if (taken !== undefined)
     throw new ZkdError('usage', `Variable "${taken}" cannot be set: zkd puts the connection string there`);
@@ -70,9 +71,12 @@ export function checkRun({ service, name, replicas, id, connectNames, tags, cont
   if (own !== undefined)
     throw new ZkdError('usage', `Label "${own}" cannot be set: labels that begin with "zkd." are reserved`);
   // Tags are joined by commas in the label, where a trailing backslash would escape the comma.
-  const odd = tags.find((tag) => tag === '' || tag.endsWith('\\'));
-  if (odd !== undefined)
-    throw new ZkdError('usage', `Invalid tag ${JSON.stringify(odd)}: a tag cannot be empty or end with a backslash`);
+  const invalidTag = tags.find((tag) => tag === '' || tag.endsWith('\\'));
+  if (invalidTag !== undefined)
+    throw new ZkdError(
+      'usage',
+      `Invalid tag ${JSON.stringify(invalidTag)}: a tag cannot be empty or end with a backslash`,
+    );
   if (!CONTAINER_NAME.test(name ?? `${service}-1`)) {
     throw new ZkdError(
       'usage',
@@ -98,7 +102,7 @@ export function containerNames({
   service,
   name,
   replicas,
-}: Pick<WantedApp, 'service' | 'name' | 'replicas'>): string[] {
+}: Pick<DesiredApp, 'service' | 'name' | 'replicas'>): string[] {
   if (name !== undefined && replicas === 1) return [name];
   return Array.from({ length: replicas }, (_, index) => `${name ?? service}-${index + 1}`);
 }
@@ -116,7 +120,7 @@ export function appContainer(request: RunRequest, name: string): ContainerSpec {
       ...container.labels,
       ...registryLabels(request),
       ...ownerLabels(request.owner ?? {}),
-      [RUN_LABEL]: JSON.stringify(digests(request)),
+      [RUN_LABEL]: JSON.stringify(settingDigests(request)),
       [EXPLICIT_LABEL]: JSON.stringify(listExplicitNames(container)),
     },
   };
@@ -144,10 +148,10 @@ function registryLabels({
     [SERVICE_LABEL.health]: health,
     [SERVICE_LABEL.payload]: payload,
   };
-  const described = Object.entries(metadata).map(([key, value]) => [`${METADATA_LABEL}${key}`, value]);
+  const metadataLabels = Object.entries(metadata).map(([key, value]) => [`${METADATA_LABEL}${key}`, value]);
   return Object.fromEntries([
     ...Object.entries(given).filter(([, value]) => value !== undefined),
-    ...described,
+    ...metadataLabels,
   ]) as Record<string, string>;
 }
 
@@ -155,7 +159,7 @@ function registryLabels({
  * Key of the connection string's digest. A different one is no conflict: members come and go, and those that stay still
  * answer.
  */
-export const CONNECTION = 'connection';
+export const CONNECTION_KEY = 'connection';
 
 /** The settings by the names of their flags; undefined for those not given. */
 export function settingsOf(request: RunRequest): Readonly<Record<string, unknown>> {
@@ -182,28 +186,28 @@ export function settingsOf(request: RunRequest): Readonly<Record<string, unknown
     '--port': port,
     '--network': network,
     '--cluster or --connect': ensemble,
-    [CONNECTION]: connect,
-    '--connect-env': unordered(connectNames),
+    [CONNECTION_KEY]: connect,
+    '--connect-env': sortedItems(connectNames),
     '--id': id,
     '--tag': tags.length > 0 ? tags : undefined,
-    '--metadata': unorderedPairs(metadata),
+    '--metadata': sortedPairs(metadata),
     '--weight': weight,
     '--health': health,
     '--payload': payload,
-    '--env': unorderedPairs(env),
-    '--publish': unordered(ports),
-    '--volume': unordered(mounts),
+    '--env': sortedPairs(env),
+    '--publish': sortedItems(ports),
+    '--volume': sortedItems(mounts),
     '--memory': memoryBytes,
     '--cpus': cpus,
     '--user': user,
     '--restart': restart,
     '--health-cmd': healthCheck,
-    '--label': unorderedPairs(labels),
+    '--label': sortedPairs(labels),
   };
 }
 
 /** A digest of each setting that was given. */
-export function digests(request: RunRequest): Record<string, string> {
+export function settingDigests(request: RunRequest): Record<string, string> {
   const given = Object.entries(settingsOf(request)).filter(([, value]) => value !== undefined);
   return Object.fromEntries(given.map(([name, value]) => [name, digest(value)]));
 }
@@ -212,10 +216,10 @@ export const digest = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 
 /** Sorts the items, since their order does not matter. Undefined if there are none. */
-export function unordered(items: readonly unknown[] | undefined): unknown {
+export function sortedItems(items: readonly unknown[] | undefined): unknown {
   return items === undefined || items.length === 0 ? undefined : items.map((item) => JSON.stringify(item)).sort();
 }
 
-export function unorderedPairs(pairs: Readonly<Record<string, string>> | undefined): unknown {
-  return unordered(Object.entries(pairs ?? {}));
+export function sortedPairs(pairs: Readonly<Record<string, string>> | undefined): unknown {
+  return sortedItems(Object.entries(pairs ?? {}));
 }

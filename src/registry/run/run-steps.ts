@@ -4,7 +4,15 @@ import { ZkdError } from '../../errors.js';
 import { newerFormat, storedFields } from '../../runtime/stored-format.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { isOfOtherEnsemble } from '../records/ownership.js';
-import { CONNECTION, containerNames, digest, digests, RUN_LABEL, settingsOf, type RunRequest } from './run-plan.js';
+import {
+  CONNECTION_KEY,
+  containerNames,
+  digest,
+  settingDigests,
+  RUN_LABEL,
+  settingsOf,
+  type RunRequest,
+} from './run-plan.js';
 
 export type RunAction = 'created' | 'started' | 'kept';
 
@@ -49,11 +57,11 @@ export function planRun(request: RunRequest, existing: readonly ContainerSummary
     steps: found.map(({ name, container }) => ({
       name,
       id: container?.id,
-      action: container ? actionOn(container) : 'created',
+      action: container ? actionFor(container) : 'created',
     })),
     surplus: findSurplus(request, existing),
     outdated: found.flatMap(({ name, container }) =>
-      container && storedFields(container.labels[RUN_LABEL] ?? '')?.[CONNECTION] !== digest(request.connect)
+      container && storedFields(container.labels[RUN_LABEL] ?? '')?.[CONNECTION_KEY] !== digest(request.connect)
         ? [name]
         : [],
     ),
@@ -63,7 +71,7 @@ export function planRun(request: RunRequest, existing: readonly ContainerSummary
 /**
  * The action for a container with the wanted settings. A paused container is left alone, because somebody paused it.
  */
-export const actionOn = (container: Pick<ContainerSummary, 'state'>): RunAction =>
+export const actionFor = (container: Pick<ContainerSummary, 'state'>): RunAction =>
   isUp(container) ? 'kept' : 'started';
 
 export interface Conflict {
@@ -80,31 +88,31 @@ export function conflictOf(
   request: RunRequest,
   { name, labels }: Pick<ContainerSummary, 'name' | 'labels'>,
 ): Conflict[] {
-  const made = storedFields(labels[RUN_LABEL] ?? '');
-  if (!made) return [{ container: name, differs: null }];
+  const stored = storedFields(labels[RUN_LABEL] ?? '');
+  if (!stored) return [{ container: name, differs: null }];
   const known = settingsOf(request);
-  const unknown = Object.keys(made).filter((key) => !(key in known));
-  const version = unknown.length === 0 ? 1 : (made['version'] ?? 2);
+  const unknown = Object.keys(stored).filter((key) => !(key in known));
+  const version = unknown.length === 0 ? 1 : (stored['version'] ?? 2);
   const newer = newerFormat(
     `Label ${RUN_LABEL} of container "${name}"`,
     { version, known: 1 },
     { container: name, unknown },
   );
   if (newer) throw newer;
-  const wanted: Readonly<Record<string, unknown>> = digests(request);
-  const keys = new Set([...Object.keys(wanted), ...Object.keys(made)]);
-  const differs = [...keys].filter((key) => key !== CONNECTION && wanted[key] !== made[key]);
+  const desired: Readonly<Record<string, unknown>> = settingDigests(request);
+  const keys = new Set([...Object.keys(desired), ...Object.keys(stored)]);
+  const differs = [...keys].filter((key) => key !== CONNECTION_KEY && desired[key] !== stored[key]);
   return differs.length > 0 ? [{ container: name, differs }] : [];
 }
 
 /** The error for conflicting containers, which are never removed or replaced automatically. */
-export function nameConflict(conflicts: readonly Conflict[], suggestions: readonly Suggestion[] = []): ZkdError {
-  const words = conflicts.map(({ container, differs }) =>
+export function nameConflictError(conflicts: readonly Conflict[], suggestions: readonly Suggestion[] = []): ZkdError {
+  const lines = conflicts.map(({ container, differs }) =>
     differs === null
       ? `Container "${container}" was not created by zkd containers run`
       : `Container "${container}" was created with other settings: ${differs.join(', ')}`,
   );
-  return new ZkdError('conflict', words.join('\n'), {
+  return new ZkdError('conflict', lines.join('\n'), {
     suggestions: ['--name ANOTHER', ...suggestions],
     details: { reason: 'name-taken', conflicts },
   });

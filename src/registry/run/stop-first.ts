@@ -11,8 +11,10 @@ export const nextName = (name: string): string => `${name}.next`;
 
 /** Throws `conflict` if the plan would run a container beside a replacement that must run alone. */
 export function checkNoneReplaced({ steps }: RunPlan, existing: readonly ContainerSummary[]): void {
-  const alone = existing.filter((one) => isUp(one) && one.labels[ORDER_LABEL] === 'stop-first');
-  const step = steps.find(({ name, action }) => action !== 'kept' && alone.some((one) => one.name === nextName(name)));
+  const stopFirstReplacements = existing.filter((one) => isUp(one) && one.labels[ORDER_LABEL] === 'stop-first');
+  const step = steps.find(
+    ({ name, action }) => action !== 'kept' && stopFirstReplacements.some((one) => one.name === nextName(name)),
+  );
   if (!step) return;
   const { name } = step;
   throw new ZkdError('conflict', `Container "${name}" must not run beside its replacement "${nextName(name)}"`, {

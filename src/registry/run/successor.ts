@@ -9,35 +9,33 @@ import {
 import { newerFormat, storedFields } from '../../runtime/stored-format.js';
 import { SERVICE_LABEL } from '../records/labels.js';
 import { readExplicitNames } from './explicit-names.js';
-import { CONNECT_VARIABLE, digest, RUN_LABEL, unorderedPairs } from './run-plan.js';
+import { CONNECT_VARIABLE, digest, RUN_LABEL, sortedPairs } from './run-plan.js';
 
 /** Limits the search in {@link guessExplicitPairs}. */
 const MAX_GUESSES = 20_000;
 
 /** Rejects with `refused` if a newer zkd has created the container. */
 export async function describeSuccessor(engine: Engine, old: ContainerSummary, image: string): Promise<ContainerSpec> {
-  const given = storedFields(old.labels[RUN_LABEL] ?? '') ?? {};
+  const digests = storedFields(old.labels[RUN_LABEL] ?? '') ?? {};
   const newer = newerFormat(
     `Label ${RUN_LABEL} of container "${old.name}"`,
-    { version: given['version'], known: 1 },
+    { version: digests['version'], known: 1 },
     { container: old.name },
   );
   if (newer) throw newer;
-  const [{ command, user, healthCheck, mounts, env = {}, labels = {}, ...rest }, before, details] = await Promise.all([
-    engine.readSpec(old.id),
-    engine.findImage(old.imageId),
-    engine.findContainer(old.id),
-  ]);
+  const [{ command, user, healthCheck, mounts, env = {}, labels = {}, ...rest }, oldImage, details] = await Promise.all(
+    [engine.readSpec(old.id), engine.findImage(old.imageId), engine.findContainer(old.id)],
+  );
   const network = labels[SERVICE_LABEL.network] ?? old.networkMode;
   const networkAliases = details ? chosenAliases(details, network) : [];
-  const successorEnv = withoutInherited(env, before?.env ?? {}, {
+  const successorEnv = withoutInherited(env, oldImage?.env ?? {}, {
     names: readExplicitNames(old.labels, '--env'),
-    digest: given['--env'],
+    digest: digests['--env'],
     isAddedByZkd: (name) => env[name] === env[CONNECT_VARIABLE],
   });
-  const successorLabels = withoutInherited(labels, before?.labels ?? {}, {
+  const successorLabels = withoutInherited(labels, oldImage?.labels ?? {}, {
     names: readExplicitNames(old.labels, '--label'),
-    digest: given['--label'],
+    digest: digests['--label'],
     isAddedByZkd: (name) => name.startsWith('zkd.'),
   });
   return {
@@ -45,12 +43,12 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
     image,
     network,
     ...(networkAliases.length > 0 && { networkAliases }),
-    ...('COMMAND' in given && command && { command }),
-    ...('--user' in given && user && { user }),
-    ...('--health-cmd' in given && healthCheck && { healthCheck }),
-    ...('--volume' in given && mounts && { mounts }),
+    ...('COMMAND' in digests && command && { command }),
+    ...('--user' in digests && user && { user }),
+    ...('--health-cmd' in digests && healthCheck && { healthCheck }),
+    ...('--volume' in digests && mounts && { mounts }),
     env: successorEnv,
-    labels: { ...successorLabels, [RUN_LABEL]: JSON.stringify({ ...given, IMAGE: digest(image) }) },
+    labels: { ...successorLabels, [RUN_LABEL]: JSON.stringify({ ...digests, IMAGE: digest(image) }) },
   };
 }
 
@@ -87,7 +85,7 @@ function guessExplicitPairs(differing: Pairs, candidates: Pairs, flag: StoredFla
   // The queue grows during the loop, so that smaller subsets are tried first.
   const queue: { readonly subset: Pairs; readonly nextIndex: number }[] = [{ subset: [], nextIndex: 0 }];
   for (const { subset, nextIndex } of queue) {
-    const guess = unorderedPairs(Object.fromEntries([...knownPairs, ...subset]));
+    const guess = sortedPairs(Object.fromEntries([...knownPairs, ...subset]));
     if (digest(guess ?? null) === flag.digest) return subset;
     if (queue.length >= MAX_GUESSES) continue;
     for (const [offset, pair] of candidates.slice(nextIndex).entries())

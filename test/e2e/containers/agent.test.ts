@@ -7,7 +7,7 @@ import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { openDoor, toEngine } from '../../support/machines/engine-proxy.js';
-import { registryStory, type RegistryStory } from '../../support/stories/registry-story.js';
+import { registryScenario, type RegistryScenario } from '../../support/stories/registry-story.js';
 import { docker, run, succeed, useEnsembles, type Cluster } from '../../support/story.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 
@@ -21,7 +21,8 @@ beforeAll(async () => {
   ensembles.later(() => session.close());
   only = { env: { ZKD_CONNECT: cluster.connect } };
 });
-const story = (topic: string): RegistryStory => registryStory({ ensembles, cluster, session: () => session, topic });
+const story = (topic: string): RegistryScenario =>
+  registryScenario({ ensembles, cluster, session: () => session, topic });
 const label = (service: string): string[] => ['--label', `zkd.service=${service}`];
 
 describe('what an agent registers', () => {

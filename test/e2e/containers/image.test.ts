@@ -11,7 +11,7 @@ import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { COMPOSE } from '../../support/machines/machine.js';
-import { registryStory } from '../../support/stories/registry-story.js';
+import { registryScenario } from '../../support/stories/registry-story.js';
 import { docker, useEnsembles } from '../../support/story.js';
 import { useZkdImage } from '../../support/machines/zkd-image.js';
 
@@ -23,7 +23,7 @@ it('runs the agent of the compose file in the manual, as an ordinary user', asyn
   const { cluster } = await ensembles.share();
   const session = await openSession({ servers: parseConnectString(cluster.connect).servers });
   ensembles.later(() => session.close());
-  const { serve, shows } = registryStory({ ensembles, cluster, session: () => session, topic: 'docker' });
+  const { serve, shows } = registryScenario({ ensembles, cluster, session: () => session, topic: 'docker' });
 
   const manual = await readFile(join(root, 'docs/registry.md'), 'utf8');
   const [, file = ''] = /```yaml\n(# compose\.yaml\n.*?)```/s.exec(manual) ?? [];

@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Registration } from '../../../src/registry/index.js';
-import { formatRecord, type OwnRecord } from '../../../src/registry/records/records.js';
+import { formatRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { removeContainers } from '../../support/app-containers.js';
@@ -63,8 +63,8 @@ async function startApp(suffix: string, ...flags: string[]): Promise<App> {
   };
 }
 
-async function register(service: string, { id, name, address }: App, given: Partial<OwnRecord> = {}): Promise<void> {
-  const record: OwnRecord = {
+async function register(service: string, { id, name, address }: App, given: Partial<ZkdRecord> = {}): Promise<void> {
+  const record: ZkdRecord = {
     service,
     id: name,
     address,

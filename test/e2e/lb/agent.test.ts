@@ -1,16 +1,16 @@
 /** The agent and a balancer together, under load: containers come, go and die, and nobody who asks is let down. */
 // @module-tag gcc
 import { expect, it } from 'vitest';
-import { at, useBalancedServices, type Served } from '../../support/stories/balanced-services.js';
+import { at, useBalancedServices, type StartedServer } from '../../support/stories/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
 import { docker } from '../../support/story.js';
-import { registryStory } from '../../support/stories/registry-story.js';
+import { registryScenario } from '../../support/stories/registry-story.js';
 
 const here = useBalancedServices();
 
 it('one server becomes five, and two, and no request fails; one that is killed takes along what it had begun, and no more', async () => {
-  const story = registryStory({
+  const story = registryScenario({
     ensembles: here.ensembles,
     cluster: here.cluster,
     session: () => here.session,
@@ -23,7 +23,7 @@ it('one server becomes five, and two, and no request fails; one that is killed t
   /**
    * Starts one that says itself what it is, and serves on when it is told to stop until it is told that it is enough.
    */
-  const serve = async (suffix: string): Promise<Served> => {
+  const serve = async (suffix: string): Promise<StartedServer> => {
     // The service is called as nobody else's: an agent registers whatever runs on its engine.
     const container = await story.serve(
       suffix,

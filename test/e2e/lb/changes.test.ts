@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
-import { change, look } from '../../../src/balancer/haproxy/inside.js';
+import { applyHaproxyChange, readHaproxyState } from '../../../src/balancer/haproxy/inside.js';
 import type { SyncedBalancer } from '../../../src/balancer/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { isSoak, itInSoak } from '../../support/run/long-forms.js';
@@ -86,8 +86,11 @@ describe('a change of the servers', () => {
       ['--check-path', 'none'],
     ];
     const changes = [...(isSoak ? checks : []), ['--slots', '2000']];
-    for (const change of changes) {
-      expect(await here.up('shape', name, ...change)).toMatchObject({ changed: true, plan: ['reload HAProxy'] });
+    for (const applyHaproxyChange of changes) {
+      expect(await here.up('shape', name, ...applyHaproxyChange)).toMatchObject({
+        changed: true,
+        plan: ['reload HAProxy'],
+      });
       await load.round();
     }
     expect((await load.stop()).failures).toEqual([]);
@@ -136,10 +139,10 @@ describe('a configuration that HAProxy does not take', () => {
     const load = startLoad(port);
     await load.round();
     const engine = here.ensembles.engine;
-    const before = await look(engine, name);
+    const before = await readHaproxyState(engine, name);
     const wanted = { kind: 'reload' as const, commands: [], memory: '' };
     const misspelt = before.configuration.replace('bind :8080', 'bund :8080');
-    expect(await change(engine, name, before, { ...wanted, configuration: misspelt })).toMatchObject({
+    expect(await applyHaproxyChange(engine, name, before, { ...wanted, configuration: misspelt })).toMatchObject({
       kind: 'refused',
       words: expect.stringContaining("unknown keyword 'bund'") as string,
     });
@@ -150,15 +153,17 @@ describe('a configuration that HAProxy does not take', () => {
     const taker = execa('docker', ['exec', name, 'perl', '-MIO::Socket::INET', '-e', taking], { reject: false });
     expect(String(await once(taker.stdout, 'data'))).toBe('taken');
     const taken = before.configuration.replace('bind :8080', 'bind :8080\n  bind :9999');
-    expect(await change(engine, name, before, { ...wanted, configuration: taken })).toMatchObject({
+    expect(await applyHaproxyChange(engine, name, before, { ...wanted, configuration: taken })).toMatchObject({
       kind: 'failed',
       words: 'a worker of the new generation failed',
     });
-    const after = await look(engine, name);
+    const after = await readHaproxyState(engine, name);
     expect(after.configuration).toBe(before.configuration);
     expect(after.running).toMatchObject({ master: { failed: 0, isFresh: true, reloads: 2 } });
     // Who saw another state than there is changes nothing.
-    expect(await change(engine, name, { ...before, memory: 'other\n' }, { ...wanted, configuration: taken })).toEqual({
+    expect(
+      await applyHaproxyChange(engine, name, { ...before, memory: 'other\n' }, { ...wanted, configuration: taken }),
+    ).toEqual({
       kind: 'stale',
     });
     taker.kill();

@@ -11,7 +11,7 @@ import {
   at,
   HAPROXY,
   useBalancedServices,
-  type Served,
+  type StartedServer,
   type UpDocument,
 } from '../../support/stories/balanced-services.js';
 import { freePort } from '../../support/free-port.js';
@@ -31,8 +31,8 @@ const inspect = async (name: string, what: string): Promise<unknown> =>
 describe('a balancer', () => {
   let name: string;
   let port: number;
-  let servers: Served[];
-  const namesOf = (served: readonly Served[]): string[] => served.map((server) => server.name).sort();
+  let servers: StartedServer[];
+  const namesOf = (served: readonly StartedServer[]): string[] => served.map((server) => server.name).sort();
   /** Each server has its turn. */
   const answers = async (): Promise<string[]> => {
     const heard: string[] = [];
@@ -89,8 +89,8 @@ describe('a balancer', () => {
   it('looks for its servers at their new addresses after a restart of all, in any order and without zkd', async () => {
     const balanced = here.balancerName();
     const at = await freePort();
-    const [server] = (await here.serve('moved', 1)) as [Served];
-    const [other] = (await here.serve('other', 1)) as [Served];
+    const [server] = (await here.serve('moved', 1)) as [StartedServer];
+    const [other] = (await here.serve('other', 1)) as [StartedServer];
     await here.up('moved', balanced, '--publish', String(at));
     await docker('stop', '--time', '0', balanced, server.name, other.name);
     // The engine gives the lowest free address to the container that starts first.

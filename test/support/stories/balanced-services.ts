@@ -4,9 +4,9 @@
  */
 import { beforeAll } from 'vitest';
 import type { UpResult } from '../../../src/balancer/index.js';
-import { look } from '../../../src/balancer/haproxy/inside.js';
-import { usedOf } from '../../../src/balancer/haproxy/running.js';
-import { keyOf } from '../../../src/balancer/servers/servers.js';
+import { readHaproxyState } from '../../../src/balancer/haproxy/inside.js';
+import { slotsInUse } from '../../../src/balancer/haproxy/running.js';
+import { serverKey } from '../../../src/balancer/servers/servers.js';
 import { formatRecord } from '../../../src/registry/records/records.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
@@ -19,7 +19,7 @@ import { endOf, startZkd, type ZkdOptions } from '../zkd.js';
 /** The image of all balancers; test/soak/latest-haproxy.test.ts has the same stories on another one. */
 export const HAPROXY = process.env['ZKD_TEST_HAPROXY'] ?? 'zkd/haproxy:2.6';
 
-export interface Served {
+export interface StartedServer {
   readonly id: string;
   readonly name: string;
   readonly address: string;
@@ -59,12 +59,12 @@ export function useBalancedServices() {
     /** A service and a container name nobody else has; the container goes at the end. */
     balancerName: (): string => `${cluster.name}-lb-${(count += 1)}`,
     /** Starts HTTP servers, and registers each. */
-    async serve(service: string, howMany: number): Promise<Served[]> {
-      const started = await Promise.all(Array.from({ length: howMany }, () => here.start(service)));
+    async serve(service: string, serverCount: number): Promise<StartedServer[]> {
+      const started = await Promise.all(Array.from({ length: serverCount }, () => here.start(service)));
       for (const served of started) await here.register(service, served);
       return started;
     },
-    async start(service: string): Promise<Served> {
+    async start(service: string): Promise<StartedServer> {
       const name = `${cluster.name}-${service}-${(count += 1)}`;
       const network = `zkd-${cluster.name}`;
       const id = await docker('run', '--detach', '--name', name, '--network', network, '--env', `NAME=${name}`, image);
@@ -79,7 +79,7 @@ export function useBalancedServices() {
     /** Persistent: it stays while the ensemble is down. */
     async register(
       service: string,
-      { id, name, address }: Pick<Served, 'id' | 'name' | 'address'>,
+      { id, name, address }: Pick<StartedServer, 'id' | 'name' | 'address'>,
       weight = 1,
       port = 80,
     ): Promise<void> {
@@ -100,7 +100,7 @@ export function useBalancedServices() {
       });
       await session.create(`/docker/${service}/${name}`, Buffer.from(data));
     },
-    forget: (service: string, { name }: Pick<Served, 'name'>): Promise<void> =>
+    forget: (service: string, { name }: Pick<StartedServer, 'name'>): Promise<void> =>
       session.delete(`/docker/${service}/${name}`),
     up: (service: string, name: string, ...args: string[]): Promise<UpDocument> =>
       succeed<UpDocument>(['lb', 'up', service, '--name', name, '--image', HAPROXY, ...args], here.only),
@@ -144,18 +144,18 @@ export function useBalancedServices() {
     },
     /** What HAProxy has, and which worker takes connections. */
     async haproxy(name: string) {
-      const { running } = await look(ensembles.engine, name);
+      const { running } = await readHaproxyState(ensembles.engine, name);
       return {
-        servers: usedOf(running?.slots ?? [])
-          .map(keyOf)
+        servers: slotsInUse(running?.slots ?? [])
+          .map(serverKey)
           .sort(),
         worker: running?.master.worker ?? null,
         slots: running?.slots ?? [],
       };
     },
     /** Waits until HAProxy has exactly these. */
-    async awaitServers(name: string, wanted: readonly Served[]): Promise<void> {
-      const keys = wanted.map(({ key }) => key).sort();
+    async awaitServers(name: string, expected: readonly StartedServer[]): Promise<void> {
+      const keys = expected.map(({ key }) => key).sort();
       const has = async (): Promise<true | undefined> => {
         // While its container is started again it is not to be talked to.
         const servers = await here.haproxy(name).then(

@@ -28,7 +28,7 @@ export interface RunningAgent {
 }
 
 /** One story, with a registry of its own. Other containers of the engine may be in there too: they are not shown. */
-export interface RegistryStory {
+export interface RegistryScenario {
   readonly root: string;
   /** Starts an HTTP server; answers the container's name. */
   readonly serve: (suffix: string, ...flags: string[]) => Promise<string>;
@@ -41,7 +41,7 @@ export interface RegistryStory {
 
 const TIMEOUT_MS = 60_000;
 
-export interface RegistryStoryOptions {
+export interface RegistryScenarioOptions {
   readonly ensembles: Ensembles;
   readonly cluster: Cluster;
   /** To look with: a process each time would be most of a story's time. */
@@ -51,12 +51,12 @@ export interface RegistryStoryOptions {
 }
 
 /** A story on the ensemble's network, registered in the ensemble. */
-export function registryStory({
+export function registryScenario({
   ensembles,
   cluster: { name: cluster, connect },
   session,
   topic,
-}: RegistryStoryOptions): RegistryStory {
+}: RegistryScenarioOptions): RegistryScenario {
   const only = { env: { ZKD_CONNECT: connect } };
   ensembles.later(() => removeContainers(`${prefix}-`));
   const root = `/${topic}`;
@@ -84,8 +84,8 @@ export function registryStory({
       return {
         lines,
         async tells(event) {
-          const isTold = async (): Promise<AgentLine | undefined> => lines.find((line) => line.event === event);
-          const found = await retryUntil(isTold, { timeoutMs: TIMEOUT_MS, intervalMs: 10 });
+          const findLine = async (): Promise<AgentLine | undefined> => lines.find((line) => line.event === event);
+          const found = await retryUntil(findLine, { timeoutMs: TIMEOUT_MS, intervalMs: 10 });
           if (!found) throw new Error(`The agent does not tell "${event}":\n${JSON.stringify(lines, null, 1)}`);
           return found;
         },
@@ -96,7 +96,7 @@ export function registryStory({
     async shows(...containers) {
       const startedAt = performance.now();
       let seen: unknown;
-      const wanted = JSON.stringify(containers.toSorted());
+      const expected = JSON.stringify(containers.toSorted());
       const isSo = async (): Promise<true | undefined> => {
         // Who looks may be a moment behind the ensemble, too.
         const registrations = await list().catch((error: unknown) => {
@@ -106,10 +106,12 @@ export function registryStory({
         if (!registrations) return undefined;
         seen = registrations;
         const names = registrations.filter(({ usable }) => usable).map(({ container }) => container?.name ?? '');
-        return JSON.stringify(names.sort()) === wanted && registrations.length === containers.length ? true : undefined;
+        return JSON.stringify(names.sort()) === expected && registrations.length === containers.length
+          ? true
+          : undefined;
       };
       if (await retryUntil(isSo, { timeoutMs: TIMEOUT_MS, intervalMs: 100 })) return performance.now() - startedAt;
-      throw new Error(`Registered is not ${wanted} but:\n${JSON.stringify(seen, null, 1)}`);
+      throw new Error(`Registered is not ${expected} but:\n${JSON.stringify(seen, null, 1)}`);
     },
   };
 }

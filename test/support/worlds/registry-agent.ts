@@ -7,7 +7,7 @@ import type { RegistryWorld } from './registry-world.js';
 
 const RULES: AgentRules = {
   root: '/docker',
-  how: 'network',
+  advertise: 'network',
   isExplicit: true,
   tags: [],
   payload: 'none',
@@ -19,7 +19,7 @@ const RULES: AgentRules = {
 export function startAgent({ engine, znodes }: RegistryWorld): void {
   const stop = new AbortController();
   const open = () => openFakeSession(znodes);
-  const agent = runAgent(RULES, { engine, open, signal: stop.signal, tell: () => undefined });
+  const agent = runAgent(RULES, { engine, open, signal: stop.signal, log: () => undefined });
   onTestFinished(async () => {
     stop.abort(new ZkdError('terminated', 'stop'));
     await agent.catch(() => undefined);

@@ -1,5 +1,5 @@
 /** Commands about registered containers, on a registry and an engine in memory. */
-import { formatRecord, type OwnRecord } from '../../../src/registry/records/records.js';
+import { formatRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
 import type { FakeEngine } from '../../fakes/fake-engine.js';
 import { isLook } from '../../fakes/intercepted-engine.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
@@ -11,9 +11,9 @@ export interface RegistryWorld {
   readonly znodes: FakeZooKeeper;
   readonly engine: FakeEngine;
   /** Starts a container on the network `app`, and registers it. */
-  serve(service: string, name: string, record?: Partial<OwnRecord>): Promise<string>;
+  serve(service: string, name: string, record?: Partial<ZkdRecord>): Promise<string>;
   /** Registers a container that is there, as an agent would. */
-  register(service: string, name: string, record?: Partial<OwnRecord>): Promise<void>;
+  register(service: string, name: string, record?: Partial<ZkdRecord>): Promise<void>;
   /** Runs `zkd containers <id> <argv> --connect ...`. */
   run(id: string, argv: readonly string[], options?: RunOptions): Promise<RunResult>;
   json(

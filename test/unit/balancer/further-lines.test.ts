@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { formatConfiguration, shapeOf } from '../../../src/balancer/haproxy/configuration.js';
-import { furtherLineError, parseFurtherLines } from '../../../src/balancer/model/further-lines.js';
+import { formatConfiguration, reloadRelevantPart } from '../../../src/balancer/haproxy/configuration.js';
+import { findCustomLineError, parseCustomLines } from '../../../src/balancer/model/further-lines.js';
 import { DEFAULTS, readLiveSettings } from '../../../src/balancer/model/settings.js';
 
 const FILE = `# ours
@@ -13,7 +13,7 @@ frontend\r
   http-request deny if { path /admin }\r
 `;
 const configure = (file: string): string =>
-  formatConfiguration({ ...DEFAULTS, furtherLines: parseFurtherLines(file) }, [null]);
+  formatConfiguration({ ...DEFAULTS, furtherLines: parseCustomLines(file) }, [null]);
 
 describe("a user's lines for HAProxy", () => {
   it('are at the end of their sections, and before the servers', () => {
@@ -28,14 +28,16 @@ describe("a user's lines for HAProxy", () => {
     const file = `${FILE}global\n  tune.bufsize 65536\n`;
     const text = configure(file);
     expect(text).toContain('# line 10\n  tune.bufsize 65536\ndefaults\n');
-    expect(readLiveSettings(text)).toEqual({ ...DEFAULTS, furtherLines: parseFurtherLines(file) });
+    expect(readLiveSettings(text)).toEqual({ ...DEFAULTS, furtherLines: parseCustomLines(file) });
     expect(text).toContain('"globalLines":[{"section":"global","number":10,');
     expect(text.match(/"section":"global"/g)).toHaveLength(1);
   });
 
   it('need a reload, but not where only their place in the file has changed', () => {
-    expect(shapeOf(configure(`\n${FILE}`))).toBe(shapeOf(configure(FILE)));
-    expect(shapeOf(configure(FILE.replace('10.0.0.9', '10.0.0.8')))).not.toBe(shapeOf(configure(FILE)));
+    expect(reloadRelevantPart(configure(`\n${FILE}`))).toBe(reloadRelevantPart(configure(FILE)));
+    expect(reloadRelevantPart(configure(FILE.replace('10.0.0.9', '10.0.0.8')))).not.toBe(
+      reloadRelevantPart(configure(FILE)),
+    );
   });
 
   it.each([
@@ -48,21 +50,21 @@ describe("a user's lines for HAProxy", () => {
     ['\nbackend web\n', 'Line 2 of the file for --haproxy-config: write "backend" without a name'],
     ['backend\nserver s1 10.0.0.1:80', 'Line 2 of the file for --haproxy-config: zkd itself has servers'],
   ])('are refused where zkd knows that they cannot be used: %j', (file, message) => {
-    expect(() => parseFurtherLines(file)).toThrow(message);
+    expect(() => parseCustomLines(file)).toThrow(message);
   });
 
   it('are named where HAProxy does not take one of them', () => {
     const text = configure(FILE);
     const complain = (line: string): string =>
       `[NOTICE] (9) : x\n[ALERT]    (9) : config : parsing [/zkd/haproxy.cfg.next:${text.split('\n').indexOf(line) + 1}] : it is wrong.`;
-    expect(furtherLineError(complain('  timeout client 5m'), text)).toMatchObject({
+    expect(findCustomLineError(complain('  timeout client 5m'), text)).toMatchObject({
       code: 'usage',
       message: 'Line 3 of the file for --haproxy-config: it is wrong.',
     });
-    expect(furtherLineError(complain('  mode http'), text)).toBeUndefined();
-    expect(furtherLineError("[ALERT] (9) : config : Proxy 'x': nobody is called 'sorry'.", text)).toMatchObject({
+    expect(findCustomLineError(complain('  mode http'), text)).toBeUndefined();
+    expect(findCustomLineError("[ALERT] (9) : config : Proxy 'x': nobody is called 'sorry'.", text)).toMatchObject({
       message: "Line 6 of the file for --haproxy-config: Proxy 'x': nobody is called 'sorry'.",
     });
-    expect(furtherLineError('[ALERT] something else', text)).toBeUndefined();
+    expect(findCustomLineError('[ALERT] something else', text)).toBeUndefined();
   });
 });

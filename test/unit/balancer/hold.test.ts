@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decideHold, formatMemory, readMemory, type Memory } from '../../../src/balancer/servers/hold.js';
+import { decideHold, formatMemory, parseMemory, type ServerMemory } from '../../../src/balancer/servers/hold.js';
 import type { Server } from '../../../src/balancer/servers/servers.js';
 
 const HOLD_MS = 60_000;
@@ -10,7 +10,7 @@ const server = (last: number): Server => ({ address: `10.0.0.${last}`, port: 80,
 /** A registry and a balancer that obeys, one look after the other. */
 class Story {
   present: readonly Server[];
-  memory: Memory = [];
+  memory: ServerMemory = [];
   untilMs: number | null = null;
 
   constructor(...ids: number[]) {
@@ -29,7 +29,7 @@ class Story {
       windowMs: WINDOW_MS,
     });
     this.present = [...registered, ...held.kept];
-    this.memory = readMemory(formatMemory(held.memory));
+    this.memory = parseMemory(formatMemory(held.memory));
     this.untilMs = held.untilMs;
     return this.present.map(({ address }) => Number(address.split('.').at(-1))).sort();
   }
@@ -104,8 +104,8 @@ describe('what is held', () => {
 
   it('is remembered from process to process, and what is no memory is none', () => {
     const memory = [{ key: '10.0.0.4:80', since: 5, isHeld: true }];
-    expect(readMemory(formatMemory(memory))).toEqual(memory);
-    for (const text of ['', 'junk', '{}', '[1,null,{"key":1}]']) expect(readMemory(text)).toEqual([]);
+    expect(parseMemory(formatMemory(memory))).toEqual(memory);
+    for (const text of ['', 'junk', '{}', '[1,null,{"key":1}]']) expect(parseMemory(text)).toEqual([]);
   });
 
   it('never keeps what is registered twice, nor anything longer than the hold, nor loses what is registered', () => {

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatConfiguration } from '../../../src/balancer/haproxy/configuration.js';
-import { makePlan, type Plan } from '../../../src/balancer/plan.js';
-import { areApplied, type RunningSlot } from '../../../src/balancer/haproxy/running.js';
-import { keyOf, type Server } from '../../../src/balancer/servers/servers.js';
+import { planHaproxyChange, type HaproxyPlan } from '../../../src/balancer/plan.js';
+import { slotsMatch, type RunningSlot } from '../../../src/balancer/haproxy/running.js';
+import { serverKey, type Server } from '../../../src/balancer/servers/servers.js';
 import { DEFAULTS, type LiveSettings } from '../../../src/balancer/model/settings.js';
 
 const SETTINGS: LiveSettings = { ...DEFAULTS, slots: 4 };
@@ -19,8 +19,8 @@ const found = (slots: readonly (Server | null)[], settings = SETTINGS) => ({
   slots: running(slots),
   configuration: formatConfiguration({ ...settings, slots: slots.length }, slots),
 });
-const plan = (slots: readonly (Server | null)[], servers: readonly Server[], settings = SETTINGS): Plan =>
-  makePlan(found(slots), { servers, settings });
+const plan = (slots: readonly (Server | null)[], servers: readonly Server[], settings = SETTINGS): HaproxyPlan =>
+  planHaproxyChange(found(slots), { servers, settings });
 
 describe('the plan for a balancer', () => {
   it('is nothing where all is as wanted', () => {
@@ -130,7 +130,7 @@ const servers = fc.uniqueArray(
     weight: fc.integer({ min: 1, max: 256 }),
   }),
   {
-    selector: keyOf,
+    selector: serverKey,
     maxLength: 12,
   },
 );
@@ -140,15 +140,17 @@ describe('any plan', () => {
     fc.assert(
       fc.property(servers, servers, fc.integer({ min: 1, max: 12 }), (before, after, free) => {
         const start = found([...before, ...Array.from({ length: free }, () => null)]);
-        const made = makePlan(start, { servers: after, settings: SETTINGS });
-        expect(made.slots.flatMap((slot) => (slot ? [keyOf(slot)] : [])).sort()).toEqual(after.map(keyOf).sort());
+        const made = planHaproxyChange(start, { servers: after, settings: SETTINGS });
+        expect(made.slots.flatMap((slot) => (slot ? [serverKey(slot)] : [])).sort()).toEqual(
+          after.map(serverKey).sort(),
+        );
         for (const [index, slot] of start.slots.entries()) {
-          if (slot.isUsed && after.some((one) => keyOf(one) === keyOf(slot)))
-            expect(keyOf(made.slots[index] as Server)).toBe(keyOf(slot));
+          if (slot.isUsed && after.some((one) => serverKey(one) === serverKey(slot)))
+            expect(serverKey(made.slots[index] as Server)).toBe(serverKey(slot));
         }
         const now = made.kind === 'reload' ? running(made.slots) : obey(start.slots, made.commands);
-        expect(areApplied(now, made.slots)).toBe(true);
-        const again = makePlan(
+        expect(slotsMatch(now, made.slots)).toBe(true);
+        const again = planHaproxyChange(
           { slots: now, configuration: made.configuration },
           { servers: after, settings: SETTINGS },
         );

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { parseChecks } from '../../../src/balancer/haproxy/checks.js';
-import { formatConfiguration, shapeOf } from '../../../src/balancer/haproxy/configuration.js';
+import { formatConfiguration, reloadRelevantPart } from '../../../src/balancer/haproxy/configuration.js';
 import { containerNameOf, parseContainerName } from '../../../src/balancer/model/names.js';
-import { areApplied, parseMaster, parseSlots } from '../../../src/balancer/haproxy/running.js';
-import { hostNamesOf, serversOf } from '../../../src/balancer/servers/servers.js';
+import { slotsMatch, parseMaster, parseSlots } from '../../../src/balancer/haproxy/running.js';
+import { hostNamesOf, toServers } from '../../../src/balancer/servers/servers.js';
 import {
   balancerLabels,
   DEFAULTS,
@@ -15,7 +15,7 @@ import {
   readLiveSettings,
   type CreationSettings,
 } from '../../../src/balancer/model/settings.js';
-import type { Reachable } from '../../../src/registry/index.js';
+import type { AddressedRegistration } from '../../../src/registry/index.js';
 
 const lines = (text: string): string[] => text.split('\n').map((line) => line.trim());
 
@@ -122,13 +122,13 @@ describe("HAProxy's configuration", () => {
     const text = formatConfiguration(DEFAULTS, slots);
     const earlier = text.replace(/.*stopping.*\n/, '').replace(/# Workers from before[^]*/, '');
     expect(earlier).not.toContain('current-worker');
-    expect(shapeOf(earlier)).toBe(shapeOf(text));
+    expect(reloadRelevantPart(earlier)).toBe(reloadRelevantPart(text));
   });
 
   it('has one shape whatever the servers are', () => {
-    const shape = shapeOf(formatConfiguration(DEFAULTS, slots));
-    expect(shapeOf(formatConfiguration({ ...DEFAULTS, holdMs: 1 }, [null]))).toBe(shape);
-    expect(shapeOf(formatConfiguration({ ...DEFAULTS, mode: 'tcp' }, slots))).not.toBe(shape);
+    const shape = reloadRelevantPart(formatConfiguration(DEFAULTS, slots));
+    expect(reloadRelevantPart(formatConfiguration({ ...DEFAULTS, holdMs: 1 }, [null]))).toBe(shape);
+    expect(reloadRelevantPart(formatConfiguration({ ...DEFAULTS, mode: 'tcp' }, slots))).not.toBe(shape);
   });
 });
 
@@ -146,10 +146,10 @@ describe('what HAProxy tells', () => {
     expect(slots[0]).toEqual({ name: 's1', address: '10.1.2.3', port: 81, weight: 7, isUsed: true, isUp: true });
     expect(slots[1]).toMatchObject({ isUsed: false, isUp: false });
     expect(
-      areApplied(slots, [{ address: '10.1.2.3', port: 81, weight: 7 }, ...Array.from({ length: 9 }, () => null)]),
+      slotsMatch(slots, [{ address: '10.1.2.3', port: 81, weight: 7 }, ...Array.from({ length: 9 }, () => null)]),
     ).toBe(true);
     expect(
-      areApplied(slots, [{ address: '10.1.2.3', port: 81, weight: 8 }, ...Array.from({ length: 9 }, () => null)]),
+      slotsMatch(slots, [{ address: '10.1.2.3', port: 81, weight: 8 }, ...Array.from({ length: 9 }, () => null)]),
     ).toBe(false);
   });
 
@@ -191,16 +191,16 @@ servers,BACKEND,UP,,,,,,
 });
 
 describe('servers', () => {
-  const instance = (address: string, port = 80, weight = 1) => ({ address, port, weight }) as Reachable;
+  const instance = (address: string, port = 80, weight = 1) => ({ address, port, weight }) as AddressedRegistration;
 
   it('are the instances by address and port, each once', () => {
-    expect(serversOf([instance('10.0.0.2', 80, 3), instance('10.0.0.1'), instance('10.0.0.2', 80, 5)]).servers).toEqual(
+    expect(toServers([instance('10.0.0.2', 80, 3), instance('10.0.0.1'), instance('10.0.0.2', 80, 5)]).servers).toEqual(
       [
         { address: '10.0.0.1', port: 80, weight: 1 },
         { address: '10.0.0.2', port: 80, weight: 3 },
       ],
     );
-    expect(serversOf([])).toEqual({ servers: [], leftOut: [] });
+    expect(toServers([])).toEqual({ servers: [], leftOut: [] });
   });
 
   it('are not those that would lead back to HAProxy itself, or nowhere', () => {
@@ -216,7 +216,7 @@ describe('servers', () => {
       instance('fe80::1%eth0'),
       instance('10.0.0.1\n'),
     ];
-    expect(serversOf(wrong)).toEqual({
+    expect(toServers(wrong)).toEqual({
       servers: [],
       leftOut: [
         ...['127.0.0.1:8080', '::1:80', '0.0.0.0:80', ':::80', 'db.local:80', '10.0.0.1:0'],
@@ -234,7 +234,7 @@ describe('servers', () => {
       instance(''),
     ];
     expect(hostNamesOf(instances)).toEqual(['db.local']);
-    expect(serversOf(instances, new Map([['db.local', '10.0.0.9']])).servers.map(({ address }) => address)).toEqual([
+    expect(toServers(instances, new Map([['db.local', '10.0.0.9']])).servers.map(({ address }) => address)).toEqual([
       '10.0.0.1',
       '10.0.0.9',
     ]);
@@ -242,14 +242,14 @@ describe('servers', () => {
 
   it('have their IPv6 addresses as HAProxy prints them', () => {
     const addresses = ['2001:DB8:0::1', '::FFFF:10.0.0.1'].map(
-      (address) => serversOf([instance(address)]).servers[0]?.address,
+      (address) => toServers([instance(address)]).servers[0]?.address,
     );
     expect(addresses).toEqual(['2001:db8::1', '10.0.0.1']);
   });
 
   it('have weights HAProxy can have: as they are, else in proportion', () => {
     const weights = (...given: number[]) =>
-      serversOf(given.map((weight, index) => instance(`10.0.0.${index}`, 80, weight))).servers.map(
+      toServers(given.map((weight, index) => instance(`10.0.0.${index}`, 80, weight))).servers.map(
         ({ weight }) => weight,
       );
     expect(weights(1, 2, 256)).toEqual([1, 2, 256]);

@@ -12,7 +12,7 @@ import {
   type TargetRecord,
 } from '../../../src/configuration/delivery/delivery-records.js';
 import { formatState, parseState } from '../../../src/configuration/store/state.js';
-import { formatRecord, parseRecord, type OwnRecord } from '../../../src/registry/records/records.js';
+import { formatRecord, parseRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
 import { declareSelf, readDeclaration } from '../../../src/sessions/declared-owner.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 
@@ -98,7 +98,7 @@ describe('the record of a target', () => {
 });
 
 describe('the record of an instance', () => {
-  const OWN: OwnRecord = {
+  const OWN: ZkdRecord = {
     service: 'web',
     id: 'web-1',
     address: '172.18.0.5',
@@ -110,7 +110,7 @@ describe('the record of an instance', () => {
     weight: 3,
     container: { id: 'a'.repeat(64), name: 'web-1', image: 'web:1' },
     engine: { id: 'E', name: 'host' },
-    isAgents: true,
+    isAgentManaged: true,
   };
 
   it('is the same to both', () => {

@@ -110,14 +110,14 @@ describe('on a container', () => {
     await engine.startContainer(id);
   });
 
-  const RULES = { root: '/docker', how: 'network', isExplicit: false, tags: [], payload: 'none' } as const;
+  const RULES = { root: '/docker', advertise: 'network', isExplicit: false, tags: [], payload: 'none' } as const;
   const once = async () => (await planRegisterOnce(RULES, engine, await openFakeSession(server))).apply();
   const byHand = async () =>
     planRegistration(await openFakeSession(server), engine, 'web-1', {
       root: '/docker',
       service: 'web',
       port: 80,
-      how: 'network',
+      advertise: 'network',
       tags: ['x'],
       metadata: {},
       weight: 1,

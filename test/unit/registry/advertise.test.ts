@@ -23,7 +23,7 @@ const container = {
   ],
 } as unknown as ContainerSummary;
 const place = (given: Partial<Advertisement>, of: Partial<ContainerSummary> = {}) =>
-  serviceAddress({ ...container, ...of }, { how: 'network', port: 80, ...given });
+  serviceAddress({ ...container, ...of }, { advertise: 'network', port: 80, ...given });
 const refusal = async (given: Partial<Advertisement>, of: Partial<ContainerSummary> = {}) =>
   failureOf(Promise.resolve().then(() => place(given, of)));
 
@@ -49,28 +49,28 @@ describe('the address on a network', () => {
 
 describe('the published address', () => {
   it('is where others reach it', async () => {
-    expect(place({ how: 'published', port: 82 })).toEqual({ address: '10.0.0.7', port: 9082 });
-    expect(place({ how: 'published', port: 81, hostAddress: 'box' })).toEqual({ address: 'box', port: 8081 });
-    expect(await refusal({ how: 'published', port: 81 })).toMatchObject({ code: 'usage' });
-    expect(place({ how: 'published', port: 80, protocol: 'udp' })).toEqual({ address: '10.0.0.7', port: 53 });
-    expect(await refusal({ how: 'published', port: 90 })).toMatchObject({
+    expect(place({ advertise: 'published', port: 82 })).toEqual({ address: '10.0.0.7', port: 9082 });
+    expect(place({ advertise: 'published', port: 81, hostAddress: 'box' })).toEqual({ address: 'box', port: 8081 });
+    expect(await refusal({ advertise: 'published', port: 81 })).toMatchObject({ code: 'usage' });
+    expect(place({ advertise: 'published', port: 80, protocol: 'udp' })).toEqual({ address: '10.0.0.7', port: 53 });
+    expect(await refusal({ advertise: 'published', port: 90 })).toMatchObject({
       code: 'conflict',
       details: { published: [80, 81, 82, 80] },
     });
   });
 
   it('is refused on the loopback unless somebody says that it is meant', async () => {
-    expect(await refusal({ how: 'published' })).toMatchObject({
+    expect(await refusal({ advertise: 'published' })).toMatchObject({
       code: 'refused',
       details: { override: '--host-address' },
     });
-    expect(place({ how: 'published', hostAddress: '127.0.0.1' })).toEqual({ address: '127.0.0.1', port: 8080 });
+    expect(place({ advertise: 'published', hostAddress: '127.0.0.1' })).toEqual({ address: '127.0.0.1', port: 8080 });
   });
 });
 
 it('the host’s address has to be said', async () => {
-  expect(place({ how: 'host', hostAddress: 'box' })).toEqual({ address: 'box', port: 80 });
-  expect(await refusal({ how: 'host' })).toMatchObject({ code: 'usage' });
+  expect(place({ advertise: 'host', hostAddress: 'box' })).toEqual({ address: 'box', port: 80 });
+  expect(await refusal({ advertise: 'host' })).toMatchObject({ code: 'usage' });
 });
 
 it('in a swarm, the published port takes the place of an address that each host has', () => {

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it, afterEach } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { runAgent, type AgentEntry, type AgentRules } from '../../../src/registry/agent/agent.js';
+import { runAgent, type AgentLogEntry, type AgentRules } from '../../../src/registry/agent/agent.js';
 import { formatRecord, parseRecord } from '../../../src/registry/records/records.js';
 import { planRegisterOnce } from '../../../src/registry/agent/register-once.js';
 import type { ContainerSpec } from '../../../src/engine/index.js';
@@ -12,7 +12,7 @@ import { failureOf } from '../../support/failure-of.js';
 
 const RULES: AgentRules = {
   root: '/docker',
-  how: 'network',
+  advertise: 'network',
   isExplicit: false,
   tags: [],
   payload: 'none',
@@ -37,21 +37,21 @@ afterEach(() => Promise.all(agents.map((agent) => agent.stop())));
 
 function start(rules: Partial<AgentRules> = {}) {
   const stop = new AbortController();
-  const entries: AgentEntry[] = [];
+  const entries: AgentLogEntry[] = [];
   const sessions: ZooKeeperSession[] = [];
   const open = async (): Promise<ZooKeeperSession> => {
     const session = await openFakeSession(server);
     sessions.push(session);
     return session;
   };
-  const tell = (entry: AgentEntry): void => void entries.push(entry);
-  const end = runAgent({ ...RULES, ...rules }, { engine, open, signal: stop.signal, tell });
+  const tell = (entry: AgentLogEntry): void => void entries.push(entry);
+  const end = runAgent({ ...RULES, ...rules }, { engine, open, signal: stop.signal, log: tell });
   end.catch(() => undefined);
   const agent = {
     entries,
     sessions,
     end,
-    told: (event: AgentEntry['event']) =>
+    told: (event: AgentLogEntry['event']) =>
       entries.filter((entry) => entry.event === event).map(({ message }) => message),
     async stop() {
       stop.abort(new ZkdError('terminated', 'stop'));
@@ -274,7 +274,7 @@ describe('an agent', () => {
         path,
         parents: true,
         mode: 'ephemeral',
-        data: Buffer.from(formatRecord({ ...place, ...about, payload: 'none', isAgents: true })),
+        data: Buffer.from(formatRecord({ ...place, ...about, payload: 'none', isAgentManaged: true })),
       });
     };
     await leave('web-1', id, 'FAKE:ENGINE');

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ExposedPort } from '../../../src/engine/index.js';
-import { servicesOf, type Labelled, type LabelRules } from '../../../src/registry/records/labels.js';
+import { servicesOf, type LabelledContainer, type LabelRules } from '../../../src/registry/records/labels.js';
 
-const RULES: LabelRules = { how: 'published', isExplicit: false, tags: [], payload: 'none' };
+const RULES: LabelRules = { advertise: 'published', isExplicit: false, tags: [], payload: 'none' };
 const published = (port: number, protocol: ExposedPort['protocol'] = 'tcp'): ExposedPort => ({
   port,
   protocol,
@@ -10,7 +10,7 @@ const published = (port: number, protocol: ExposedPort['protocol'] = 'tcp'): Exp
 });
 const exposed = (port: number): ExposedPort => ({ port, protocol: 'tcp', bindings: [] });
 
-function read(container: Partial<Labelled>, rules: Partial<LabelRules> = {}) {
+function read(container: Partial<LabelledContainer>, rules: Partial<LabelRules> = {}) {
   const whole = {
     image: 'registry.example:5000/team/web:1.2',
     labels: {},
@@ -31,7 +31,7 @@ describe('a container without a word of its own', () => {
       'web-80 80',
       'web-53 53',
     ]);
-    expect(names({ exposedPorts: [exposed(80)] }, { how: 'network' })).toEqual([]);
+    expect(names({ exposedPorts: [exposed(80)] }, { advertise: 'network' })).toEqual([]);
     expect(names({ exposedPorts: [] })).toEqual([]);
   });
 
@@ -58,9 +58,9 @@ describe('the words that begin with SERVICE_', () => {
     ['network', [published(80)], ['api 80']],
   ] as const)(
     'name by %s address the ports %j where 443 is ignored, which counts as the others do',
-    (how, ports, expected) => {
+    (advertise, ports, expected) => {
       const env = { SERVICE_NAME: 'api', SERVICE_443_IGNORE: '1' };
-      expect(names({ env, exposedPorts: ports }, { how })).toEqual(expected);
+      expect(names({ env, exposedPorts: ports }, { advertise })).toEqual(expected);
     },
   );
 
@@ -114,10 +114,10 @@ describe('the words that begin with SERVICE_', () => {
   it('make ports count that are exposed only, where these can be reached', () => {
     const env = { SERVICE_NAME: 'api' };
     const exposedPorts = [exposed(80)];
-    expect(names({ env, exposedPorts }, { how: 'network' })).toEqual(['api 80']);
-    expect(names({ env: { SERVICE_80_NAME: 'x' }, exposedPorts: [exposed(80), exposed(81)] }, { how: 'host' })).toEqual(
-      ['x 80'],
-    );
+    expect(names({ env, exposedPorts }, { advertise: 'network' })).toEqual(['api 80']);
+    expect(
+      names({ env: { SERVICE_80_NAME: 'x' }, exposedPorts: [exposed(80), exposed(81)] }, { advertise: 'host' }),
+    ).toEqual(['x 80']);
     expect(read({ env, exposedPorts })).toMatchObject({ services: [], problems: ['port 80 is not published'] });
   });
 });
@@ -135,7 +135,7 @@ describe("zkd's own labels", () => {
       'zkd.payload': 'spring',
       'zkd.metadata.zone': 'a',
     };
-    expect(read({ labels, exposedPorts: [] }, { how: 'network' })).toEqual({
+    expect(read({ labels, exposedPorts: [] }, { advertise: 'network' })).toEqual({
       services: [
         {
           service: 'api',
@@ -166,7 +166,7 @@ describe("zkd's own labels", () => {
   it('need no port where there is one only', () => {
     const labels = { 'zkd.service': 'own' };
     expect(names({ labels })).toEqual(['own 80']);
-    expect(names({ labels, exposedPorts: [exposed(80)] }, { how: 'network' })).toEqual(['own 80']);
+    expect(names({ labels, exposedPorts: [exposed(80)] }, { advertise: 'network' })).toEqual(['own 80']);
     expect(read({ labels, exposedPorts: [] })).toMatchObject({
       services: [],
       problems: [expect.stringContaining('has no published port') as string],

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import fc from 'fast-check';
-import { formatRecord, parseRecord, type OwnRecord } from '../../../src/registry/records/records.js';
+import { formatRecord, parseRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
 
 const ID = 'a'.repeat(64);
-const own: OwnRecord = {
+const own: ZkdRecord = {
   service: 'web',
   id: 'web-1',
   address: '172.18.0.5',
@@ -60,7 +60,7 @@ describe('a record of ours', () => {
       container: { name: 'web-1', image: 'nginx:1' },
       engineId: 'ENGINE',
       engineName: 'host-1',
-      isAgents: false,
+      isAgentManaged: false,
       problem: null,
     });
   });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Registration } from '../../../src/registry/records/join-containers.js';
-import { choose, usableOf, type Choice } from '../../../src/registry/records/resolve.js';
+import { chooseInstance, selectUsable, type Choice } from '../../../src/registry/records/resolve.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
 
@@ -29,7 +29,7 @@ async function world() {
   const server = new FakeZooKeeper();
   const session = await openFakeSession(server);
   const pick = async (all: readonly Registration[], choice: Choice, random?: () => number) =>
-    (await choose('web', all, choice, { session, root: '/docker', ...(random && { random }) })).id;
+    (await chooseInstance('web', all, choice, { session, root: '/docker', ...(random && { random }) })).id;
   return { server, pick };
 }
 const times = async <T>(count: number, work: (index: number) => Promise<T>): Promise<T[]> => {
@@ -114,7 +114,7 @@ it('never chooses one that is not to be used, whatever the strategy', async () =
       fc.constantFrom('round-robin' as const, 'random' as const, 'hash' as const),
       async (given, strategy) => {
         const all = given.map(({ weight, usable }, index) => instance(String(index), weight, usable && weight > 0));
-        const usable = usableOf(all).map(({ id }) => id);
+        const usable = selectUsable(all).map(({ id }) => id);
         if (usable.length > 0) expect(usable).toContain(await pick(all, { strategy, key: 'k' }));
         else expect(await failureOf(pick(all, { strategy, key: 'k' }))).toMatchObject({ code: 'not-found' });
       },

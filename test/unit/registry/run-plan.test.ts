@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ContainerState, ContainerSummary } from '../../../src/engine/index.js';
 import { servicesOf } from '../../../src/registry/records/labels.js';
 import { appContainer, containerNames, type RunRequest } from '../../../src/registry/run/run-plan.js';
-import { findConflicts, nameConflict, planRun } from '../../../src/registry/run/run-steps.js';
+import { findConflicts, nameConflictError, planRun } from '../../../src/registry/run/run-steps.js';
 
 const request = (given: Partial<RunRequest> = {}): RunRequest => ({
   service: 'web',
@@ -86,7 +86,7 @@ describe('the plan', () => {
   it('is refused whole, naming everything in its way', () => {
     const stranger = { ...made('web-2', 'running'), labels: {} };
     const different = made('web-3', 'exited', request({ tags: ['x'] }));
-    expect(nameConflict(findConflicts(request({ replicas: 3 }), [stranger, different])).message).toBe(
+    expect(nameConflictError(findConflicts(request({ replicas: 3 }), [stranger, different])).message).toBe(
       'Container "web-2" was not created by zkd containers run\nContainer "web-3" was created with other settings: --tag',
     );
   });
@@ -109,7 +109,7 @@ describe('the labels', () => {
     fc.assert(
       fc.property(given, (facts) => {
         const { labels = {}, image } = appContainer(request(facts), 'web-1');
-        const rules = { how: 'network', isExplicit: true, tags: [], payload: 'none' } as const;
+        const rules = { advertise: 'network', isExplicit: true, tags: [], payload: 'none' } as const;
         const { services, notes, ...rest } = servicesOf({ image, labels, env: {}, exposedPorts: [] }, rules);
         const { health, ...service } = facts;
         expect(rest).toEqual({ network: 'zkd-zk', health, problems: [] });

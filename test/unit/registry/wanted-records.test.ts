@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ContainerDetails, ExposedPort } from '../../../src/engine/index.js';
-import { wantedRecords, type RegistrationRules } from '../../../src/registry/records/wanted-records.js';
+import { desiredRecords, type RegistrationRules } from '../../../src/registry/records/wanted-records.js';
 
 const port = (number: number, ...at: [string, number][]): ExposedPort => ({
   port: number,
@@ -20,7 +20,13 @@ const container = {
   exposedPorts: [],
   declaredPorts: [port(80)],
 } as unknown as ContainerDetails;
-const RULES: RegistrationRules = { root: '/docker', how: 'network', isExplicit: false, tags: [], payload: 'none' };
+const RULES: RegistrationRules = {
+  root: '/docker',
+  advertise: 'network',
+  isExplicit: false,
+  tags: [],
+  payload: 'none',
+};
 const identity = { id: 'ENGINE', name: 'host-1' };
 
 function wanted(
@@ -29,7 +35,7 @@ function wanted(
   ...others: Partial<ContainerDetails>[]
 ) {
   const known = others.map((other) => ({ ...container, ...other }));
-  const { records, problems } = wantedRecords(
+  const { records, problems } = desiredRecords(
     { ...container, ...given },
     { ...RULES, ...rules },
     { identity, find: (id) => known.find((one) => one.id === id) },
@@ -41,8 +47,10 @@ describe('what is to be registered', () => {
   it('is where it can be reached', () => {
     expect(wanted({})).toEqual({ at: ['/docker/web/aaaaaaaaaaaa-80 172.18.0.5:80'], problems: [] });
     const exposedPorts = [port(80, ['10.0.0.5', 8080])];
-    expect(wanted({ exposedPorts }, { how: 'published' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 10.0.0.5:8080']);
-    expect(wanted({}, { how: 'host', hostAddress: 'box' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 box:80']);
+    expect(wanted({ exposedPorts }, { advertise: 'published' }).at).toEqual([
+      '/docker/web/aaaaaaaaaaaa-80 10.0.0.5:8080',
+    ]);
+    expect(wanted({}, { advertise: 'host', hostAddress: 'box' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 box:80']);
     expect(wanted({ labels: { ...container.labels, 'zkd.id': 'a/b' } }).at).toEqual([
       '/docker/web/a%2Fb 172.18.0.5:80',
     ]);
@@ -74,18 +82,18 @@ describe('what is to be registered', () => {
       expect.stringContaining('has no network address of its own') as string,
     ]);
     const exposedPorts = [port(80, ['127.0.0.1', 8080])];
-    expect(wanted({ exposedPorts }, { how: 'published' })).toEqual({
+    expect(wanted({ exposedPorts }, { advertise: 'published' })).toEqual({
       at: [],
       problems: [expect.stringContaining('127.0.0.1 only') as string],
     });
-    expect(wanted({ exposedPorts }, { how: 'published', hostAddress: '127.0.0.1' }).at).toHaveLength(1);
+    expect(wanted({ exposedPorts }, { advertise: 'published', hostAddress: '127.0.0.1' }).at).toHaveLength(1);
   });
 
   it('is at the host where it is on the host’s network', () => {
     const host = { networkMode: 'host', networks: [{ name: 'host', id: 'h', address: '' }] };
     expect(wanted(host).problems).toEqual([expect.stringContaining('--host-address') as string]);
-    for (const how of ['network', 'published', 'host'] as const)
-      expect(wanted(host, { how, hostAddress: 'box' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 box:80']);
+    for (const advertise of ['network', 'published', 'host'] as const)
+      expect(wanted(host, { advertise, hostAddress: 'box' }).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 box:80']);
     expect(wanted({ ...host, declaredPorts: [] }, { hostAddress: 'box' }).problems).toEqual([
       expect.stringContaining('no exposed port') as string,
     ]);
@@ -99,7 +107,7 @@ describe('what is to be registered', () => {
     };
     const guest = { networkMode: `container:${holder.id}`, networks: [] };
     expect(wanted(guest, {}, holder).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 172.18.0.9:80']);
-    expect(wanted(guest, { how: 'published' }, holder).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 10.0.0.5:8080']);
+    expect(wanted(guest, { advertise: 'published' }, holder).at).toEqual(['/docker/web/aaaaaaaaaaaa-80 10.0.0.5:8080']);
     expect(wanted(guest, {}).problems).toHaveLength(1);
   });
 
@@ -109,7 +117,7 @@ describe('what is to be registered', () => {
       port(81, ['10.0.0.5', 8081]),
       { ...port(80, ['10.0.0.5', 8053]), protocol: 'udp' as const },
     ];
-    expect(wanted({ labels: {}, exposedPorts }, { how: 'published' }).at).toEqual([
+    expect(wanted({ labels: {}, exposedPorts }, { advertise: 'published' }).at).toEqual([
       '/docker/web-80/aaaaaaaaaaaa-80 10.0.0.5:8080',
       '/docker/web-80/aaaaaaaaaaaa-80-udp 10.0.0.5:8053',
       '/docker/web-81/aaaaaaaaaaaa-81 10.0.0.5:8081',
