@@ -5,7 +5,7 @@ import { chooseImage, type ImageRequest } from '../images/index.js';
 import { rollBack } from '../runtime/rollback.js';
 import { unknownLabels } from '../runtime/stored-format.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { waitForHaproxy } from './await-answer.js';
+import { waitForHaproxy } from './wait-for-haproxy.js';
 import { balancerContainer, balancerFiles, type BalancerFiles } from './container-spec.js';
 import { DEFAULT_IMAGE, IMAGE_VERSION_LABEL, LABEL, successorName } from './model/names.js';
 import { findSuccessor, readCertificate, readFiles, type Balancer } from './observe.js';

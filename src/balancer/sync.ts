@@ -5,7 +5,7 @@ import type { AddressedRegistration } from '../registry/index.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import type { Certificate } from './model/certificate.js';
 import { parseContainerIds } from './haproxy/configuration.js';
-import { findCustomLineError } from './model/further-lines.js';
+import { findCustomLineError } from './model/custom-lines.js';
 import { isServerOf, type ServingContainer } from './servers/container-servers.js';
 import { decideHold, formatMemory, parseMemory, type HoldDecision, type HoldInput } from './servers/hold.js';
 import { latestAddresses, parseHosts, type Hosts } from './servers/hosts.js';

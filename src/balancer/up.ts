@@ -4,7 +4,7 @@
  */
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
-import { waitForHaproxy } from './await-answer.js';
+import { waitForHaproxy } from './wait-for-haproxy.js';
 import { parseServers } from './haproxy/configuration.js';
 import type { BalancerFiles } from './container-spec.js';
 import {

@@ -11,7 +11,7 @@ import { findInstance, createBalancerQuery, type DeploymentContext } from './ins
 import { writableSources } from './order.js';
 import { nextName, REPLACES_LABEL, renameToFinalName } from './replace.js';
 import { Replacements, type ReplaceOptions, type Step } from './replacements.js';
-import { drainAndStop } from './retire.js';
+import { drainAndStop } from './drain-and-stop.js';
 import { addReplica, removeReplica } from './scale.js';
 
 export interface ScheduleRequest extends Update, ReplaceOptions {

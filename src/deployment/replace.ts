@@ -10,7 +10,7 @@ import { acceptsConnections, awaitServing } from './await-serving.js';
 import { copyNetworksAndFiles } from './carry-over.js';
 import { planUndrain } from './drain.js';
 import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
-import { drainAndStop } from './retire.js';
+import { drainAndStop } from './drain-and-stop.js';
 
 /** The name of the container that this one was made to replace. */
 export const REPLACES_LABEL = 'zkd.replaces';

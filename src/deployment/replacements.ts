@@ -7,7 +7,7 @@ import { describeLosses } from './carry-over.js';
 import { findInstance, createBalancerQuery, type DeploymentContext } from './instance.js';
 import { checkOrder, findExclusiveSources } from './order.js';
 import { isReplacement, replaceContainer, revertReplacement, type Order } from './replace.js';
-import { stopWithTimeout } from './retire.js';
+import { stopWithTimeout } from './drain-and-stop.js';
 
 export interface ReplaceOptions {
   /** Default: depends on the volumes of each container. */

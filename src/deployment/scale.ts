@@ -6,7 +6,7 @@ import { acceptsConnections, awaitServing } from './await-serving.js';
 import { copyNetworksAndFiles } from './carry-over.js';
 import { findInstance, type DeploymentContext } from './instance.js';
 import { REPLACES_LABEL } from './replace.js';
-import { drainAndStop } from './retire.js';
+import { drainAndStop } from './drain-and-stop.js';
 
 /** `template` is the replica whose networks and files the new one gets. Removes the new one if it does not get ready. */
 export async function addReplica(

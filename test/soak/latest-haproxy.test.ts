@@ -13,7 +13,7 @@ it('this is a later release than the short tests have', async () => {
   expect(stdout).toMatch(/^HAProxy version [3-9]/);
 });
 
-await import('../e2e/lb/life.test.js');
+await import('../e2e/lb/lifecycle.test.js');
 await import('../e2e/lb/clients.test.js');
 await import('../e2e/lb/certificate.test.js');
 await import('../e2e/lb/changes.test.js');

@@ -1,4 +1,4 @@
-/** A balancer whose registry is away for longer than a session lasts. Briefly: test/commands/lb/rest.test.ts. */
+/** A balancer whose registry is away for longer than a session lasts. Briefly: test/commands/lb/ls-rm-sync.test.ts. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { useBalancedServices } from '../support/stories/balanced-services.js';

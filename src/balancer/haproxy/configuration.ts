@@ -3,7 +3,7 @@
  * has the same servers after a restart or reload; the free slots between them are `server-template`s. Pure.
  */
 import { createHash } from 'node:crypto';
-import { formatCustomLines } from '../model/further-lines.js';
+import { formatCustomLines } from '../model/custom-lines.js';
 import { BACKEND, FOLDER, GUARDED_BACKEND, PORT } from '../model/names.js';
 import { serverKey, type Server } from '../servers/servers.js';
 import { liveSettingsLine, type LiveSettings } from '../model/settings.js';

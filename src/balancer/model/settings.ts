@@ -7,7 +7,7 @@ import type { ContainerSummary, Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { storedFields } from '../../runtime/stored-format.js';
 import { isCertificateSummary, type CertificateSummary } from './certificate.js';
-import { isCustomLineList, type CustomLine } from './further-lines.js';
+import { isCustomLineList, type CustomLine } from './custom-lines.js';
 import { LABEL, ROLE, SCHEMA } from './names.js';
 
 export const MODES = ['http', 'tcp'] as const;

@@ -15,7 +15,7 @@ import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
 import { followEngine } from './follow-engine.js';
 import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
 import { agentLeasePath, acquireLease } from './leader-lease.js';
-import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/wanted-records.js';
+import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/desired-records.js';
 
 /** Delay before failed ZooKeeper requests are retried. */
 const RETRY_DELAY_MS = 1000;

@@ -4,7 +4,7 @@ import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { ContainerObserver } from './container-observer.js';
 import { joinContainers, type Registration } from '../records/join-containers.js';
 import { readRegistry } from '../records/read-registry.js';
-import { desiredRecords, type RegistrationRules, type DesiredRecord } from '../records/wanted-records.js';
+import { desiredRecords, type RegistrationRules, type DesiredRecord } from '../records/desired-records.js';
 import { compare } from '../../runtime/compare.js';
 
 export interface Drift {

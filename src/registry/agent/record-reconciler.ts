@@ -4,7 +4,7 @@ import type { Reason } from '../../reasons.js';
 import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { readRegistry, type Instance } from '../records/read-registry.js';
 import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
-import type { DesiredRecord } from '../records/wanted-records.js';
+import type { DesiredRecord } from '../records/desired-records.js';
 import { dryRunWriter, pathTakenError, sessionWriter, type RecordMode, type RecordWriter } from './record-writer.js';
 
 /** A change made to a record. */

@@ -8,7 +8,7 @@ import { writeAgentCluster } from './agent-cluster.js';
 import { ContainerObserver } from './container-observer.js';
 import { readAgentRecords, RecordReconciler, type ReconcilerOptions, type RecordChange } from './record-reconciler.js';
 import { findLeaseHolder, agentLeasePath, tryLease } from './leader-lease.js';
-import { desiredRecords, type RegistrationRules } from '../records/wanted-records.js';
+import { desiredRecords, type RegistrationRules } from '../records/desired-records.js';
 
 export interface RegisterOnceResult {
   /** Empty if everything was up to date. */

@@ -11,7 +11,7 @@ import { isDrained, readMarks } from '../records/marks.js';
 import { readRegistry } from '../records/read-registry.js';
 import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
 import { instancePath } from '../records/registry-paths.js';
-import { defaultInstanceId } from '../records/wanted-records.js';
+import { defaultInstanceId } from '../records/desired-records.js';
 import { pathTakenError } from './record-writer.js';
 
 export interface RegisterRequest extends Advertisement {

@@ -7,7 +7,7 @@ import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { itInSoak } from '../../support/run/long-forms.js';
 import { openDoor, toEngine } from '../../support/machines/engine-proxy.js';
-import { registryScenario, type RegistryScenario } from '../../support/stories/registry-story.js';
+import { registryScenario, type RegistryScenario } from '../../support/stories/registry-scenario.js';
 import { docker, run, succeed, useEnsembles, type Cluster } from '../../support/story.js';
 import { zkd, type ZkdOptions } from '../../support/zkd.js';
 

@@ -11,7 +11,7 @@ import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../../src/zookeeper/index.js';
 import { COMPOSE } from '../../support/machines/machine.js';
-import { registryScenario } from '../../support/stories/registry-story.js';
+import { registryScenario } from '../../support/stories/registry-scenario.js';
 import { docker, useEnsembles } from '../../support/story.js';
 import { useZkdImage } from '../../support/machines/zkd-image.js';
 

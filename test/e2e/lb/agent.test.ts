@@ -5,7 +5,7 @@ import { at, useBalancedServices, type StartedServer } from '../../support/stori
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
 import { docker } from '../../support/story.js';
-import { registryScenario } from '../../support/stories/registry-story.js';
+import { registryScenario } from '../../support/stories/registry-scenario.js';
 
 const here = useBalancedServices();
 

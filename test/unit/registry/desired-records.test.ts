@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ContainerDetails, ExposedPort } from '../../../src/engine/index.js';
-import { desiredRecords, type RegistrationRules } from '../../../src/registry/records/wanted-records.js';
+import { desiredRecords, type RegistrationRules } from '../../../src/registry/records/desired-records.js';
 
 const port = (number: number, ...at: [string, number][]): ExposedPort => ({
   port: number,

@@ -3,7 +3,7 @@ import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { findCustomLineError } from './model/further-lines.js';
+import { findCustomLineError } from './model/custom-lines.js';
 import { readHaproxyState } from './haproxy/inside.js';
 
 export interface WaitOptions {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { formatConfiguration, reloadRelevantPart } from '../../../src/balancer/haproxy/configuration.js';
-import { findCustomLineError, parseCustomLines } from '../../../src/balancer/model/further-lines.js';
+import { findCustomLineError, parseCustomLines } from '../../../src/balancer/model/custom-lines.js';
 import { DEFAULTS, readLiveSettings } from '../../../src/balancer/model/settings.js';
 
 const FILE = `# ours
