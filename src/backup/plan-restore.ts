@@ -37,21 +37,21 @@ export interface RestorePlan {
   /** Describes the data, whether or not it comes from a backup. */
   readonly backup: BackupManifest;
   readonly state: LoadedState;
-  readonly given: GivenSettings;
+  readonly explicitSettings: GivenSettings;
   readonly members: MembersPlan;
 }
 
 /** Returns the request for the `up` that creates the members. Questions are asked before it. */
 export const upRequest = (
   { name, pull, wait, timeoutMs, keepOnFailure }: RestoreRequest & { readonly name: string },
-  { backup, given }: { readonly backup: EnsembleFacts; readonly given: GivenSettings },
+  { backup, explicitSettings }: { readonly backup: EnsembleFacts; readonly explicitSettings: GivenSettings },
 ) => ({
   name,
   pull,
   wait,
   timeoutMs,
   keepOnFailure,
-  given,
+  explicitSettings,
   yes: true,
   // Clients of the ensemble look for it where it was.
   usualPort: name === backup.cluster ? backup.firstPort : undefined,
@@ -100,8 +100,8 @@ async function planWithNewest(
   if (!source.wholeUntil && source.files.datalog.size === 0)
     context.observer.warn('without logs, changes since the snapshot was begun are missing, or only partly there');
   const settings = withGiven(target.settings ?? DEFAULT_SETTINGS, chosen);
-  const given = withNeeded(chosen, state, { settings, typed: request.settings({}) }, context.observer);
-  const up = upRequest(request, { backup: ensemble, given });
+  const explicitSettings = withNeeded(chosen, state, { settings, typed: request.settings({}) }, context.observer);
+  const up = upRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
   const { data, files } = backup ? { data: state.source, files: backup.files } : await keep(state.source, context);
   const isAsBackedUp = backup !== undefined && !before && BigInt(backup.zxid) === state.zxid;
@@ -121,12 +121,12 @@ async function planWithNewest(
   const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || !target.exists);
   const { hasDisputedDigests } = described;
   const loaded = isTrusted ? {} : await tryInServer(data, { ...request, image, settings, hasDisputedDigests }, context);
-  return { data, backup: { ...described, ...loaded }, state, given, members };
+  return { data, backup: { ...described, ...loaded }, state, explicitSettings, members };
 }
 
 /** Adds the settings that the data needs. Throws `refused` if the user has given other values. */
 function withNeeded(
-  given: GivenSettings,
+  explicitSettings: GivenSettings,
   { visitor, largestBytes }: LoadedState<DataNeeds>,
   { settings, typed }: { readonly settings: Settings; readonly typed: GivenSettings },
   observer: StepObserver,
@@ -140,7 +140,9 @@ function withNeeded(
     observer.warn(`the data has ${why}, so the ensemble gets the setting ${key}=${value}`);
     return [key, value] as const;
   });
-  return needed.length === 0 ? given : { ...given, set: { ...given.set, ...Object.fromEntries(needed) } };
+  return needed.length === 0
+    ? explicitSettings
+    : { ...explicitSettings, set: { ...explicitSettings.set, ...Object.fromEntries(needed) } };
 }
 
 /** Copies the files of a server, so that all members get the same, also if the server goes on or is removed. */

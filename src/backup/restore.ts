@@ -62,7 +62,7 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const sourceFile = isOwn ? (earlier?.source ?? join(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
     if (sourceFile !== undefined && !dryRun) later(() => removeUnusedSource(engine, name, sourceFile));
     if (earlier?.isFilled) {
-      const result = await bringUp({ ...AS_STORED, ...upRequest(named, plan), given: {}, dryRun }, context);
+      const result = await bringUp({ ...AS_STORED, ...upRequest(named, plan), explicitSettings: {}, dryRun }, context);
       return { ...result, backup, saved: earlier.saved ?? null };
     }
     const steps = describe(named, plan, target);

@@ -70,7 +70,7 @@ export function imageRequest(
 ): ImageRequest {
   return {
     // An image chosen in an earlier `up` is not replaced by the default image either.
-    given: given.image ?? (desired === DEFAULT_IMAGE ? undefined : desired),
+    explicitImage: given.image ?? (desired === DEFAULT_IMAGE ? undefined : desired),
     preset: { reference: DEFAULT_IMAGE, repositories: ['zkd/haproxy'], versionLabel: IMAGE_VERSION_LABEL },
     pull,
     signal,

@@ -33,7 +33,13 @@ export async function planRollout(
   const { id: engineId } = await engine.identify();
   const { skipped } = await findServiceContainers(service, context);
   for (const reason of skipped) observer.warn(`${reason}, so it is not changed`);
-  const imageRequest: ImageRequest = { given: image, pull, signal, observer, suggestions: [cmd`docker image ls`] };
+  const imageRequest: ImageRequest = {
+    explicitImage: image,
+    pull,
+    signal,
+    observer,
+    suggestions: [cmd`docker image ls`],
+  };
   const local = image === undefined ? undefined : await previewImage(engine, image, imageRequest);
   const planned = await scheduleWithoutLease(request, local?.id, context);
   const report = ({ steps, warnings, image: used }: Schedule): RolloutResult => {

@@ -31,7 +31,7 @@ interface Preset extends BuiltImages {
 
 export interface ImageRequest {
   /** The image the user gave; undefined for the default. */
-  readonly given: string | undefined;
+  readonly explicitImage: string | undefined;
   /** If absent, the one for ZooKeeper. */
   readonly preset?: Preset;
   readonly pull: PullPolicy;
@@ -50,14 +50,14 @@ export interface ImageRequest {
  */
 export async function chooseImage(engine: Engine, request: ImageRequest): Promise<ImageChoice> {
   const preset = request.preset ?? zooKeeperPreset();
-  const wanted = request.given ?? preset.reference;
+  const wanted = request.explicitImage ?? preset.reference;
   const chosen = (image: ImageSummary): ImageChoice => {
     request.check?.(wanted, image);
     return { wanted, used: wanted, id: image.id };
   };
   const local = request.pull === 'always' ? undefined : await engine.findImage(wanted);
   if (local) return chosen(local);
-  const mayFallBack = request.given === undefined && request.pull !== 'always';
+  const mayFallBack = request.explicitImage === undefined && request.pull !== 'always';
   const fallback = mayFallBack ? await findBuiltImage(engine, preset) : undefined;
   const failure = request.pull === 'never' ? neverPulled(wanted) : await pull(engine, wanted, fallback, request);
   if (failure === undefined) {

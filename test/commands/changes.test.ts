@@ -278,7 +278,7 @@ describe('if ZKD_CONNECT and ZKD_CLUSTER lead to different ensembles', () => {
     ['lb:up', 'web'],
   ])('%s without --network uses ZKD_CLUSTER, and warns', async (id, line) => {
     const world = await worldFor(id);
-    await world.up({ name: 'staging', given: { size: 1, clientPort: 2281 } });
+    await world.up({ name: 'staging', explicitSettings: { size: 1, clientPort: 2281 } });
     const { stdout, stderr } = await world.run(id, `${line} --dry-run`, { env: { ZKD_CONNECT: '127.0.0.1:2281' } });
     expect(stdout).toContain('ensemble "zk"');
     expect(stderr).toContain('ZKD_CONNECT, which leads to "staging"');

@@ -11,8 +11,8 @@ useFakeHostPorts();
 let world: World;
 beforeEach(async () => {
   world = createWorld();
-  await world.up({ name: 'dev', given: { size: 1, observers: 1, clientPort: 3181 } });
-  await world.up({ name: 'zk', given: { size: 3, clientPort: 2181 } });
+  await world.up({ name: 'dev', explicitSettings: { size: 1, observers: 1, clientPort: 3181 } });
+  await world.up({ name: 'zk', explicitSettings: { size: 3, clientPort: 2181 } });
 });
 
 const NOBODY = new Error('nobody may open the engine');

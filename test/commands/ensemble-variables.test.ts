@@ -24,8 +24,8 @@ const STAGING = '127.0.0.1:2281';
 /** Two ensembles, of which `staging` is ephemeral. They share one tree, so tests look at the servers of the session. */
 async function createTwoEnsembles() {
   const world = { ...createWorld(), znodes: new FakeZooKeeper() };
-  await world.up({ name: 'live', given: { size: 1, clientPort: 2181 } });
-  await world.up({ name: 'staging', given: { size: 1, clientPort: 2281, ephemeral: true } });
+  await world.up({ name: 'live', explicitSettings: { size: 1, clientPort: 2181 } });
+  await world.up({ name: 'staging', explicitSettings: { size: 1, clientPort: 2281, ephemeral: true } });
   world.znodes.put('/app', { data: 'old' });
   const run = (line: string, env: Record<string, string>, options = {}) => {
     const [topic, verb, ...argv] = line.split(' ');

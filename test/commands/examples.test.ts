@@ -49,7 +49,7 @@ it.each(examples)('%s: %s', async (id, text) => {
   const name = argv.find((word, index) => !word.startsWith('-') && !argv[index - 1]?.startsWith('-')) ?? 'zk';
   const isThere = isOfBackup || ['cluster:up', 'cluster:run', 'cluster:ls'].includes(id) || argv.includes('gone');
   if (id.startsWith('cluster:user:')) {
-    await world.up({ name: 'safe', given: { secure: true }, timeoutMs: 20_000 });
+    await world.up({ name: 'safe', explicitSettings: { secure: true }, timeoutMs: 20_000 });
     await runCommand('cluster:user:add', ['alice', '--out', 'users'], world);
   } else if (!isThere) await world.up({ name });
   if (id === 'cluster:rescue') {

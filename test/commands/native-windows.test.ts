@@ -49,7 +49,7 @@ describe.each([
 ] as const)('on %s, the warning about a private file is shown (%s)', (platform, isWarned) => {
   it('for the key of a user', async () => {
     const world = createWorld();
-    await world.up({ given: { secure: true }, timeoutMs: 20_000 });
+    await world.up({ explicitSettings: { secure: true }, timeoutMs: 20_000 });
     const argv = ['alice', '--out', inFolder('users')];
     const { exitCode, stderr } = await runCommand('cluster:user:add', argv, world, { platform });
     expect([exitCode, stderr.includes(WARNING)]).toEqual([0, isWarned]);

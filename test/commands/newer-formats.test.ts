@@ -98,7 +98,7 @@ describe('a container of a newer containers run', () => {
   it('is refused, and nobody is told to remove it', async () => {
     const world = createWorld();
     world.engine.addImage('web:1');
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     const argv = ['--service', 'web', '--port', '80', 'web:1'];
     expect((await runJson('containers:run', argv, world)).exitCode).toBe(0);
     const labels = world.engine.container('web-1').spec.labels as Record<string, string>;

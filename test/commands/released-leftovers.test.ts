@@ -65,7 +65,7 @@ it('cluster status reports a partition that v3 has started', async () => {
 
 it('containers run keeps a container that v3 has created with the same flags', async () => {
   const world = { ...createWorld(), znodes: new FakeZooKeeper() };
-  await world.up({ name: 'oldone', given: { size: 1, clientPort: 28_121 } });
+  await world.up({ name: 'oldone', explicitSettings: { size: 1, clientPort: 28_121 } });
   const { args, container } = JSON.parse(readSample('v3/run.json')) as { args: string[]; container: SampleContainer };
   world.engine.addImage(container.image);
   await recreateContainer(world.engine, JSON.stringify(container));

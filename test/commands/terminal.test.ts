@@ -60,8 +60,8 @@ it('shows the list once where the work fails, above the error', async () => {
 });
 
 it('asks nobody with --quiet or --json', async () => {
-  await world.up({ name: 'one', given: { size: 1, clientPort: 'auto' } });
-  await world.up({ name: 'two', given: { size: 1, clientPort: 'auto' } });
+  await world.up({ name: 'one', explicitSettings: { size: 1, clientPort: 'auto' } });
+  await world.up({ name: 'two', explicitSettings: { size: 1, clientPort: 'auto' } });
   for (const flag of ['--quiet', '--json']) {
     expect(await runCommand('cluster:status', [flag], world, { tty: true })).toMatchObject({ exitCode: 2 });
   }

@@ -187,7 +187,7 @@ it('has no variable for --json', async () => {
 });
 
 it('lets ZKD_OUTPUT choose the form of lists', async () => {
-  await world.up({ given: { size: 1 } });
+  await world.up({ explicitSettings: { size: 1 } });
   expect((await runCommand('cluster:ls', [], world, { env: { ZKD_OUTPUT: 'name' } })).stdout).toBe('zk\n');
   expect((await runCommand('cluster:ls', ['-o', 'table'], world, { env: { ZKD_OUTPUT: 'name' } })).stdout).toMatch(
     /^NAME/,

@@ -5,18 +5,24 @@ import { observedEnsemble, type Observation } from './worlds/observed-ensemble.j
 import { sampleRecord } from './worlds/sample-ensemble.js';
 
 export interface Asked {
-  readonly given?: GivenSettings;
+  readonly explicitSettings?: GivenSettings;
   readonly mode?: 'up' | 'run';
   readonly acceptDataLoss?: boolean;
 }
 
 /** The plan for ensemble `zk`, with this asked and that seen. */
 export function planFor(
-  { given = {}, mode = 'up', acceptDataLoss = false }: Asked = {},
+  { explicitSettings = {}, mode = 'up', acceptDataLoss = false }: Asked = {},
   observation: Observation = {},
 ): Plan {
-  const { ensemble, ports, image } = sampleRecord(given);
-  const request: PlanRequest = { name: 'zk', mode, given, acceptDataLoss, creation: { ensemble, ports, image } };
+  const { ensemble, ports, image } = sampleRecord(explicitSettings);
+  const request: PlanRequest = {
+    name: 'zk',
+    mode,
+    explicitSettings,
+    acceptDataLoss,
+    creation: { ensemble, ports, image },
+  };
   return planEnsemble(request, observedEnsemble(observation));
 }
 

@@ -32,11 +32,11 @@ export async function removeAbandoned(engine: Engine, own?: string): Promise<voi
 /** The id of the image that a new ensemble would get. Its creation warns of a substitute. */
 export async function temporaryImage(
   engine: Engine,
-  { image: given, pull }: { readonly image: string | undefined; readonly pull: PullPolicy },
+  { image: explicitImage, pull }: { readonly image: string | undefined; readonly pull: PullPolicy },
   { observer, signal }: ReadContext,
 ): Promise<string> {
   const { id } = await chooseImage(engine, {
-    given,
+    explicitImage,
     pull: pull === 'never' ? pull : 'missing',
     signal,
     observer: { ...observer, warn: () => undefined },

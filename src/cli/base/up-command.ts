@@ -121,12 +121,12 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       );
     this.implyTarget('cluster', name);
     this.nameTarget(`ensemble "${name}"`);
-    const given = givenSettings(flags, file.given);
+    const explicitSettings = givenSettings(flags, file.given);
     await this.warnIfContainerName(name, flags);
     return {
       name,
       mode: this.mode,
-      given,
+      explicitSettings,
       pull: flags.pull,
       wait: flags.wait,
       timeoutMs: flags.timeout,
@@ -141,11 +141,11 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     };
   }
 
-  protected show({ name, given }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {
+  protected show({ name, explicitSettings }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {
     if (!cluster) return this.print(renderPlan(name, plan));
     this.print(renderUp({ cluster, changed, outages }, this.style.stdout));
     this.next(
-      given.secure && changed
+      explicitSettings.secure && changed
         ? cmd`zkd cluster user add NAME --out DIR --cluster ${name}`
         : cmd`zkd cluster status ${name}`,
     );

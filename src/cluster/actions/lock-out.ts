@@ -57,7 +57,7 @@ export async function prepareLockOut(
   ]);
   const record = changedRecord(present, [], {
     ...present,
-    given: {},
+    explicitSettings: {},
     security: withRemovals(observed, security, behind),
   });
   const trusting = behind.filter((trust) => removedIds(security, trust).length > 0).map(({ id }) => id);

@@ -98,9 +98,9 @@ export interface MembersPlan {
  * would otherwise be rejected after the data was removed.
  */
 export async function planRestoredMembers(request: RestoreUpRequest, context: UpContext): Promise<MembersPlan> {
-  const { name, given } = request;
+  const { name, explicitSettings } = request;
   const up = asUpRequest({ ...request, yes: true }, true);
-  const observed = await observeTarget(context.engine, name, given.network ?? undefined);
+  const observed = await observeTarget(context.engine, name, explicitSettings.network ?? undefined);
   warnOfRecordProblem(observed, context.observer);
   const seed = await planSeed(up, observed, context);
   const emptied: ObservedEnsemble = {
@@ -166,7 +166,7 @@ export async function restoreEnsemble(
   const data = { id: randomBytes(4).toString('hex'), write };
   const up = asUpRequest(request, false);
   refuseOtherEnsemble(observed, planned);
-  const placement = placementOf(engine, observed.record?.settings ?? up.given);
+  const placement = placementOf(engine, observed.record?.settings ?? up.explicitSettings);
   const seeded = (await planSeed(up, observed, context))?.record;
   // The data volumes may have the only copy of the record.
   await keepRecord(engine, observed);
@@ -202,7 +202,7 @@ async function planSeed(
   observed: ObservedEnsemble,
   context: UpContext,
 ): Promise<Pick<Plan, 'record' | 'questions'> | undefined> {
-  const { seed } = placementOf(context.engine, observed.record?.settings ?? request.given);
+  const { seed } = placementOf(context.engine, observed.record?.settings ?? request.explicitSettings);
   if (!seed) return undefined;
   const {
     record,

@@ -29,12 +29,13 @@ export async function withEnsemble(
 ): Promise<UpResult> {
   const { engine, observer } = context;
   const { name } = request;
-  const given = { clientPort: 'auto', ...request.given } as const;
+  const explicitSettings = { clientPort: 'auto', ...request.explicitSettings } as const;
   if (logs !== undefined) await ExportFolder.check(logs);
   const self = await describeSelf(engine);
   const abandoned = await findAbandoned(self, context);
-  if (request.dryRun) return preview({ ...request, given }, abandoned, context);
-  const plannedImage = abandoned.length > 0 ? await validate({ ...request, given }, abandoned, context) : undefined;
+  if (request.dryRun) return preview({ ...request, explicitSettings }, abandoned, context);
+  const plannedImage =
+    abandoned.length > 0 ? await validate({ ...request, explicitSettings }, abandoned, context) : undefined;
   await removeAbandoned(abandoned, context);
   const owner = JSON.stringify(self);
   const afterwards = { ...context, signal: new AbortController().signal };
@@ -53,9 +54,12 @@ export async function withEnsemble(
   try {
     const keepOnFailure = request.keepOnFailure || logs !== undefined;
     // The members trust this user from their first start, so none has to restart.
-    const runUser = given.secure ? await issueRunUser() : undefined;
+    const runUser = explicitSettings.secure ? await issueRunUser() : undefined;
     const users = runUser && { users: () => [runUser.user] };
-    result = await bringUp({ ...request, ...users, given, owner, keepOnFailure }, { ...context, plannedImage });
+    result = await bringUp(
+      { ...request, ...users, explicitSettings, owner, keepOnFailure },
+      { ...context, plannedImage },
+    );
     const environment = await readEnvironment(engine, name);
     const target = { engine, name, connect: environment.ZKD_CONNECT };
     isGood = runUser
@@ -139,7 +143,7 @@ async function avoidAbandoned(
     size = DEFAULT_SETTINGS.size,
     observers = DEFAULT_SETTINGS.observers,
     alias = [],
-  } = request.given;
+  } = request.explicitSettings;
   const isWanted = (port: number): boolean =>
     typeof clientPort === 'number' && port >= clientPort && port < clientPort + size + observers;
   let standIn = abandoned.includes(request.name) ? { ...request, name: nameForRun() } : request;
@@ -147,9 +151,9 @@ async function avoidAbandoned(
     const { record } = await observe(engine, name);
     if (!record) continue;
     if (Object.values(record.ports).some(isWanted))
-      standIn = { ...standIn, given: { ...standIn.given, clientPort: 'auto' } };
+      standIn = { ...standIn, explicitSettings: { ...standIn.explicitSettings, clientPort: 'auto' } };
     if (record.settings.alias.some((one) => alias.includes(one)))
-      standIn = { ...standIn, given: { ...standIn.given, alias: [] } };
+      standIn = { ...standIn, explicitSettings: { ...standIn.explicitSettings, alias: [] } };
   }
   return standIn;
 }

@@ -121,9 +121,9 @@ async function observeEnsemble(
   context: UpContext,
   { waitsUntilIdle = false } = {},
 ): Promise<ObservedEnsemble> {
-  const { name, timeoutMs, given, mode } = request;
+  const { name, timeoutMs, explicitSettings, mode } = request;
   const { engine, observer, signal, probe, data } = context;
-  const options = { networkName: given.network ?? undefined, readsVolumes: mode === 'up' };
+  const options = { networkName: explicitSettings.network ?? undefined, readsVolumes: mode === 'up' };
   const look = (): Promise<ObservedEnsemble> => observe(engine, name, options);
   const found = await (waitsUntilIdle ? lookWhenQuiet(look, { name, timeoutMs, observer, signal }) : look());
   if (!data) refuseUnfinishedRestore(found);
@@ -271,7 +271,7 @@ async function applyStage(
 /** An `up` that another command runs to finish its work. */
 export const AS_STORED = {
   mode: 'up',
-  given: {},
+  explicitSettings: {},
   pull: 'missing',
   wait: true,
   keepOnFailure: false,

@@ -10,7 +10,7 @@ import type { UpContext } from './up-context.js';
 
 /** The given image, or the default. A dry run pulls nothing. */
 export async function findImage(
-  { given, pull, dryRun }: UpRequest,
+  { explicitSettings, pull, dryRun }: UpRequest,
   { engine, observer, signal }: UpContext,
 ): Promise<ImageChoice> {
   const check = (reference: string, image: ImageSummary): void => {
@@ -18,12 +18,12 @@ export async function findImage(
     if (warning !== null) observer.warn(warning);
   };
   if (dryRun && pull !== 'never') {
-    const wanted = given.image ?? DEFAULT_IMAGE;
+    const wanted = explicitSettings.image ?? DEFAULT_IMAGE;
     const local = await engine.findImage(wanted);
     if (local) check(wanted, local);
     return { wanted, used: wanted, id: local?.id ?? '' };
   }
-  return chooseImage(engine, { given: given.image, pull, signal, observer, check });
+  return chooseImage(engine, { explicitImage: explicitSettings.image, pull, signal, observer, check });
 }
 
 /** The recorded image, unless another is given. Pulls it again if a container is missing and the engine has lost it. */
@@ -33,11 +33,11 @@ export async function currentImage(
   context: UpContext,
   request: UpRequest,
 ): Promise<ImageChoice> {
-  const isSame = [undefined, image.wanted, image.used].includes(request.given.image);
+  const isSame = [undefined, image.wanted, image.used].includes(request.explicitSettings.image);
   if (!isSame || request.pull === 'always') return findImage(request, context);
   const isComplete = membersOf(observed).every(({ id }) => observed.members.has(id));
   if (isComplete || (await context.engine.findImage(image.id))) return image;
-  const { id } = await findImage({ ...request, given: { image: image.used } }, context);
+  const { id } = await findImage({ ...request, explicitSettings: { image: image.used } }, context);
   // A dry run does not know the id of an image that it would pull.
   return id === '' ? image : { ...image, id };
 }

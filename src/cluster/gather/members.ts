@@ -25,12 +25,12 @@ import type { UpContext } from './up-context.js';
 export async function makePlan(wanted: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<Plan> {
   const { engine, probe, signal, observer } = context;
   const request = observed.record && wanted.pull === 'always' ? withImage(wanted, observed.record) : wanted;
-  const { size = 0, observers = 0, ...others } = request.given;
+  const { size = 0, observers = 0, ...others } = request.explicitSettings;
   const present = observed.record?.settings;
   const isGrowing = present !== undefined && (size > present.size || observers > present.observers);
   const asked = {
     tls: await planSecurity(request, observed, context),
-    ...(await planRequest(present ? { ...request, given: others } : request, observed, context)),
+    ...(await planRequest(present ? { ...request, explicitSettings: others } : request, observed, context)),
     isGrowing,
   };
   await cautionSettings(asked, context);
@@ -47,8 +47,11 @@ export async function makePlan(wanted: UpRequest, observed: ObservedEnsemble, co
 }
 
 /** Warns of given zoo.cfg settings that this ZooKeeper does not know. */
-async function cautionSettings({ given, creation }: PlanRequest, { engine, observer }: UpContext): Promise<void> {
-  const keys = Object.entries(given.set ?? {}).flatMap(([key, value]) => (value === '' ? [] : [key]));
+async function cautionSettings(
+  { explicitSettings, creation }: PlanRequest,
+  { engine, observer }: UpContext,
+): Promise<void> {
+  const keys = Object.entries(explicitSettings.set ?? {}).flatMap(([key, value]) => (value === '' ? [] : [key]));
   if (keys.length === 0) return;
   const version = imageVersion(await engine.findImage(creation.image.id || creation.image.used));
   for (const key of keys) {
@@ -60,7 +63,7 @@ async function cautionSettings({ given, creation }: PlanRequest, { engine, obser
 /** `--pull always` without an image means the newest image of the name that the ensemble was created with. */
 const withImage = (request: UpRequest, { image }: EnsembleRecord): UpRequest => ({
   ...request,
-  given: { image: image.wanted, ...request.given },
+  explicitSettings: { image: image.wanted, ...request.explicitSettings },
 });
 
 /** Returns the newest version that any member runs. Versions may differ if a roll stopped halfway. */
@@ -74,23 +77,23 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
   const { engine, observer, refusedPorts } = context;
   const { name, mode, acceptDataLoss, usualPort } = request;
   const { record, ownContainer, foreignNetwork } = observed;
-  const placement = placementOf(engine, record?.settings ?? request.given);
-  const given = placement.settings(request.given);
-  const base = { name, mode, given, acceptDataLoss };
+  const placement = placementOf(engine, record?.settings ?? request.explicitSettings);
+  const explicitSettings = placement.settings(request.explicitSettings);
+  const base = { name, mode, explicitSettings, acceptDataLoss };
   if (foreignNetwork) placement.checkNetwork?.(foreignNetwork);
   if (record) {
-    const ports = await placement.portsAfter(observed, record, given, refusedPorts);
+    const ports = await placement.portsAfter(observed, record, explicitSettings, refusedPorts);
     const image =
       context.plannedImage ?? (await placement.image(await currentImage(record, observed, context, request)));
     return { ...base, creation: { ensemble: record.ensemble, ports, image } };
   }
-  const settings = withGiven(DEFAULT_SETTINGS, given);
+  const settings = withGiven(DEFAULT_SETTINGS, explicitSettings);
   checkSettings(settings);
   const reachWarnings = refuseUnreachableCreation(request, settings, { endpoint: engine.endpoint, ownContainer });
   for (const warning of reachWarnings) observer.warn(warning);
   // Check ports first, so that a port conflict is reported before a long pull.
   const { questions, warnings, ...places } = await placement.placeNew(
-    { name, settings, given: request.given, usualPort },
+    { name, settings, explicitSettings: request.explicitSettings, usualPort },
     refusedPorts,
   );
   const image = await placement.image(context.plannedImage ?? (await findImage(request, context)));

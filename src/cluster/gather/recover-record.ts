@@ -17,7 +17,7 @@ export async function recoverRecord(
   const needsImage = found.recordProblem === 'no-image';
   if (needsImage && found.record) await currentImage(found.record, found, context, request);
   const observed = needsImage ? await observeAgain() : found;
-  if (observed.recordProblem === 'keys' && !request.given.secure) throw lostSecureRecord(observed.name);
+  if (observed.recordProblem === 'keys' && !request.explicitSettings.secure) throw lostSecureRecord(observed.name);
   warnOfRecordProblem(observed, context.observer);
   return keepSecure(observed, request.allowPlain ? 'both' : 'only');
 }

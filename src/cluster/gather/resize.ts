@@ -18,21 +18,21 @@ import type { UpContext } from './up-context.js';
 
 /** Plans the change; undefined if the ensemble has the members that it should have. */
 export async function prepareResize(
-  { given, replaceHost }: UpRequest,
+  { explicitSettings, replaceHost }: UpRequest,
   observed: ObservedEnsemble,
   record: EnsembleRecord,
   { engine, probe, signal, refusedPorts }: Pick<UpContext, 'engine' | 'probe' | 'signal' | 'refusedPorts'>,
 ): Promise<Resize | undefined> {
   const { members, leaving } = membershipOf(record);
   const replaced = replaceHost && (await gatherReplacement(engine, record, replaceHost));
-  if (!replaced && !changeMembership(record, given, new Set([...members, ...leaving].map(({ id }) => id))))
+  if (!replaced && !changeMembership(record, explicitSettings, new Set([...members, ...leaving].map(({ id }) => id))))
     return undefined;
   const view = await viewMembers(engine, { ...observed, record }, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   // One that leaves and has no container any more cannot be called back.
   const isLost = (id: number): boolean => !observed.members.has(id) && leaving.some((member) => member.id === id);
   const all = listedBy(view) ?? new Set([...members, ...leaving].map(({ id }) => id));
   const listed = new Set([...all].filter((id) => !isLost(id)));
-  const next = replaced?.next ?? changeMembership(record, given, listed);
+  const next = replaced?.next ?? changeMembership(record, explicitSettings, listed);
   if (!next) return undefined;
   // A container that was started once is started again, and keeps its port.
   const hasPort = ({ id }: MemberEntry): boolean =>

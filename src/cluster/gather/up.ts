@@ -27,6 +27,6 @@ async function planMembers(request: UpRequest, observed: ObservedEnsemble, conte
   await checkAliasConflicts(plan, observed, context);
   const resize = record && (await prepareResize(request, observed, plan.record, context));
   await checkDisputedSync(observed, [...plan.operations, ...(resize?.operations ?? [])], context);
-  const isMovable = mayMove(observed) && typeof request.given.clientPort !== 'number';
+  const isMovable = mayMove(observed) && typeof request.explicitSettings.clientPort !== 'number';
   return buildStages(request, observed, { plan, resize, isMovable });
 }

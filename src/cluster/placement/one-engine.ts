@@ -27,11 +27,14 @@ const mountsOf = ({ volumes }: ContainerSummary): VolumeMount[] =>
 
 export const onOneEngine = (engine: Engine): Placement => ({
   updatesImageConf: true,
-  settings: (given) => given,
+  settings: (explicitSettings) => explicitSettings,
   image: async (choice) => choice,
 
-  async placeNew({ name, settings, given, usualPort: usual }, refused) {
-    const { ports, movedFrom } = await choosePorts(engine, name, settings, given.clientPort, { refused, usual });
+  async placeNew({ name, settings, explicitSettings, usualPort: usual }, refused) {
+    const { ports, movedFrom } = await choosePorts(engine, name, settings, explicitSettings.clientPort, {
+      refused,
+      usual,
+    });
     const moved = `${movedFrom} free; using ports from ${ports[1]} on instead (choose others with --client-port)`;
     return { ports, questions: [], warnings: movedFrom === null ? [] : [moved] };
   },

@@ -14,14 +14,14 @@ import type { NewEnsemble, NewPlaces } from './placement.js';
 const EVERYWHERE = '0.0.0.0';
 
 /** The given settings, with what holds on each swarm. Throws `usage` for what no swarm can do. */
-export function settingsOnSwarm(given: GivenSettings): GivenSettings {
-  if (given.bind !== undefined && given.bind !== EVERYWHERE)
+export function settingsOnSwarm(explicitSettings: GivenSettings): GivenSettings {
+  if (explicitSettings.bind !== undefined && explicitSettings.bind !== EVERYWHERE)
     throw new ZkdError(
       'usage',
-      `--bind ${given.bind} cannot be given with --swarm: a swarm publishes ports on all addresses of its hosts`,
+      `--bind ${explicitSettings.bind} cannot be given with --swarm: a swarm publishes ports on all addresses of its hosts`,
       { suggestions: ['--bind 0.0.0.0', 'Protect the ports with a firewall on each host'] },
     );
-  return { ...given, bind: EVERYWHERE };
+  return { ...explicitSettings, bind: EVERYWHERE };
 }
 
 async function ensemblesOf(engine: Engine): Promise<Placed[]> {
@@ -33,19 +33,22 @@ async function ensemblesOf(engine: Engine): Promise<Placed[]> {
 }
 
 /** Hosts and ports of a new ensemble. */
-export async function placeEnsemble(engine: Engine, { name, settings, given }: NewEnsemble): Promise<NewPlaces> {
+export async function placeEnsemble(
+  engine: Engine,
+  { name, settings, explicitSettings }: NewEnsemble,
+): Promise<NewPlaces> {
   const [all, found] = await Promise.all([engine.swarm.listHosts(), ensemblesOf(engine)]);
   // Another zkd may create this ensemble now. Then one of the two will find the names of the containers taken.
   const ensembles = found.filter((ensemble) => ensemble.name !== name);
   const ids = memberIds({ settings });
   const hosts = chooseHosts({ name, ids, spread: settings.spread, all, ensembles });
-  const port = chooseHostPort(given.clientPort, hosts, { name, ensembles });
+  const port = chooseHostPort(explicitSettings.clientPort, hosts, { name, ensembles });
   const names = Object.values(hosts).map((host) => host.name);
   const open = `that port ${port} is open on all addresses of ${names.join(', ')}, also to other networks that they are in`;
   return {
     hosts,
     ports: Object.fromEntries(ids.map((id) => [id, port])),
-    questions: given.bind === undefined ? [open] : [],
+    questions: explicitSettings.bind === undefined ? [open] : [],
     warnings: [...managerWarnings(all), ...(await unknownNames(hosts))],
   };
 }

@@ -25,7 +25,7 @@ import type { explainPortTaken } from './port-owner.js';
 export interface NewEnsemble {
   readonly name: string;
   readonly settings: Settings;
-  readonly given: GivenSettings;
+  readonly explicitSettings: GivenSettings;
   readonly usualPort: number | undefined;
 }
 

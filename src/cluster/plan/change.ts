@@ -46,8 +46,12 @@ export function refuseFixed(name: string, found: readonly SettingDifference[]): 
  * Detects that the given image is another one although its name counts as unchanged: its tag was moved, or it can be
  * pulled now and the ensemble runs a fallback.
  */
-export function imageDifference(living: EnsembleRecord, given: GivenSettings, image: ImageChoice): SettingDifference[] {
-  const isSameName = given.image === living.image.wanted || given.image === living.image.used;
+export function imageDifference(
+  living: EnsembleRecord,
+  explicitSettings: GivenSettings,
+  image: ImageChoice,
+): SettingDifference[] {
+  const isSameName = explicitSettings.image === living.image.wanted || explicitSettings.image === living.image.used;
   if (!isSameName || image.id === living.image.id || image.id === '') return [];
   const short = (id: string): string => id.replace('sha256:', '').slice(0, 12);
   return [
@@ -67,17 +71,17 @@ export function changedRecord(
   living: EnsembleRecord,
   found: readonly SettingDifference[],
   {
-    given,
+    explicitSettings,
     image,
     ports,
     security,
   }: Pick<EnsembleRecord, 'image' | 'ports'> & {
-    readonly given: GivenSettings;
+    readonly explicitSettings: GivenSettings;
     readonly security?: Security | undefined;
   },
 ): EnsembleRecord {
   if (found.length === 0 && isDeepStrictEqual(security, living.security)) return { ...living, image };
-  const settings = withGiven(living.settings, given);
+  const settings = withGiven(living.settings, explicitSettings);
   checkSettings(settings);
   return { ...living, settings, image, ports, ...(security && { security }), revision: living.revision + 1 };
 }

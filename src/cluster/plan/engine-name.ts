@@ -10,7 +10,7 @@ import type { UpRequest } from './up-request.js';
  * new ensemble and for a user's files, which name it: zkd alone needs no restart of the members for it.
  */
 export function findEngineName(
-  { name, given }: UpRequest,
+  { name, explicitSettings }: UpRequest,
   { record, ownContainer }: ObservedEnsemble,
   endpoint: EngineEndpoint,
   writesUserFiles: boolean,
@@ -18,7 +18,7 @@ export function findEngineName(
   if (endpoint.remoteHost !== null) return endpoint.remoteHost;
   // A new name replaces the containers, and an ephemeral ensemble would lose its data.
   if (record && (!writesUserFiles || record.settings.ephemeral)) return null;
-  const settings = record?.settings ?? { ...DEFAULT_SETTINGS, ...given };
+  const settings = record?.settings ?? { ...DEFAULT_SETTINGS, ...explicitSettings };
   const reach = reachOf({ endpoint, ownContainer }, publishedBy(name, settings));
   if (reach.kind !== 'published') return null;
   const isInCertificate = [settings.bind, '127.0.0.1', ...settings.tlsName].includes(reach.host);

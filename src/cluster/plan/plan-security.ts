@@ -26,20 +26,21 @@ export interface SecurityPlan {
 
 /** Goes one step further only when every member has taken the one before. Pure. */
 export function nextSecurity(
-  { name, given, allowPlain, users = (same) => same }: UpRequest,
+  { name, explicitSettings, allowPlain, users = (same) => same }: UpRequest,
   { record, members }: ObservedEnsemble,
   engineName: string | null,
 ): Security | undefined {
   const before = record?.security;
-  if (before && (given.secure === false || (allowPlain && before.step === 'only')))
+  if (before && (explicitSettings.secure === false || (allowPlain && before.step === 'only')))
     throw new ZkdError('refused', `Ensemble "${name}" is secure, and cannot be opened to plain clients again`, {
       suggestions: ['Restore a backup of it into a new ensemble, with --no-secure'],
       details: { cluster: name },
     });
-  if (allowPlain && !given.secure) throw new ZkdError('usage', '--allow-plain can be given only with --secure');
-  const goal = given.secure ? (allowPlain ? 'both' : 'only') : before?.goal;
+  if (allowPlain && !explicitSettings.secure)
+    throw new ZkdError('usage', '--allow-plain can be given only with --secure');
+  const goal = explicitSettings.secure ? (allowPlain ? 'both' : 'only') : before?.goal;
   if (!goal) return undefined;
-  const newNames = engineName ? topologyOf(record?.settings ?? given).certificateNamesFor(engineName) : [];
+  const newNames = engineName ? topologyOf(record?.settings ?? explicitSettings).certificateNamesFor(engineName) : [];
   const engineNames = [...new Set([...(before?.engineNames ?? []), ...newNames])];
   if (!before) return { step: record ? 'prepared' : goal, goal, engineNames, users: users([]) };
   const { members: staying, joining, leaving } = membershipOf(record);

@@ -23,7 +23,7 @@ export interface PlanRequest {
   readonly name: string;
   /** `run` creates a new ensemble; `up` creates or updates one. */
   readonly mode: 'up' | 'run';
-  readonly given: GivenSettings;
+  readonly explicitSettings: GivenSettings;
   readonly acceptDataLoss: boolean;
   /** Further members are going to join. */
   readonly isGrowing?: boolean;
@@ -50,14 +50,14 @@ export interface Plan extends OperationPlan {
 
 /** Makes the plan. Throws `conflict` or `refused`, before any change, if it must not be carried out. */
 export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): Plan {
-  const { name, given, acceptDataLoss, health = NONE_HEALTHY } = request;
+  const { name, explicitSettings, acceptDataLoss, health = NONE_HEALTHY } = request;
   const userUpdates = request.tls?.userUpdates;
   const isCreation = observed.record === undefined;
   if (request.mode === 'run' && !isCreation) throw existsAlready(name, observed);
   const found = observed.record ? allDifferences(request, observed.record, observed) : [];
   refuseFixed(name, found);
   const record = observed.record
-    ? changedRecord(observed.record, found, { given, ...request.creation, security: request.tls?.security })
+    ? changedRecord(observed.record, found, { explicitSettings, ...request.creation, security: request.tls?.security })
     : newRecord(request);
   const members = wantedMembers(record);
   // No client depends on the ports of an ensemble that was never started.
@@ -120,13 +120,15 @@ function startChangingMembers(record: EnsembleRecord, { members: there }: Observ
 const NONE_HEALTHY: ClusterHealth = { leader: null, healthy: new Set() };
 
 const allDifferences = (
-  { given, creation }: PlanRequest,
+  { explicitSettings, creation }: PlanRequest,
   existing: EnsembleRecord,
   observed: ObservedEnsemble,
 ): SettingDifference[] => [
-  ...differences(given, existing),
-  ...imageDifference(existing, given, creation.image),
-  ...(isNeverStarted(observed) && typeof given.clientPort !== 'number' ? portDifference(existing, creation) : []),
+  ...differences(explicitSettings, existing),
+  ...imageDifference(existing, explicitSettings, creation.image),
+  ...(isNeverStarted(observed) && typeof explicitSettings.clientPort !== 'number'
+    ? portDifference(existing, creation)
+    : []),
 ];
 
 /** An ensemble that was never started gets other ports if its own are no longer free. */
@@ -139,15 +141,15 @@ function portDifference(existing: EnsembleRecord, { ports }: PlanRequest['creati
 export function needsHealth(request: PlanRequest, observed: ObservedEnsemble): boolean {
   if (!observed.record) return false;
   const record = changedRecord(observed.record, allDifferences(request, observed.record, observed), {
-    given: request.given,
+    explicitSettings: request.explicitSettings,
     ...request.creation,
     security: request.tls?.security,
   });
   return outdatedMembers(record, wantedMembers(record), observed, request).length > 0;
 }
 
-function newRecord({ name, given, creation, tls }: PlanRequest): EnsembleRecord {
-  const settings = withGiven(DEFAULT_SETTINGS, given);
+function newRecord({ name, explicitSettings, creation, tls }: PlanRequest): EnsembleRecord {
+  const settings = withGiven(DEFAULT_SETTINGS, explicitSettings);
   checkSettings(settings);
   return {
     cluster: name,

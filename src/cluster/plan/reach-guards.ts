@@ -10,13 +10,13 @@ import type { UpRequest } from './up-request.js';
  * the user must also give the address to publish on. Returns a warning instead if the command does not wait.
  */
 export function refuseUnreachableCreation(
-  { name, given, wait }: UpRequest,
+  { name, explicitSettings, wait }: UpRequest,
   settings: Settings,
   { endpoint, ownContainer }: Vantage,
 ): string[] {
   const reach = reachOf({ endpoint, ownContainer }, publishedBy(name, settings));
   if (reach.kind !== 'none') return [];
-  const isBindMissing = endpoint.remoteHost !== null && given.bind === undefined;
+  const isBindMissing = endpoint.remoteHost !== null && explicitSettings.bind === undefined;
   if (isBindMissing || wait) throw sayHowToReach(name, reach, { endpoint, ownContainer });
   return [`Its members ${outOfReach(reach)}`];
 }

@@ -75,12 +75,12 @@ function stagesAround(resize: Resize, { plan, ...stage }: MembersStage, request:
   const awaited = except(resize.lost, memberIds(plan.record));
   // A roll waits until all other members are ready. One whose host is lost never is, so it is replaced before.
   const operations = plan.operations.filter((operation) => !('position' in operation) || !request.replaceHost);
-  const { size: _, observers: __, ...given } = request.given;
+  const { size: _, observers: __, ...explicitSettings } = request.explicitSettings;
   return [
     { ...stage, plan: { ...plan, operations }, awaited },
     { kind: 'resize', plan: resize },
     operations.length < plan.operations.length
-      ? { kind: 'plan-again', request: { ...remainderOf(request), given }, implied: [] }
+      ? { kind: 'plan-again', request: { ...remainderOf(request), explicitSettings }, implied: [] }
       : { kind: 'wait', awaited: request.wait ? except(resize.lost, memberIds(resize.result)) : undefined },
   ];
 }

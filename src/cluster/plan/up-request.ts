@@ -7,7 +7,7 @@ import type { PullPolicy } from '../../images/index.js';
 export interface UpRequest {
   readonly name: string;
   readonly mode: 'up' | 'run';
-  readonly given: GivenSettings;
+  readonly explicitSettings: GivenSettings;
   /** The first port of a new ensemble if none is given and these ports are free; 2181 if absent. */
   readonly usualPort?: number | undefined;
   readonly pull: PullPolicy;
@@ -35,11 +35,11 @@ export interface UpRequest {
 /** Suggests the `up` that continues this one. Settings are saved first, but a change of the members is saved later. */
 export function suggestContinuation({
   name,
-  given,
+  explicitSettings,
   replaceHost,
-}: Pick<UpRequest, 'name' | 'given' | 'replaceHost'>): Suggestion {
+}: Pick<UpRequest, 'name' | 'explicitSettings' | 'replaceHost'>): Suggestion {
   if (replaceHost) return cmd`zkd cluster up ${name} --replace-host ${replaceHost.from}=${replaceHost.to}`;
-  const size = given.size === undefined ? [] : ['--size', given.size];
-  const observers = given.observers === undefined ? [] : ['--observers', given.observers];
+  const size = explicitSettings.size === undefined ? [] : ['--size', explicitSettings.size];
+  const observers = explicitSettings.observers === undefined ? [] : ['--observers', explicitSettings.observers];
   return cmd`zkd cluster up ${name} ${size} ${observers}`;
 }

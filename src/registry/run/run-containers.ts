@@ -146,7 +146,13 @@ async function checkNetwork({ network }: RunRequest, { steps }: RunPlan, engine:
 }
 
 function imageRequest({ container: { image } }: RunRequest, { pull, signal, observer }: RunContext): ImageRequest {
-  return { given: image, pull, signal, observer, suggestions: [cmd`docker image ls`, cmd`docker pull ${image}`] };
+  return {
+    explicitImage: image,
+    pull,
+    signal,
+    observer,
+    suggestions: [cmd`docker image ls`, cmd`docker pull ${image}`],
+  };
 }
 
 async function planPull(request: RunRequest, context: RunContext): Promise<readonly string[]> {

@@ -20,7 +20,7 @@ const DRY_RUN = { env: { ZKD_DRY_RUN: 'true' } };
 
 async function runningWorld(secure = false): Promise<World> {
   const world = createWorld();
-  await world.up({ given: { secure }, timeoutMs: 20_000 });
+  await world.up({ explicitSettings: { secure }, timeoutMs: 20_000 });
   return world;
 }
 

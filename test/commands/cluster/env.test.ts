@@ -13,7 +13,7 @@ let folder: string;
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'zkd-env-'));
   world = createWorld();
-  await world.up({ given: { size: 2 } });
+  await world.up({ explicitSettings: { size: 2 } });
 });
 afterEach(() => rm(folder, { recursive: true }));
 
@@ -49,7 +49,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'
   it('says nothing of hosts entries in a container where the names are true already', async () => {
     world = createWorld();
     await world.runIn('job');
-    await world.up({ given: { size: 2, network: 'job' } });
+    await world.up({ explicitSettings: { size: 2, network: 'job' } });
     const { stdout, stderr } = await runCommand('cluster:env', ['zk'], world, { tty: true });
     expect(stdout).toContain("export ZKD_CONNECT='zkd-zk-1:2181,zkd-zk-2:2182'\n");
     expect(stdout).toContain("export HOSTS_ENTRY=''\n");

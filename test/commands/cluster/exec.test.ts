@@ -19,7 +19,7 @@ beforeEach(async () => {
   deliver = signalsFromNow();
   folder = await mkdtemp(join(tmpdir(), 'zkd-exec-'));
   world = createWorld();
-  await world.up({ given: { size: 2 } });
+  await world.up({ explicitSettings: { size: 2 } });
 });
 afterEach(() => rm(folder, { recursive: true }));
 
@@ -46,7 +46,7 @@ const echo: FakeCommand = async ({ input, write }) => {
 describe('cluster exec without --member', () => {
   it('uses the only member of an ensemble', async () => {
     const single = createWorld();
-    await single.up({ given: { size: 1 } });
+    await single.up({ explicitSettings: { size: 1 } });
     single.engine.onAttach = () => () => 7;
     expect(await runCommand('cluster:exec', ['zk', '--', 'ls'], single)).toMatchObject({ exitCode: 7, stderr: '' });
   });

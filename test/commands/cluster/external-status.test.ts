@@ -14,7 +14,7 @@ const TLS_PORT = 2281;
 
 async function status(connect: string): Promise<string> {
   const world = createWorld();
-  await world.up({ name: 'zk', given: { size: 3, clientPort: 2181 } });
+  await world.up({ name: 'zk', explicitSettings: { size: 3, clientPort: 2181 } });
   const { probe } = world.zooKeeper;
   let turn = 0;
   const portOf = (port: number): number => (port === BALANCER_PORT ? 2181 + ((turn += 1) % 3) : port);

@@ -17,9 +17,9 @@ beforeEach(async () => {
   return () => rm(folder, { recursive: true });
 });
 
-async function worldWith(given: GivenSettings): Promise<World> {
+async function worldWith(explicitSettings: GivenSettings): Promise<World> {
   const world = createWorld();
-  await world.up({ given, timeoutMs: 20_000 });
+  await world.up({ explicitSettings, timeoutMs: 20_000 });
   return world;
 }
 
@@ -32,16 +32,19 @@ describe('cluster inspect', () => {
     { observers: 1, heapBytes: 100 * 1024 ** 2 + 1024, memoryBytes: 1024 ** 3, cpus: 0.5, tickTimeMs: 500 },
     { size: 1, secure: true, tlsName: ['*.example.org', '::1'], alias: ['zk', 'zookeeper'] },
     { size: 1, javaOptions: '-Xlog:gc -Da=#b', set: { snapCount: '007', 'a.b': 'x: "y" # z', c: 'null', d: '~' } },
-  ])('of %j prints a file that changes nothing, and that creates the same ensemble elsewhere', async (given) => {
-    const world = await worldWith(given);
-    const { stdout, stderr } = await inspect(world);
-    expect(stderr).toBe('');
-    await writeFile(file, stdout);
-    expect((await runJson('cluster:up', ['--file', file], world)).document).toMatchObject({ changed: false });
-    const elsewhere = createWorld();
-    expect(await runCommand('cluster:up', ['--file', file], elsewhere)).toMatchObject({ exitCode: 0 });
-    expect((await inspect(elsewhere)).stdout).toBe(stdout);
-  });
+  ])(
+    'of %j prints a file that changes nothing, and that creates the same ensemble elsewhere',
+    async (explicitSettings) => {
+      const world = await worldWith(explicitSettings);
+      const { stdout, stderr } = await inspect(world);
+      expect(stderr).toBe('');
+      await writeFile(file, stdout);
+      expect((await runJson('cluster:up', ['--file', file], world)).document).toMatchObject({ changed: false });
+      const elsewhere = createWorld();
+      expect(await runCommand('cluster:up', ['--file', file], elsewhere)).toMatchObject({ exitCode: 0 });
+      expect((await inspect(elsewhere)).stdout).toBe(stdout);
+    },
+  );
 
   it('shows defaults, the chosen port and what zkd writes into zoo.cfg, but not the digest', async () => {
     const world = await worldWith({ size: 1 });
@@ -55,7 +58,7 @@ describe('cluster inspect', () => {
 
   it('shows the size after a resize, also while the ensemble is down', async () => {
     const world = await worldWith({});
-    await world.up({ given: { size: 5 }, timeoutMs: 20_000 });
+    await world.up({ explicitSettings: { size: 5 }, timeoutMs: 20_000 });
     await world.down();
     expect(parse((await inspect(world)).stdout)).toMatchObject({ size: 5 });
   });
@@ -71,7 +74,7 @@ describe('cluster inspect', () => {
   it('warns if some members do not have the settings yet', async () => {
     const world = await worldWith({});
     world.zooKeeper.crashWhere((zooCfg) => zooCfg.includes('snapCount'));
-    await expect(world.up({ given: { set: { snapCount: '5' } } })).rejects.toThrow();
+    await expect(world.up({ explicitSettings: { set: { snapCount: '5' } } })).rejects.toThrow();
     expect((await inspect(world)).stderr).toContain('a change of members 2, 3 is not finished');
   });
 

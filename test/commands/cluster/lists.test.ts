@@ -9,7 +9,7 @@ useFakeHostPorts();
 let world: World;
 beforeEach(async () => {
   world = createWorld();
-  await world.up({ given: { size: 1, observers: 1 } });
+  await world.up({ explicitSettings: { size: 1, observers: 1 } });
 });
 
 describe('cluster ls', () => {
@@ -46,7 +46,7 @@ zk    running  1     2        zookeeper:3.9  127.0.0.1:2181,127.0.0.1:2182
   });
 
   it('prints bare names for pipes, and nothing where there are none', async () => {
-    await world.up({ name: 'dev', given: { size: 1 } });
+    await world.up({ name: 'dev', explicitSettings: { size: 1 } });
     expect((await runCommand('cluster:ls', ['-o', 'name'], world)).stdout).toBe('dev\nzk\n');
     expect((await runCommand('cluster:ls', ['-o', 'name'], createWorld())).stdout).toBe('');
     expect(await runJson('cluster:ls', [], createWorld())).toMatchObject({ exitCode: 0, document: { clusters: [] } });

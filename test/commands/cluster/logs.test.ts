@@ -16,7 +16,7 @@ beforeEach(async () => {
   deliver = signalsFromNow();
   folder = await mkdtemp(join(tmpdir(), 'zkd-logs-'));
   world = createWorld();
-  await world.up({ given: { size: 2 } });
+  await world.up({ explicitSettings: { size: 2 } });
   world.engine.log('zkd-zk-2', 'first');
   world.engine.log('zkd-zk-1', 'second', 'stderr');
 });

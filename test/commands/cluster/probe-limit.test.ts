@@ -27,7 +27,7 @@ function delayed(ask: ServerProbe, delayMs: () => number): ServerProbe {
 
 async function createEnsemble() {
   const world = createWorld();
-  await world.up({ name: 'zk', given: { size: 1, clientPort: ADDRESS.port } });
+  await world.up({ name: 'zk', explicitSettings: { size: 1, clientPort: ADDRESS.port } });
   return world;
 }
 

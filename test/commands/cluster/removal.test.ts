@@ -54,7 +54,7 @@ describe('cluster down', () => {
 
   it('takes away nothing that was not named off a terminal', async () => {
     const other = createWorld();
-    await other.up({ name: 'dev', given: { size: 1 } });
+    await other.up({ name: 'dev', explicitSettings: { size: 1 } });
     const before = await other.inventory();
     const { exitCode, stderr } = await runCommand('cluster:down', ['--volumes'], other);
     expect(exitCode).toBe(2);

@@ -65,7 +65,7 @@ describe('cluster stop', () => {
 
   it('stops nothing that was not named off a terminal', async () => {
     const other = createWorld();
-    await other.up({ name: 'dev', given: { size: 1 } });
+    await other.up({ name: 'dev', explicitSettings: { size: 1 } });
     const { exitCode, stderr } = await runCommand('cluster:stop', [], other);
     expect(exitCode).toBe(2);
     expect(stderr).toContain('--cluster');

@@ -58,7 +58,7 @@ describe('cluster status', () => {
   });
 
   it('is exit 2 with several ensembles and none named, listing them', async () => {
-    await world.up({ name: 'dev', given: { size: 1 } });
+    await world.up({ name: 'dev', explicitSettings: { size: 1 } });
     const { exitCode, stderr } = await runCommand('cluster:status', [], world);
     expect(exitCode).toBe(2);
     expect(stderr).toContain('dev, zk');

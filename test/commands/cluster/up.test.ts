@@ -249,7 +249,7 @@ describe('cluster run', () => {
   });
 
   it('is a conflict with one of that name, with its volumes too: exit 4', async () => {
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     expect(await runCommand('cluster:run', [], world)).toMatchObject({ exitCode: 4, stdout: '' });
     await world.down();
     const { document, exitCode } = await runJson('cluster:run', [], world);

@@ -16,7 +16,7 @@ let world: World & { readonly znodes: FakeZooKeeper };
 beforeEach(async () => {
   world = { ...createWorld(), znodes: new FakeZooKeeper() };
   world.engine.addImage('web:1', { volumes: ['/srv'] });
-  await world.up({ given: { size: 3, clientPort: 12_181 } });
+  await world.up({ explicitSettings: { size: 3, clientPort: 12_181 } });
 });
 
 const WEB = ['--service', 'web', '--port', '80'];
@@ -330,7 +330,7 @@ describe('the ensemble of containers run', () => {
       expect.stringContaining('There is no network "other"') as string,
     ]);
     expect((await world.inventory()).filter((thing) => thing.includes('web'))).toEqual([]);
-    await world.up({ name: 'second', given: { size: 1 } });
+    await world.up({ name: 'second', explicitSettings: { size: 1 } });
     expect(await run(['web:1'])).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining('second, zk') as string,
@@ -408,7 +408,7 @@ describe('containers run once more', () => {
     await run(['web:1']);
     await world.engine.stopContainer('web-1', { timeoutMs: 0 });
     await world.down({ volumes: true });
-    await world.up({ given: { size: 1, clientPort: 12_181 } });
+    await world.up({ explicitSettings: { size: 1, clientPort: 12_181 } });
     const { exitCode, stdout, stderr } = await run(['--replicas', '2', 'web:1']);
     expect([exitCode, stdout]).toEqual([0, 'web-1: started (on ensemble "zk")\nweb-2: created (on ensemble "zk")\n']);
     expect(stderr).toContain('Warning: old connection string in web-1; the ensemble is at zkd-zk-1:12181 now');

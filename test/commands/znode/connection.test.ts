@@ -69,8 +69,8 @@ describe('the ensemble', () => {
   });
 
   it('is the one of --cluster, at its members’ addresses', async () => {
-    await world.up({ name: 'dev', given: { clientPort: 2181 } });
-    await world.up({ name: 'other', given: { size: 1, clientPort: 3181 } });
+    await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
+    await world.up({ name: 'other', explicitSettings: { size: 1, clientPort: 3181 } });
     expect((await ls(['--cluster', 'dev'])).sessions).toMatchObject([{ servers: SERVERS }]);
     expect((await ls([], { ZKD_CLUSTER: 'other' })).sessions).toMatchObject([
       { servers: [{ host: '127.0.0.1', port: 3181 }] },
@@ -83,9 +83,9 @@ describe('the ensemble', () => {
       sessions: [],
       document: { error: { suggestions: ['zkd cluster up', '--connect HOST:PORT'] } },
     });
-    await world.up({ name: 'dev', given: { clientPort: 2181 } });
+    await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
     expect((await ls()).sessions).toMatchObject([{ servers: SERVERS }]);
-    await world.up({ name: 'other', given: { size: 1, clientPort: 3181 } });
+    await world.up({ name: 'other', explicitSettings: { size: 1, clientPort: 3181 } });
     expect(await ls()).toMatchObject({
       exitCode: 2,
       sessions: [],
@@ -94,7 +94,7 @@ describe('the ensemble', () => {
   });
 
   it('that is typed beats a variable; of the variables the connection string wins', async () => {
-    await world.up({ name: 'dev', given: { clientPort: 2181 } });
+    await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
     const env = { ZKD_CONNECT: 'zoo:1', ZKD_CLUSTER: 'dev' };
     expect(await ls([], env)).toMatchObject({ sessions: [{ servers: [{ host: 'zoo', port: 1 }] }] });
     expect(await ls([], { ZKD_CONNECT: 'zoo:1' })).toMatchObject({ exitCode: 0, openings: [] });
@@ -122,7 +122,7 @@ describe('the ensemble', () => {
   );
 
   it('that rejects SASL in FIPS mode gets the advice to edit zoo.cfg only if zkd does not manage it', async () => {
-    await world.up({ name: 'dev', given: { clientPort: 2181 } });
+    await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
     const { why, suggestion } = SASL_PROBLEMS.rejected;
     const openError = new ZkdError('denied', why, { suggestions: [suggestion] });
     const managed = await runCommand('znode:ls', ['--cluster', 'dev'], world, { openError, columns: 500 });

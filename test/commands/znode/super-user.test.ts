@@ -15,7 +15,7 @@ const FOREIGN = 'foreign.example:2181';
 
 async function createClosedTree(size = 1) {
   const world = { ...createWorld(), znodes: new FakeZooKeeper() };
-  await world.up({ name: 'zk', given: { size, clientPort: 2181 } });
+  await world.up({ name: 'zk', explicitSettings: { size, clientPort: 2181 } });
   for (const path of ['/shop', '/shop/orders']) world.znodes.put(path, { data: 'x', acl: parseAcl(`${ALICE}:cdrwa`) });
   const run = (line: string, env: Record<string, string> = {}) => {
     const [verb = '', ...argv] = line.split(' ');

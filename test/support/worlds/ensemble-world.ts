@@ -83,7 +83,7 @@ export function createWorld(through: (engine: Engine) => Engine = (engine) => en
         {
           name: 'zk',
           mode: 'up',
-          given: {},
+          explicitSettings: {},
           pull: 'missing',
           wait: true,
           timeoutMs: 300,

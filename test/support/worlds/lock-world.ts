@@ -36,7 +36,7 @@ export async function createLockWorld(): Promise<LockWorld> {
   const znodes = new FakeZooKeeper();
   const watchdog = new FakeWatchdog();
   const { engine, zooKeeper } = world;
-  const { cluster } = await world.up({ given: { size: 3 } });
+  const { cluster } = await world.up({ explicitSettings: { size: 3 } });
   const { connect, network, members = [] } = cluster ?? { connect: '', network: '' };
   znodes.put('/zookeeper/config', {
     data: members.map(({ id }) => `server.${id}=zkd-zk-${id}:2888:3888:participant`).join('\n'),

@@ -299,7 +299,7 @@ describe('a restore that is rejected', () => {
         await work?.();
       }),
     );
-    meanwhile = () => world.up({ name: 'copy', given: { size: 1, clientPort: 4181 } });
+    meanwhile = () => world.up({ name: 'copy', explicitSettings: { size: 1, clientPort: 4181 } });
     expect(await failureOf(world.restore({ file, name: 'copy' }))).toMatchObject({ code: 'conflict' });
     expect(await dataOf(world, 'copy')).toEqual([expect.not.stringContaining('the tree')]);
   });

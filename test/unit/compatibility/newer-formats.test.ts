@@ -218,7 +218,7 @@ describe('an ensemble', () => {
         'zkd.build': 'of the old image',
       });
     }
-    const { changed } = await world.up({ given: { heapBytes: 512 * 1024 ** 2 } });
+    const { changed } = await world.up({ explicitSettings: { heapBytes: 512 * 1024 ** 2 } });
     expect(changed).toBe(true);
     for (const member of [1, 2, 3]) {
       expect(labelsOf(member)).toMatchObject({ 'zkd.revision': '2', 'zkd.zone': `zone-${member}` });

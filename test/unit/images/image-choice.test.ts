@@ -22,7 +22,7 @@ function choose(engine: FakeEngine, request: Partial<ImageRequest> = {}) {
   const said: string[] = [];
   const notes: string[] = [];
   const choice = chooseImage(engine, {
-    given: undefined,
+    explicitImage: undefined,
     pull: 'missing',
     signal: new AbortController().signal,
     observer: {
@@ -70,7 +70,7 @@ describe('an image that is missing', () => {
   it('is pulled', async () => {
     const engine = new FakeEngine();
     engine.onPull = () => ({ labels: { from: 'registry' } });
-    const { choice, said } = choose(engine, { given: 'elsewhere:1' });
+    const { choice, said } = choose(engine, { explicitImage: 'elsewhere:1' });
     expect(await choice).toMatchObject({ wanted: 'elsewhere:1', used: 'elsewhere:1' });
     expect(said).toEqual(['pull image elsewhere:1']);
   });
@@ -98,7 +98,7 @@ describe('an image that is missing', () => {
   it('is never pulled with never', async () => {
     const engine = new FakeEngine();
     engine.addImage('zkd/zookeeper:3.9', OURS);
-    const failure = await failureOf(choose(engine, { given: 'elsewhere:1', pull: 'never' }).choice);
+    const failure = await failureOf(choose(engine, { explicitImage: 'elsewhere:1', pull: 'never' }).choice);
     expect(failure).toMatchObject({ code: 'engine-unavailable', details: { image: 'elsewhere:1' } });
     expect(failure.message).toMatch(/"elsewhere:1" is not available: .*never/);
     expect(pulls(engine)).toEqual([]);
@@ -108,10 +108,10 @@ describe('an image that is missing', () => {
     const engine = new FakeEngine();
     engine.addImage('zkd/zookeeper:3.9', OURS);
     engine.onPull = () => 'manifest for elsewhere:1 not found';
-    const failure = await failureOf(choose(engine, { given: 'elsewhere:1' }).choice);
+    const failure = await failureOf(choose(engine, { explicitImage: 'elsewhere:1' }).choice);
     expect(failure.code).toBe('engine-unavailable');
     expect(failure.message).toContain('manifest for elsewhere:1 not found');
-    const asked = await failureOf(choose(engine, { given: 'zookeeper:3.9' }).choice);
+    const asked = await failureOf(choose(engine, { explicitImage: 'zookeeper:3.9' }).choice);
     expect(asked.code).toBe('engine-unavailable');
   });
 });
@@ -186,7 +186,7 @@ describe('the error of an unavailable image', () => {
 
   it('does not suggest the set-up with --pull always, for a given image, or over ssh', async () => {
     expect(await suggestionsOf({ pull: 'always' })).not.toContain(SETUP);
-    expect(await suggestionsOf({ given: 'elsewhere:1' })).not.toContain(SETUP);
+    expect(await suggestionsOf({ explicitImage: 'elsewhere:1' })).not.toContain(SETUP);
     const remote = new FakeEngine();
     remote.endpoint = { kind: 'ssh', url: 'ssh://box', remoteHost: 'box', source: 'DOCKER_HOST' };
     expect(await suggestionsOf({}, remote)).not.toContain(SETUP);
@@ -272,7 +272,7 @@ describe('a pull that hangs', () => {
   });
 
   it('of an image that was asked for is not given up', async () => {
-    const { choice } = choose(hangingEngine(), { given: 'elsewhere:1' });
+    const { choice } = choose(hangingEngine(), { explicitImage: 'elsewhere:1' });
     let settled = false;
     choice.then(
       () => (settled = true),

@@ -20,7 +20,7 @@ const ON_ONE_PORT = 'zkd-zk-1:2181,zkd-zk-2:2181,zkd-zk-3:2181';
 
 async function worldWith(given: GivenSettings): Promise<World> {
   const world = createWorld();
-  await world.up({ given: { clientPort: 3000, ...given }, timeoutMs });
+  await world.up({ explicitSettings: { clientPort: 3000, ...given }, timeoutMs });
   return world;
 }
 
@@ -30,7 +30,7 @@ const namesOf = async (world: World, container: string, network = 'zkd-zk') =>
 
 const addAliasThrough = (world: World, interceptor: Interceptor) =>
   bringUp(
-    { ...AS_STORED, name: 'zk', given: ALIAS, timeoutMs },
+    { ...AS_STORED, name: 'zk', explicitSettings: ALIAS, timeoutMs },
     {
       engine: interceptEngine(world.engine, interceptor),
       probe: world.zooKeeper.probe,
@@ -84,14 +84,14 @@ describe('an ensemble with an alias', () => {
 
   it('gives the alias to members that join', async () => {
     const world = await worldWith(ALIAS);
-    await world.up({ given: { size: 5 }, timeoutMs });
+    await world.up({ explicitSettings: { size: 5 }, timeoutMs });
     expect(await namesOf(world, 'zkd-zk-5')).toContain('zookeeper');
     expect((await statusOf(world)).healthy).toBe(true);
   });
 
   it('keeps its internal port when the published ones change', async () => {
     const world = await worldWith(ALIAS);
-    const { cluster } = await world.up({ given: { clientPort: 4000 }, timeoutMs });
+    const { cluster } = await world.up({ explicitSettings: { clientPort: 4000 }, timeoutMs });
     expect(cluster).toMatchObject({
       connect: '127.0.0.1:4000,127.0.0.1:4001,127.0.0.1:4002',
       internalConnect: ON_ONE_PORT,
@@ -100,7 +100,7 @@ describe('an ensemble with an alias', () => {
 
   it('has the alias in its certificates after it has become secure', async () => {
     const world = await worldWith(ALIAS);
-    const { cluster } = await world.up({ given: { secure: true }, yes: true, timeoutMs });
+    const { cluster } = await world.up({ explicitSettings: { secure: true }, yes: true, timeoutMs });
     expect(cluster).toMatchObject({ security: 'secure', internalConnect: ON_ONE_PORT });
     const certificate = await world.engine.readFile('zkd-zk-1', '/conf/member.pem');
     expect(new X509Certificate(certificate ?? '').checkHost('zookeeper')).toBe('zookeeper');
@@ -108,9 +108,9 @@ describe('an ensemble with an alias', () => {
 
   it('refuses to lose its last alias, and accepts the name that it suggests instead', async () => {
     const world = await worldWith(ALIAS);
-    const error = await failureOf(world.up({ given: { alias: [] }, timeoutMs }));
+    const error = await failureOf(world.up({ explicitSettings: { alias: [] }, timeoutMs }));
     expect(error).toMatchObject({ code: 'refused', suggestions: ['The same command with --alias zk.zkd'] });
-    await world.up({ given: { alias: SETTINGS.alias.parse('zk.zkd') }, timeoutMs });
+    await world.up({ explicitSettings: { alias: SETTINGS.alias.parse('zk.zkd') }, timeoutMs });
     expect(await namesOf(world, 'zkd-zk-1')).toEqual(['zkd-zk-1', 'zk.zkd']);
   });
 
@@ -122,7 +122,7 @@ describe('an ensemble with an alias', () => {
   );
 
   it('cannot run on a swarm', async () => {
-    const error = await failureOf(createWorld().up({ given: { ...ALIAS, swarm: true } }));
+    const error = await failureOf(createWorld().up({ explicitSettings: { ...ALIAS, swarm: true } }));
     expect(error.code).toBe('usage');
     expect(error.message).toContain('--alias');
   });
@@ -131,7 +131,7 @@ describe('an ensemble with an alias', () => {
 describe('the first alias of a running ensemble', () => {
   it('needs consent, because containers have to use another port', async () => {
     const world = await worldWith({});
-    const error = await failureOf(world.up({ given: ALIAS, timeoutMs }));
+    const error = await failureOf(world.up({ explicitSettings: ALIAS, timeoutMs }));
     expect(error.message).toMatch(/port 2181.*--yes/);
     expect((await statusOf(world)).cluster.internalConnect).toBe('zkd-zk-1:3000,zkd-zk-2:3001,zkd-zk-3:3002');
   });
@@ -139,7 +139,7 @@ describe('the first alias of a running ensemble', () => {
   it('is refused while a member is down', async () => {
     const world = await worldWith({});
     await world.stop({ members: [1] });
-    expect(await failureOf(world.up({ given: ALIAS, yes: true, timeoutMs }))).toMatchObject({
+    expect(await failureOf(world.up({ explicitSettings: ALIAS, yes: true, timeoutMs }))).toMatchObject({
       code: 'refused',
       details: { notRunning: [1] },
     });
@@ -149,7 +149,7 @@ describe('the first alias of a running ensemble', () => {
     'reaches every member of %j',
     async (given) => {
       const world = await worldWith(given);
-      const { cluster } = await world.up({ given: ALIAS, yes: true, timeoutMs });
+      const { cluster } = await world.up({ explicitSettings: ALIAS, yes: true, timeoutMs });
       expect(cluster?.internalConnect).toMatch(/^(zkd-zk-\d:2181,?)+$/);
       expect((await statusOf(world)).healthy).toBe(true);
     },
@@ -160,7 +160,7 @@ describe('the first alias of a running ensemble', () => {
     for (; ; change += isSoak ? 1 : 3) {
       const world = await worldWith({});
       if (!(await killBefore(change, world))) break;
-      const { cluster } = await world.up({ given: ALIAS, yes: true, timeoutMs });
+      const { cluster } = await world.up({ explicitSettings: ALIAS, yes: true, timeoutMs });
       expect(cluster?.internalConnect, `killed before change ${change}`).toBe(ON_ONE_PORT);
     }
     expect(change).toBeGreaterThan(10);
@@ -200,21 +200,21 @@ describe('an alias that another container on the network has', () => {
     const world = await worldWithNetwork();
     await world.engine.createContainer({ ...spec, image: TEST_IMAGE, network: 'shared' });
     const before = await world.inventory();
-    const error = await failureOf(world.up({ given: SHARED, timeoutMs }));
+    const error = await failureOf(world.up({ explicitSettings: SHARED, timeoutMs }));
     expect(error).toMatchObject({ code: 'conflict', details: { alias: 'zookeeper', container: spec.name } });
     expect(await world.inventory()).toEqual(before);
   });
 
   it('is refused for a second ensemble', async () => {
     const world = await worldWithNetwork();
-    await world.up({ given: SHARED, timeoutMs });
-    const error = await failureOf(world.up({ name: 'other', given: SHARED, timeoutMs }));
+    await world.up({ explicitSettings: SHARED, timeoutMs });
+    const error = await failureOf(world.up({ name: 'other', explicitSettings: SHARED, timeoutMs }));
     expect(error).toMatchObject({ code: 'conflict', details: { cluster: 'other' } });
   });
 
   it('causes only a warning if the members had it first', async () => {
     const world = await worldWithNetwork();
-    await world.up({ given: SHARED, timeoutMs });
+    await world.up({ explicitSettings: SHARED, timeoutMs });
     await world.engine.createContainer({ name: 'zookeeper', image: TEST_IMAGE, network: 'shared' });
     await world.up({ timeoutMs });
     expect(world.said).toContainEqual(expect.stringMatching(/^warning: the alias "zookeeper"/));
@@ -224,6 +224,6 @@ describe('an alias that another container on the network has', () => {
 it('a new ensemble on the network of a compose project warns that compose down cannot remove that network', async () => {
   const world = createWorld();
   await world.engine.createNetwork({ name: 'shop_default', labels: { 'com.docker.compose.project': 'shop' } });
-  await world.up({ given: { network: 'shop_default' }, timeoutMs });
+  await world.up({ explicitSettings: { network: 'shop_default' }, timeoutMs });
   expect(world.said).toContainEqual(expect.stringMatching(/^warning: .*compose down.*external network/));
 });

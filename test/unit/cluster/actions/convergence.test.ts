@@ -74,7 +74,7 @@ async function planOnce({ engine }: World, given: GivenSettings, acceptDataLoss 
   const image = { wanted: 'zookeeper:3.9', used: 'zookeeper:3.9', id: 'zookeeper:3.9' };
   const creation = { ensemble, ports, image };
   return planEnsemble(
-    { name: 'zk', mode: 'up', given: {}, acceptDataLoss, creation: { ...creation } },
+    { name: 'zk', mode: 'up', explicitSettings: {}, acceptDataLoss, creation: { ...creation } },
     await observe(engine, 'zk'),
   );
 }
@@ -97,7 +97,7 @@ async function createdWorld(given: GivenSettings): Promise<World> {
   const { ensemble, ports, settings } = sampleRecord(given);
   const image = { wanted: 'zookeeper:3.9', used: 'zookeeper:3.9', id: 'zookeeper:3.9' };
   const creation = planEnsemble(
-    { name: 'zk', mode: 'up', given: settings, acceptDataLoss: false, creation: { ensemble, ports, image } },
+    { name: 'zk', mode: 'up', explicitSettings: settings, acceptDataLoss: false, creation: { ensemble, ports, image } },
     await observe(world.engine, 'zk'),
   );
   await apply(world, creation);

@@ -33,7 +33,7 @@ function listFiles({ engine }: World): void {
 async function withZnode(size = 3, settings: { readonly secure?: true } = {}): Promise<World> {
   const world = createWorld();
   listFiles(world);
-  await world.up({ given: { size, ...settings } });
+  await world.up({ explicitSettings: { size, ...settings } });
   world.zooKeeper.snapshotSyncAfter = 1;
   world.zooKeeper.write('zk', 'precious');
   return world;
@@ -55,9 +55,9 @@ describe('under a leader that lacks a znode', () => {
     ['restart', (world) => world.restart()],
     ['restart --force', (world) => world.restart({ force: true })],
     ['restart of a follower', (world) => world.restart({ members: [1] })],
-    ['a change of the settings', (world) => world.up({ given: HEAP })],
-    ['a dry run of it', (world) => world.up({ given: HEAP, dryRun: true })],
-    ['a resize', (world) => world.up({ given: { size: 5 } })],
+    ['a change of the settings', (world) => world.up({ explicitSettings: HEAP })],
+    ['a dry run of it', (world) => world.up({ explicitSettings: HEAP, dryRun: true })],
+    ['a resize', (world) => world.up({ explicitSettings: { size: 5 } })],
   ];
 
   it.each(commands)('%s is refused, and suggests the rebuild', async (_, command) => {
@@ -84,7 +84,7 @@ describe('under a leader that lacks a znode', () => {
   it('one command rebuilds it and changes the settings', async () => {
     const world = await withZnode();
     loseZnode(world, 3);
-    await world.up({ given: HEAP, rebuild: [3] });
+    await world.up({ explicitSettings: HEAP, rebuild: [3] });
     expect(holders(world)).toEqual([1, 2, 3]);
   });
 
@@ -201,7 +201,7 @@ describe('when the whole ensemble starts again', () => {
     ['stop and start', (world) => world.stop(), (world) => world.start()],
     ['stop and restart', (world) => world.stop(), (world) => world.restart()],
     ['down and up', (world) => world.down(), (world) => world.up()],
-    ['stop and a change of the settings', (world) => world.stop(), (world) => world.up({ given: HEAP })],
+    ['stop and a change of the settings', (world) => world.stop(), (world) => world.up({ explicitSettings: HEAP })],
   ];
 
   it.each(ways)('%s hold back a member that is behind while the others differ', async (_, end, start) => {

@@ -10,7 +10,7 @@ const broken = (): ZkdError => new ZkdError('failure', 'device is busy', { detai
 
 async function upWorld(size = 3): Promise<World> {
   const world = createWorld();
-  await world.up({ given: { size } });
+  await world.up({ explicitSettings: { size } });
   return world;
 }
 
@@ -37,7 +37,7 @@ describe('down', () => {
 
   it.each(['down', 'rm'] as const)('%s keeps changed settings that "docker volume prune" has removed', async (verb) => {
     const world = await upWorld(3);
-    await world.up({ given: { heapBytes: 100 * 1024 ** 2 } });
+    await world.up({ explicitSettings: { heapBytes: 100 * 1024 ** 2 } });
     await world.engine.removeVolume('zkd-zk-settings-2');
     await (verb === 'down' ? world.down() : world.rm({ force: true }));
     const { cluster } = await world.up();
@@ -76,7 +76,7 @@ describe('down', () => {
 
   it('leaves nothing of an ephemeral ensemble', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1, ephemeral: true } });
+    await world.up({ explicitSettings: { size: 1, ephemeral: true } });
     expect((await world.inventory()).filter((line) => line.startsWith('volume'))).toHaveLength(3);
     await world.down();
     expect(await world.inventory()).toEqual([]);
@@ -150,7 +150,7 @@ describe('down', () => {
   it('never removes a network that was given, nor minds who else uses it', async () => {
     const world = createWorld();
     await world.engine.createNetwork({ name: 'shared' });
-    await world.up({ given: { size: 1, network: 'shared' } });
+    await world.up({ explicitSettings: { size: 1, network: 'shared' } });
     await joinNetwork(world, 'app', 'shared');
     await world.down({ volumes: true });
     expect(await world.inventory()).toEqual(['container app running', 'network shared']);

@@ -44,7 +44,7 @@ it.each([
   [['renameContainer'], ['start member 1 again']],
 ])('a roll in which %j fails reports each rollback that fails', async (calls, steps) => {
   const world = await createEnsemble(...calls);
-  const { message, details, suggestions } = await failureOf(world.up({ given: HEAP }));
+  const { message, details, suggestions } = await failureOf(world.up({ explicitSettings: HEAP }));
   expect(message).toContain(`${calls[0]} is broken\nThe rollback failed to ${steps[0]}`);
   expect(details['failedRollbacks']).toMatchObject(
     steps.map((step) => ({ step: expect.stringContaining(step) as string })),
@@ -83,11 +83,11 @@ it('a rebuild reports a member that it cannot start again, and keeps its files',
 
 it('a resize reports a saved change that it cannot cancel', async () => {
   const world = await createEnsemble('createContainer', `createVolume ${settingsVolumeName('zk', 3)}`);
-  const { message, suggestions } = await failureOf(world.up({ given: { size: 5 } }));
+  const { message, suggestions } = await failureOf(world.up({ explicitSettings: { size: 5 } }));
   expect(message).toContain('createContainer is broken\nThe rollback failed to cancel the saved change');
   expect(suggestions).toEqual(['To cancel the change: zkd cluster up zk --size 3 --observers 0']);
   world.broken.clear();
-  await world.up({ given: { size: 3, observers: 0 } });
+  await world.up({ explicitSettings: { size: 3, observers: 0 } });
   expect((await world.up()).cluster?.members).toHaveLength(3);
 });
 

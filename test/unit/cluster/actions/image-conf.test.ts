@@ -18,7 +18,7 @@ const logback = (body: string): string => `<configuration>${body}</configuration
 async function runImage(world: World, image: string, files: Record<string, string>, env = {}): Promise<void> {
   const labels = { 'zkd.zookeeper.version': '3.9.3' };
   world.engine.addImage(image, { labels, env: { ZOO_CONF_DIR: '/conf', ...env }, files });
-  await world.up({ given: { image }, yes: true, timeoutMs: 20_000 });
+  await world.up({ explicitSettings: { image }, yes: true, timeoutMs: 20_000 });
 }
 
 const read = async (world: World, path: string, id = 1) =>
@@ -31,7 +31,7 @@ describe("the files in an image's /conf", () => {
   it('reach every member, also one that joins, and leave no other container behind', async () => {
     const world = createWorld();
     await runImage(world, 'own:1', { '/conf/jaas.conf': 'one', '/conf/tls/keys/a.jks': 'key' });
-    await world.up({ given: { size: 4 }, timeoutMs: 20_000 });
+    await world.up({ explicitSettings: { size: 4 }, timeoutMs: 20_000 });
     for (const id of [1, 4]) expect(await read(world, '/conf/tls/keys/a.jks', id)).toBe('key');
     expect(await world.engine.findFile('zkd-zk-2', '/conf/jaas.conf')).toMatchObject({ mode: 0o600 });
     expect(await read(world, '/conf/logback.xml')).toContain('<root level="INFO">');
@@ -85,7 +85,7 @@ describe("the files in an image's /conf", () => {
     world.engine.addImage(image, { env: { ZOO_CONF_DIR: '/conf' }, files: { '/conf/jaas.conf': 'one' } });
     const name = imageReaderName('zk', (await world.engine.findImage(image))?.id ?? '');
     await world.engine.createContainer({ name, image });
-    await world.up({ given: { image } });
+    await world.up({ explicitSettings: { image } });
     expect(await read(world, '/conf/jaas.conf')).toBe('one');
     expect(await world.engine.findContainer(name)).toBeUndefined();
   });
@@ -99,7 +99,7 @@ describe("the files in an image's /conf", () => {
       expect.stringMatching(/\/conf\/zoo\.cfg of image own:1 is not used.*--set/),
       expect.stringContaining('/conf/zkd-super'),
     ]);
-    await world.up({ given: { secure: true }, yes: true, timeoutMs: 20_000 });
+    await world.up({ explicitSettings: { secure: true }, yes: true, timeoutMs: 20_000 });
     expect(warningsOf(world)).toContainEqual(expect.stringContaining('/conf/ca.pem of image own:1 is not used'));
     await runImage(world, 'own:2', {});
     expect(await read(world, '/conf/ca.pem')).toContain('BEGIN CERTIFICATE');

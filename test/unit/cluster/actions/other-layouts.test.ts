@@ -40,7 +40,7 @@ describe.each(Object.entries(COMMANDS))('%s', (_, command) => {
 
   it('refuses one volume of another layout among its own too', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     await world.engine.createVolume('zkd-zk-1-snapshots', LATER);
     const before = await world.inventory();
     expect(await failureOf(command(world))).toMatchObject({ code: 'refused', details: { schema: '3', known: '6' } });

@@ -26,7 +26,7 @@ it('a restart leaves members at the ports that they publish, and up finishes the
     await original(id, name);
     if (name === 'zkd-zk-1') abort.abort(new Error('interrupted'));
   };
-  await expect(world.up({ given: { clientPort: 3181 } }, abort.signal)).rejects.toThrow();
+  await expect(world.up({ explicitSettings: { clientPort: 3181 } }, abort.signal)).rejects.toThrow();
   expect(await portsOf()).toEqual([3181, 2182, 2183]);
   world.engine.renameContainer = original;
   reconfigured.length = 0;

@@ -24,9 +24,9 @@ const OPTIONS = { timeoutMs: 20_000, yes: true };
 const heapBytes = 100 * 1024 ** 2;
 
 /** Creates an ensemble with the first settings, and changes it to each of the others. */
-async function worldAfter(...settings: UpRequest['given'][]): Promise<World> {
+async function worldAfter(...settings: UpRequest['explicitSettings'][]): Promise<World> {
   const world = createWorld();
-  for (const given of settings) await world.up({ ...OPTIONS, given });
+  for (const explicitSettings of settings) await world.up({ ...OPTIONS, explicitSettings });
   return world;
 }
 
@@ -64,15 +64,15 @@ async function saveUsers(world: World, names: readonly string[]): Promise<void> 
 }
 
 describe('an ensemble whose settings volume and containers were pruned', () => {
-  it.each<[string, UpRequest['given']]>([
+  it.each<[string, UpRequest['explicitSettings']]>([
     ['TLS', { secure: true }],
     ['its heap and zoo.cfg settings', { heapBytes, set: { maxClientCnxns: '7' } }],
     ['its ports', { clientPort: 3181 }],
     ['its alias', { alias: ['zookeeper'] }],
     ['the members that joined', { size: 5 }],
     ['no member that has left', { size: 1 }],
-  ])('comes back with %s', async (_, given) => {
-    const world = await worldAfter({ size: 3 }, given);
+  ])('comes back with %s', async (_, explicitSettings) => {
+    const world = await worldAfter({ size: 3 }, explicitSettings);
     const record = await recordOf(world);
     const environment = await readEnvironment(world.engine, 'zk');
     await prune(world);
@@ -113,7 +113,7 @@ describe('an ensemble whose settings volume and containers were pruned', () => {
   it('has the newest users in the volumes of members that have left', async () => {
     const world = await worldAfter({ size: 3, secure: true });
     await saveUsers(world, ['alice']);
-    await world.up({ ...OPTIONS, given: { size: 1 } });
+    await world.up({ ...OPTIONS, explicitSettings: { size: 1 } });
     await saveUsers(world, []);
     await prune(world);
     await removeVolumes(world, /zk-1-/);
@@ -124,7 +124,7 @@ describe('an ensemble whose settings volume and containers were pruned', () => {
   it('has no user whom an earlier release has removed after a member joined', async () => {
     const world = await worldAfter({ size: 1, secure: true });
     await saveUsers(world, ['alice', 'bob']);
-    await world.up({ ...OPTIONS, given: { size: 3 } });
+    await world.up({ ...OPTIONS, explicitSettings: { size: 3 } });
     for (const id of [1, 2, 3]) {
       await overwriteRecord(world, id, '');
       const trusted = { path: TLS_FILE.users, content: 'CA of bob', mode: 0o644, uid: 0, gid: 0 };
@@ -169,7 +169,7 @@ describe('a pruned ensemble that has keys, but no record of them', () => {
     return world;
   }
 
-  it.each<Partial<UpRequest>>([{}, { dryRun: true }, { given: { secure: false } }])(
+  it.each<Partial<UpRequest>>([{}, { dryRun: true }, { explicitSettings: { secure: false } }])(
     'refuses up with %j',
     async (request) => {
       const world = await createWithoutRecord();
@@ -183,7 +183,7 @@ describe('a pruned ensemble that has keys, but no record of them', () => {
   it('starts with --secure, without a plain port in between', async () => {
     const world = await createWithoutRecord();
     world.engine.calls.length = 0;
-    await world.up({ ...OPTIONS, given: { secure: true } });
+    await world.up({ ...OPTIONS, explicitSettings: { secure: true } });
     expect(world.engine.calls.filter(({ method }) => method === 'startContainer')).toHaveLength(1);
     await prune(world);
     await world.up(OPTIONS);
@@ -211,10 +211,10 @@ describe('a running ensemble whose settings volume was pruned', () => {
 });
 
 describe('an ensemble that was not pruned', () => {
-  it.each<UpRequest['given']>([{}, { heapBytes }])(
+  it.each<UpRequest['explicitSettings']>([{}, { heapBytes }])(
     'is observed by its labels alone after up with %j',
-    async (given) => {
-      const world = await worldAfter({ size: 3 }, given);
+    async (explicitSettings) => {
+      const world = await worldAfter({ size: 3 }, explicitSettings);
       world.engine.calls.length = 0;
       await readEnvironment(world.engine, 'zk');
       expect(world.engine.calls.filter(({ method }) => /File|create/.test(method))).toEqual([]);
@@ -233,7 +233,10 @@ describe('a change that was killed while its record was saved', () => {
         if (isSaving && !isLook(method)) changes += 1;
         return changes < point ? undefined : new Promise<void>(() => resolve());
       });
-      void bringUp({ ...AS_STORED, ...OPTIONS, name: 'zk', given: { heapBytes } }, { ...contextOf(world), engine });
+      void bringUp(
+        { ...AS_STORED, ...OPTIONS, name: 'zk', explicitSettings: { heapBytes } },
+        { ...contextOf(world), engine },
+      );
     });
     await world.up(OPTIONS);
     expect(await world.inventory()).not.toContain('volume zkd-zk-settings-0');

@@ -54,7 +54,7 @@ it('files that cannot be copied stay where they are', async () => {
 
 it('no member joins while one has other data', async () => {
   const world = await diverged();
-  const { suggestions } = await failureOf(world.up({ given: { size: 5 } }));
+  const { suggestions } = await failureOf(world.up({ explicitSettings: { size: 5 } }));
   expect(suggestions).toEqual(['zkd cluster up zk --rebuild 1']);
   expect((await statusOf(world)).cluster.members).toHaveLength(3);
 });

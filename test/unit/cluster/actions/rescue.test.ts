@@ -29,7 +29,7 @@ const TIMEOUT = { timeoutMs: 20_000 };
 /** Five members, of which only these still have data; each says how recent it is. */
 async function createLossy(last: Readonly<Record<number, string>>): Promise<World> {
   const world = createWorld();
-  await world.up({ ...TIMEOUT, given: { size: 5 } });
+  await world.up({ ...TIMEOUT, explicitSettings: { size: 5 } });
   await loseData(
     world,
     [1, 2, 3, 4, 5].filter((id) => last[id] === undefined),
@@ -63,7 +63,7 @@ const suggestionsOf = async ({ engine, zooKeeper }: World): Promise<string[]> =>
 /** Three voters and an observer that has loaded this zxid. */
 async function createObserved(zxid: string): Promise<World> {
   const world = createWorld();
-  await world.up({ ...TIMEOUT, given: { size: 3, observers: 1 } });
+  await world.up({ ...TIMEOUT, explicitSettings: { size: 3, observers: 1 } });
   writeAtStart(world, 4, [`Snapshot loaded in 5 ms, highest zxid is ${zxid}, digest is 1`]);
   haveLastZxid(world, 4, '0x8000000000000000');
   return world;
@@ -106,7 +106,7 @@ describe('members whose servers crash while they load their data', () => {
 
   it('leave only a restore if they are all, and every command says so', async () => {
     const world = createWorld();
-    await world.up({ ...TIMEOUT, given: { size: 1 } });
+    await world.up({ ...TIMEOUT, explicitSettings: { size: 1 } });
     await makeUnloadable(world, [1]);
     const suggestions = await suggestionsOf(world);
     expect(suggestions).toEqual([

@@ -19,7 +19,7 @@ const resizeThrough = (world: World, size: number | undefined, interceptor: Inte
     {
       name: 'zk',
       mode: 'up',
-      given: size === undefined ? {} : { size },
+      explicitSettings: size === undefined ? {} : { size },
       pull: 'missing',
       wait: true,
       keepOnFailure: false,
@@ -37,7 +37,7 @@ const resizeThrough = (world: World, size: number | undefined, interceptor: Inte
 
 async function createEnsemble(size: number): Promise<World> {
   const world = createWorld();
-  await world.up({ ...TIMEOUT, given: { size } });
+  await world.up({ ...TIMEOUT, explicitSettings: { size } });
   return world;
 }
 
@@ -201,7 +201,7 @@ describe('a new member that does not get the data', () => {
     const world = await createEnsemble(from);
     const before = await world.inventory();
     world.zooKeeper.tell(`zkd-zk-${to}`, { silence: 'not-serving' });
-    const failure = await failureOf(world.up({ ...TIMEOUT, timeoutMs: 3000, given: { size: to } }));
+    const failure = await failureOf(world.up({ ...TIMEOUT, timeoutMs: 3000, explicitSettings: { size: to } }));
     expect(failure).toMatchObject({ code: 'timeout', details: { causes: [{ member: to }] } });
     expect(failure.message).toContain('Everything that was created has been removed');
     expect((await world.inventory()).filter((line) => !line.includes('settings'))).toEqual(before);

@@ -13,11 +13,12 @@ const TIMEOUT = { timeoutMs: 20_000 };
 
 async function createEnsemble(size: number, observers = 0): Promise<World> {
   const world = createWorld();
-  await world.up({ ...TIMEOUT, given: { size, observers } });
+  await world.up({ ...TIMEOUT, explicitSettings: { size, observers } });
   return world;
 }
 
-const resize = (world: World, size: number, further = {}) => world.up({ ...TIMEOUT, given: { size }, ...further });
+const resize = (world: World, size: number, further = {}) =>
+  world.up({ ...TIMEOUT, explicitSettings: { size }, ...further });
 
 const idsOf = async (world: World): Promise<string[]> =>
   (await world.inventory()).flatMap((line) => /^container zkd-zk-(\d+) running$/.exec(line)?.[1] ?? []);
@@ -58,7 +59,7 @@ describe('a new member', () => {
 
   it('does not get the port of a stopped member of another ensemble', async () => {
     const world = await createEnsemble(3);
-    await world.up({ ...TIMEOUT, name: 'other', given: { clientPort: 2184 } });
+    await world.up({ ...TIMEOUT, name: 'other', explicitSettings: { clientPort: 2184 } });
     await world.engine.stopContainer('zkd-other-1', { timeoutMs: 1 });
     const { cluster } = await resize(world, 5);
     expect(cluster?.connect).toMatch(/:2183,127.0.0.1:2187,127.0.0.1:2188$/);

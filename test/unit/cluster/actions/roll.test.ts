@@ -30,10 +30,13 @@ const whole = (size: number, settings?: number): string[] => [
 ];
 
 /** A world with an ensemble in it; from then on somebody sees every engine call. */
-async function livingWorld(given: UpRequest['given'] = {}, interceptor: Interceptor = () => undefined): Promise<World> {
+async function livingWorld(
+  explicitSettings: UpRequest['explicitSettings'] = {},
+  interceptor: Interceptor = () => undefined,
+): Promise<World> {
   const hook: { call: Interceptor } = { call: () => undefined };
   const world = createWorld((engine) => interceptEngine(engine, (call) => hook.call(call)));
-  await world.up({ given });
+  await world.up({ explicitSettings });
   hook.call = interceptor;
   return world;
 }
@@ -46,7 +49,7 @@ describe('a changed heap', () => {
       fewest = Math.min(fewest, containers.filter(({ state }) => state === 'running').length);
     });
     const before = await Promise.all([1, 2, 3].map((id) => read(world, id, '/conf/zkd-super')));
-    const { plan, changed, outages, cluster } = await world.up({ given: HEAP_512 });
+    const { plan, changed, outages, cluster } = await world.up({ explicitSettings: HEAP_512 });
     expect(plan).toEqual([
       'save the new settings (revision 2)',
       'replace member 1 (follower): heap 256m -> 512m',
@@ -61,7 +64,7 @@ describe('a changed heap', () => {
     expect(await Promise.all([1, 2, 3].map((id) => read(world, id, '/conf/zkd-super')))).toEqual(before);
     expect(await world.inventory()).toEqual(whole(3, 2));
     expect((await world.up()).changed).toBe(false);
-    expect((await world.up({ given: HEAP_512 })).changed).toBe(false);
+    expect((await world.up({ explicitSettings: HEAP_512 })).changed).toBe(false);
   });
 
   it('renames no container while it is updated, which podman would undo', async () => {
@@ -70,13 +73,13 @@ describe('a changed heap', () => {
       if (method === 'setRestartPolicy') await sleep(100);
       if (method === 'setRestartPolicy' || method === 'renameContainer') order.push(method);
     });
-    await world.up({ given: HEAP_512 });
+    await world.up({ explicitSettings: HEAP_512 });
     expect(order).toEqual([1, 2, 3].flatMap(() => ['setRestartPolicy', 'renameContainer']));
   });
 
   it('is what a later up after down keeps, though the labels of the data volumes tell the creation', async () => {
     const world = await livingWorld();
-    await world.up({ given: HEAP_512 });
+    await world.up({ explicitSettings: HEAP_512 });
     await world.down();
     await world.up();
     expect(await heapsOf(world)).toEqual(['512', '512', '512']);
@@ -87,7 +90,7 @@ describe('a changed heap', () => {
   it('takes members that do not run at once, without waiting for a quorum', async () => {
     const world = await livingWorld();
     for (const id of [1, 2, 3]) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
-    const { plan, outages } = await world.up({ given: HEAP_512 });
+    const { plan, outages } = await world.up({ explicitSettings: HEAP_512 });
     expect(plan.slice(1)).toEqual([1, 2, 3].map((id) => `replace member ${id} (unhealthy): heap 256m -> 512m`));
     expect(outages).toEqual([]);
     expect(await world.inventory()).toEqual(whole(3, 2));
@@ -95,10 +98,10 @@ describe('a changed heap', () => {
 
   it('takes a stopped member at once, also where another ensemble answers at its port', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     await world.stop();
-    await world.up({ name: 'other', given: { size: 1, clientPort: 2181 } });
-    expect((await world.up({ given: { clientPort: 3000 } })).cluster?.connect).toBe('127.0.0.1:3000');
+    await world.up({ name: 'other', explicitSettings: { size: 1, clientPort: 2181 } });
+    expect((await world.up({ explicitSettings: { clientPort: 3000 } })).cluster?.connect).toBe('127.0.0.1:3000');
   });
 
   it('repairs first, and takes whoever is not well before those who are', async () => {
@@ -106,7 +109,7 @@ describe('a changed heap', () => {
     await world.engine.stopContainer('zkd-zk-3', { timeoutMs: 1 });
     await world.engine.removeContainer('zkd-zk-1', { force: true });
     // Member 2 alone is no quorum: it is not well either.
-    const { plan } = await world.up({ given: HEAP_512 });
+    const { plan } = await world.up({ explicitSettings: HEAP_512 });
     expect(plan.map((line) => line.replace(/ \(.*/, ''))).toEqual([
       'save the new settings',
       'create member 1',
@@ -121,7 +124,7 @@ describe('a changed heap', () => {
   it('goes on where a roll was killed, with or without saying it again', { timeout: 60_000 }, async () => {
     let total = 0;
     const counted = await livingWorld({}, ({ method }) => void (total += isLook(method) ? 0 : 1));
-    await counted.up({ given: HEAP_512 });
+    await counted.up({ explicitSettings: HEAP_512 });
     expect(total).toBeGreaterThan(12);
     const kills = [HEAP_512, {}].flatMap((again, round) =>
       sampleSteps(0, total - 1, 2 * round).map((index) => ({ again, index })),
@@ -137,10 +140,10 @@ describe('a changed heap', () => {
           arrive();
           return new Promise<void>(() => undefined);
         });
-        void killed.up({ given: HEAP_512 }).catch(() => undefined);
+        void killed.up({ explicitSettings: HEAP_512 }).catch(() => undefined);
         await arrived;
         now = Number.NEGATIVE_INFINITY;
-        const { cluster } = await killed.up({ given: again, timeoutMs: 3000 });
+        const { cluster } = await killed.up({ explicitSettings: again, timeoutMs: 3000 });
         const where = `killed before change ${index + 1} of ${total}, then ${JSON.stringify(again)}`;
         expect(cluster?.leader, where).not.toBeNull();
         const heaps = await heapsOf(killed);
@@ -161,7 +164,9 @@ describe('a changed heap', () => {
       const containers = await world.engine.listContainers({});
       fewest = Math.min(fewest, containers.filter(({ state }) => state === 'running').length);
     });
-    const outcomes = await Promise.allSettled([1, 2].map(() => world.up({ given: HEAP_512, timeoutMs: 20_000 })));
+    const outcomes = await Promise.allSettled(
+      [1, 2].map(() => world.up({ explicitSettings: HEAP_512, timeoutMs: 20_000 })),
+    );
     for (const outcome of outcomes)
       if (outcome.status === 'rejected') expect(outcome.reason).toMatchObject({ code: 'conflict' });
     expect(outcomes.map(({ status }) => status)).toContain('fulfilled');
@@ -174,7 +179,7 @@ describe('a changed heap', () => {
     const world = await livingWorld();
     const heaps = [512, 1024];
     const outcomes = await Promise.allSettled(
-      heaps.map((heap) => world.up({ given: { heapBytes: heap * 1024 ** 2 }, timeoutMs: 20_000 })),
+      heaps.map((heap) => world.up({ explicitSettings: { heapBytes: heap * 1024 ** 2 }, timeoutMs: 20_000 })),
     );
     for (const outcome of outcomes)
       if (outcome.status === 'rejected') expect(outcome.reason).toMatchObject({ code: 'conflict' });
@@ -186,10 +191,10 @@ describe('an ephemeral ensemble', () => {
   it('is replaced member by member while the others hold its data, and leaves no volume behind', async () => {
     const world = await livingWorld({ ephemeral: true });
     const volumes = (await world.engine.listVolumes({})).length;
-    const { outages } = await world.up({ given: HEAP_512 });
+    const { outages } = await world.up({ explicitSettings: HEAP_512 });
     expect(outages).toHaveLength(3);
     expect(await world.engine.listVolumes({})).toHaveLength(volumes + 1);
-    expect((await world.up({ given: HEAP_512 })).changed).toBe(false);
+    expect((await world.up({ explicitSettings: HEAP_512 })).changed).toBe(false);
     await world.down();
     expect(await world.inventory()).toEqual([]);
   });
@@ -200,16 +205,16 @@ describe('an ephemeral ensemble', () => {
   ])('of %s is not replaced without being told that its data goes', async (_, { size }, stopped) => {
     const world = await livingWorld({ ephemeral: true, size });
     for (const id of stopped) await world.engine.stopContainer(`zkd-zk-${id}`, { timeoutMs: 1 });
-    const failure = await failureOf(world.up({ given: HEAP_512, yes: true }));
+    const failure = await failureOf(world.up({ explicitSettings: HEAP_512, yes: true }));
     expect(failure).toMatchObject({ code: 'refused', details: { override: '--accept-data-loss' } });
-    expect((await world.up({ given: HEAP_512, yes: true, acceptDataLoss: true })).changed).toBe(true);
+    expect((await world.up({ explicitSettings: HEAP_512, yes: true, acceptDataLoss: true })).changed).toBe(true);
   });
 });
 
 describe('what was asked', () => {
   it('is not forgotten by an up that fails afterwards', async () => {
     const world = await livingWorld();
-    await world.up({ given: HEAP_512 });
+    await world.up({ explicitSettings: HEAP_512 });
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     world.zooKeeper.tell('zkd-zk-1', { silence: 'silent' });
     expect((await failureOf(world.up())).code).toBe('timeout');
@@ -222,7 +227,7 @@ describe('what was asked', () => {
   it('can be taken back by the flags that a stopped roll suggests', async () => {
     const world = await livingWorld();
     world.zooKeeper.crashWhere(() => true);
-    const { suggestions } = await failureOf(world.up({ given: { memoryBytes: 1024 ** 3, cpus: 2 } }));
+    const { suggestions } = await failureOf(world.up({ explicitSettings: { memoryBytes: 1024 ** 3, cpus: 2 } }));
     expect(suggestions).toContain('zkd cluster up zk --memory none --cpus none');
     expect(SETTINGS.memoryBytes.parse('none')).toBeNull();
     expect(SETTINGS.cpus.parse('none')).toBeNull();
@@ -230,11 +235,11 @@ describe('what was asked', () => {
 
   it('after an ephemeral ensemble of the same name is not mistaken for its change', async () => {
     const world = await livingWorld({ ephemeral: true });
-    await world.up({ given: HEAP_512 });
+    await world.up({ explicitSettings: HEAP_512 });
     for (const { id } of await world.engine.listContainers({}))
       await world.engine.removeContainer(id, { force: true, anonymousVolumes: true });
-    await world.up({ given: { ephemeral: true } });
-    expect((await world.up({ given: { heapBytes: 1024 ** 3 } })).outages).toHaveLength(3);
+    await world.up({ explicitSettings: { ephemeral: true } });
+    expect((await world.up({ explicitSettings: { heapBytes: 1024 ** 3 } })).outages).toHaveLength(3);
   });
 });
 
@@ -247,7 +252,7 @@ describe('a member that comes to itself', () => {
       running = Math.min(running, containers.filter(({ state }) => state === 'running').length);
     });
     world.zooKeeper.tell('zkd-zk-1', { silence: 'silent' });
-    const { plan, outages } = await world.up({ given: HEAP_512, timeoutMs: 3000 });
+    const { plan, outages } = await world.up({ explicitSettings: HEAP_512, timeoutMs: 3000 });
     expect(plan[1]).toContain('replace member 1 (unhealthy)');
     expect(outages.map(({ member }) => member)).toContain(1);
     expect(running).toBe(2);
@@ -259,7 +264,7 @@ describe('a roll that cannot go on', () => {
     const world = await livingWorld();
     await world.engine.removeContainer('zkd-zk-3', { force: true });
     world.zooKeeper.tell('zkd-zk-2', { silence: 'silent' });
-    const failure = await failureOf(world.up({ given: HEAP_512 }));
+    const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
     expect(failure.code).toBe('timeout');
     expect(failure.message).not.toMatch(/another zkd|has been removed/);
     expect(await world.inventory()).toEqual(whole(3, 2));
@@ -269,12 +274,12 @@ describe('a roll that cannot go on', () => {
     const world = await livingWorld();
     const bad = { set: { initLimit: 'abc' } };
     world.zooKeeper.crashWhere((zooCfg) => zooCfg.includes('initLimit=abc'));
-    const failure = await failureOf(world.up({ given: bad }));
+    const failure = await failureOf(world.up({ explicitSettings: bad }));
     expect(failure).toMatchObject({ code: 'timeout', details: { replaced: [], failed: 1, remaining: [2, 3] } });
     expect(failure.message).toMatch(/^Member 1 is not in sync after it was replaced: the command stopped there/);
     expect(failure.suggestions).toContain('zkd cluster up zk --set initLimit=');
     expect(world.zooKeeper.leader('zk')).toBe(3);
-    const { plan } = await world.up({ given: { set: { initLimit: '' } }, timeoutMs: 5000 });
+    const { plan } = await world.up({ explicitSettings: { set: { initLimit: '' } }, timeoutMs: 5000 });
     expect(plan[1]).toBe('replace member 1 (unhealthy): initLimit abc -> none');
     expect(await read(world, 1, '/conf/zoo.cfg')).toContain('initLimit=10');
   });
@@ -282,7 +287,7 @@ describe('a roll that cannot go on', () => {
   it('touches no member that is well while another one is not in sync', async () => {
     const world = await livingWorld();
     world.zooKeeper.tell('zkd-zk-2', { silence: 'silent' });
-    const failure = await failureOf(world.up({ given: { restart: 'no' } }));
+    const failure = await failureOf(world.up({ explicitSettings: { restart: 'no' } }));
     expect(failure).toMatchObject({ code: 'timeout', details: { replaced: [2], failed: null, remaining: [1, 3] } });
     expect(failure.message).toMatch(/^Member 1 was not replaced: the command stopped there/);
     const policies = await Promise.all([1, 2, 3].map((id) => world.engine.findContainer(`zkd-zk-${id}`)));
@@ -295,13 +300,13 @@ describe('consent', () => {
   it.each([1, 2])('is needed for the outage of a size %i, and given by --yes or a person', async (size) => {
     const world = await livingWorld({ size });
     const before = await world.inventory();
-    const failure = await failureOf(world.up({ given: HEAP_512 }));
+    const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
     expect(failure).toMatchObject({ code: 'usage', suggestions: ['The same command with --yes'] });
     expect(failure.message).toContain('outage');
     expect(await world.inventory()).toEqual(before);
-    await world.up({ given: HEAP_512, dryRun: true });
+    await world.up({ explicitSettings: HEAP_512, dryRun: true });
     expect(world.said.join('\n')).toContain('warning: this change of ensemble "zk" means an outage');
-    expect((await world.up({ given: HEAP_512, yes: true })).outages).toHaveLength(size);
+    expect((await world.up({ explicitSettings: HEAP_512, yes: true })).outages).toHaveLength(size);
     expect(await world.inventory()).toEqual(whole(size, 2));
   });
 });
@@ -320,7 +325,7 @@ describe('an image', () => {
 
   it('of an older ZooKeeper is refused', async () => {
     const world = await withImages();
-    expect(await failureOf(world.up({ given: { image: 'zoo:3.8.4' }, yes: true }))).toMatchObject({
+    expect(await failureOf(world.up({ explicitSettings: { image: 'zoo:3.8.4' }, yes: true }))).toMatchObject({
       code: 'refused',
       details: { from: '3.9.3', to: '3.8.4' },
     });
@@ -328,13 +333,13 @@ describe('an image', () => {
 
   it('of another minor version needs consent, of the same one does not', async () => {
     const world = await withImages();
-    expect((await failureOf(world.up({ given: { image: 'zoo:3.10.0' } }))).message).toContain(
+    expect((await failureOf(world.up({ explicitSettings: { image: 'zoo:3.10.0' } }))).message).toContain(
       'an upgrade from ZooKeeper 3.9.3 to 3.10.0',
     );
-    const { plan, cluster } = await world.up({ given: { image: 'zoo:3.9.9' } });
+    const { plan, cluster } = await world.up({ explicitSettings: { image: 'zoo:3.9.9' } });
     expect(plan[1]).toBe('replace member 1 (follower): image zookeeper:3.9 -> zoo:3.9.9');
     expect(cluster?.image).toBe('zoo:3.9.9');
-    expect((await world.up({ given: { image: 'zoo:3.9.9' } })).changed).toBe(false);
+    expect((await world.up({ explicitSettings: { image: 'zoo:3.9.9' } })).changed).toBe(false);
   });
 });
 
@@ -348,10 +353,10 @@ describe('an official image, which says its release in its PATH only', () => {
   it('is pulled again by --pull always, with or without its name, and rolled out where the tag has moved', async () => {
     const world = createWorld();
     world.engine.onPull = () => official('3.9.3');
-    await world.up({ given: { image: 'zookeeper:latest' }, pull: 'always' });
+    await world.up({ explicitSettings: { image: 'zookeeper:latest' }, pull: 'always' });
     expect((await world.up({ pull: 'always' })).plan[1]).toContain('(a newer image of this name)');
     world.engine.onPull = () => official('3.9.4');
-    const { plan, cluster } = await world.up({ given: { image: 'zookeeper:latest' }, pull: 'always' });
+    const { plan, cluster } = await world.up({ explicitSettings: { image: 'zookeeper:latest' }, pull: 'always' });
     expect(plan[1]).toContain('(a newer image of this name)');
     expect(cluster?.image).toBe('zookeeper:latest');
     world.engine.onPull = () => official('3.8.0');
@@ -365,7 +370,7 @@ describe('an official image, which says its release in its PATH only', () => {
     const world = createWorld();
     await world.up();
     world.engine.addImage('mirror/zookeeper:3.9', { ...official('3.9.9'), env: { ZOO_CONF_DIR: '/conf' } });
-    const change = { given: { image: 'mirror/zookeeper:3.9' } };
+    const change = { explicitSettings: { image: 'mirror/zookeeper:3.9' } };
     expect((await failureOf(world.up(change))).message).toContain(
       'from ZooKeeper 3.9.3 to an image of 3.9 that may be',
     );
@@ -380,7 +385,7 @@ describe('an image with another layout', () => {
   ])('of %s is refused before anything is made', async (vendor, env) => {
     const world = createWorld();
     world.engine.addImage('other/zookeeper:3.9', { env });
-    const failure = await failureOf(world.up({ given: { image: 'other/zookeeper:3.9' } }));
+    const failure = await failureOf(world.up({ explicitSettings: { image: 'other/zookeeper:3.9' } }));
     expect(failure).toMatchObject({
       code: 'usage',
       message: expect.stringContaining(`has the layout of ${vendor}`) as string,
@@ -391,7 +396,7 @@ describe('an image with another layout', () => {
   it('of an unknown kind is used with a warning', async () => {
     const world = createWorld();
     world.engine.addImage('nginx:1', { command: ['nginx'], volumes: ['/data', '/datalog', '/logs'] });
-    await world.up({ given: { image: 'nginx:1' } });
+    await world.up({ explicitSettings: { image: 'nginx:1' } });
     expect(world.said.join()).toContain("nginx:1 does not look like ZooKeeper's");
   });
 });
@@ -404,7 +409,7 @@ describe('zoo.cfg', () => {
       { path: '/conf/zoo.cfg', content: `${edited}\n# by hand\nextra=1\n`, mode: 0o600, uid: 1000, gid: 1000 },
     ]);
     const dynamic = await read(world, 2, '/conf/zoo.cfg.dynamic.100000000');
-    await world.up({ given: { tickTimeMs: 500, set: { snapCount: '', maxSessionTimeout: '9000' } } });
+    await world.up({ explicitSettings: { tickTimeMs: 500, set: { snapCount: '', maxSessionTimeout: '9000' } } });
     const now = (await read(world, 2, '/conf/zoo.cfg')).split('\n');
     expect(now).toEqual(
       expect.arrayContaining(['tickTime=500', 'maxSessionTimeout=9000', 'syncLimit=7', '# by hand', 'extra=1']),
@@ -420,7 +425,7 @@ describe('ports', () => {
   it('cannot be changed while a member does not run', async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
-    const failure = await failureOf(world.up({ given: { clientPort: 3000 } }));
+    const failure = await failureOf(world.up({ explicitSettings: { clientPort: 3000 } }));
     expect(failure).toMatchObject({ code: 'refused', details: { notRunning: [2] } });
     expect(failure).toBeInstanceOf(ZkdError);
   });

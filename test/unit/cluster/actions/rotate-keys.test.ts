@@ -29,9 +29,9 @@ beforeEach(async () => {
   return () => rm(out, { recursive: true });
 });
 
-async function secureWorld(given: UpRequest['given'] = {}): Promise<World> {
+async function secureWorld(given: UpRequest['explicitSettings'] = {}): Promise<World> {
   const world = createWorld();
-  await world.up({ given: { secure: true, ...given }, timeoutMs });
+  await world.up({ explicitSettings: { secure: true, ...given }, timeoutMs });
   return world;
 }
 
@@ -109,10 +109,10 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
 
   it('follows a shrink, also one that was killed, and no growth', async () => {
     const grown = await secureWorld({ size: 1 });
-    await grown.up({ given: { size: 3 }, yes: true, timeoutMs });
+    await grown.up({ explicitSettings: { size: 3 }, yes: true, timeoutMs });
     expect((await filesOfMembers(grown)).map(({ generation }) => generation)).toEqual([1, 1, 1]);
     let old: MemberFiles | undefined;
-    const shrink = { ...AS_STORED, name: 'zk', timeoutMs, given: { size: 1 } };
+    const shrink = { ...AS_STORED, name: 'zk', timeoutMs, explicitSettings: { size: 1 } };
     await killEverywhere(
       async () => {
         const world = await secureWorld({ size: 2 });
@@ -176,21 +176,21 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
 
   it.each([true, false])('survives the loss of all records, with the data (created secure: %s)', async (secure) => {
     const world = createWorld();
-    await world.up({ given: { size: 1, secure }, timeoutMs });
-    await world.up({ given: { secure: true }, yes: true, timeoutMs });
+    await world.up({ explicitSettings: { size: 1, secure }, timeoutMs });
+    await world.up({ explicitSettings: { secure: true }, yes: true, timeoutMs });
     const [old] = await filesOfMembers(world);
     await world.up(ROTATE);
     await world.down();
     for (const { name } of await world.engine.listVolumes({}))
       if (/-settings-|-data$/.test(name)) await world.engine.removeVolume(name);
-    await world.up({ given: { secure: true }, acceptDataLoss: true, timeoutMs });
+    await world.up({ explicitSettings: { secure: true }, acceptDataLoss: true, timeoutMs });
     await expectRotated(world, old, 2);
   });
 
   it('is refused for a plain ensemble, and creates none', async () => {
     const world = createWorld();
     expect(await failureOf(world.up(ROTATE))).toMatchObject({ code: 'not-found' });
-    await world.up({ given: { size: 1 }, timeoutMs });
+    await world.up({ explicitSettings: { size: 1 }, timeoutMs });
     expect(await failureOf(world.up(ROTATE))).toMatchObject({ code: 'refused' });
   });
 });

@@ -31,7 +31,7 @@ useFakeHostPorts();
 useQuickTime();
 
 const timeoutMs = 20_000;
-const SECURE = { ...AS_STORED, name: 'zk', given: { secure: true }, timeoutMs };
+const SECURE = { ...AS_STORED, name: 'zk', explicitSettings: { secure: true }, timeoutMs };
 const MEMBERS = ['zkd-zk-1', 'zkd-zk-2', 'zkd-zk-3'];
 let out: string;
 beforeEach(async () => {
@@ -39,9 +39,9 @@ beforeEach(async () => {
   return () => rm(out, { recursive: true });
 });
 
-async function worldWith(given: UpRequest['given']): Promise<World> {
+async function worldWith(explicitSettings: UpRequest['explicitSettings']): Promise<World> {
   const world = createWorld();
-  await world.up({ given, timeoutMs });
+  await world.up({ explicitSettings, timeoutMs });
   return world;
 }
 
@@ -152,24 +152,25 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
 
   it('gets further names into its certificates', async () => {
     const world = await worldWith({ secure: true });
-    await world.up({ timeoutMs, given: { tlsName: ['10.1.2.3', 'zk.example.com'] } });
+    await world.up({ timeoutMs, explicitSettings: { tlsName: ['10.1.2.3', 'zk.example.com'] } });
     for (const pem of await filesOf(world, TLS_FILE.member))
       expect(new X509Certificate(pem).subjectAltName).toContain('IP Address:10.1.2.3, DNS:zk.example.com');
   });
 
   it.each<[Partial<UpRequest>, string]>([
-    [{ given: { secure: false } }, 'refused'],
-    [{ given: { secure: true }, allowPlain: true }, 'refused'],
-    [{ given: { set: { 'ssl.clientAuth': 'none' } } }, 'usage'],
-    [{ given: { set: { 'admin.enableServer': 'true' } } }, 'usage'],
-    [{ given: { javaOptions: '-Dzookeeper.client.portUnification=true' } }, 'usage'],
+    [{ explicitSettings: { secure: false } }, 'refused'],
+    [{ explicitSettings: { secure: true }, allowPlain: true }, 'refused'],
+    [{ explicitSettings: { set: { 'ssl.clientAuth': 'none' } } }, 'usage'],
+    [{ explicitSettings: { set: { 'admin.enableServer': 'true' } } }, 'usage'],
+    [{ explicitSettings: { javaOptions: '-Dzookeeper.client.portUnification=true' } }, 'usage'],
   ])('cannot be opened by %j', async (request, code) => {
     const world = await worldWith({ secure: true });
     expect(await failureOf(world.up({ timeoutMs, yes: true, ...request }))).toMatchObject({ code });
   });
 
   it('is suggested when a plain port is opened to other machines', async () => {
-    const suggests = async (given: UpRequest['given']) => (await worldWith(given)).said.join().includes('--secure');
+    const suggests = async (explicitSettings: UpRequest['explicitSettings']) =>
+      (await worldWith(explicitSettings)).said.join().includes('--secure');
     expect([
       await suggests({ bind: '0.0.0.0' }),
       await suggests({}),

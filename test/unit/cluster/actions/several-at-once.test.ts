@@ -19,7 +19,7 @@ useQuickTime();
 const REQUEST = {
   name: 'zk',
   mode: 'up',
-  given: {},
+  explicitSettings: {},
   pull: 'missing',
   wait: true,
   timeoutMs: 20_000,
@@ -35,10 +35,10 @@ const upThrough = (
   interceptor: Interceptor,
   mode: 'up' | 'run' = 'up',
   name = 'zk',
-  given: GivenSettings = {},
+  explicitSettings: GivenSettings = {},
 ): Promise<UpResult> =>
   bringUp(
-    { ...REQUEST, mode, name, given },
+    { ...REQUEST, mode, name, explicitSettings },
     {
       engine: interceptEngine(world.engine, interceptor),
       probe: world.zooKeeper.probe,
@@ -140,14 +140,14 @@ const TWINS = ['ci-21', 'ci-44'] as const;
 
 it.each([{}, { clientPort: 'auto' }] as const)(
   'two new ensembles that choose the same ports at once get different ones, wherever the slow one is held up (%o)',
-  async (given) => {
+  async (explicitSettings) => {
     await Promise.all(
       pointsOf((await callsOfAnUp()).length).map(async (point) => {
         const world = createWorld();
         const { interceptor, release, arrived } = holdUpAt(point);
-        const slow = endOf(upThrough(world, interceptor, 'up', TWINS[0], given));
+        const slow = endOf(upThrough(world, interceptor, 'up', TWINS[0], explicitSettings));
         await Promise.race([arrived, slow]);
-        const quick = await endOf(upThrough(world, () => undefined, 'up', TWINS[1], given));
+        const quick = await endOf(upThrough(world, () => undefined, 'up', TWINS[1], explicitSettings));
         release();
         const where = `held before call ${point}\n${world.said.join('\n')}`;
         expect([await slow, quick], where).toEqual(['done', 'done']);

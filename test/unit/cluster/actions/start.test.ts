@@ -217,9 +217,9 @@ describe('start', () => {
   it('tells how to get out where another ensemble has the port now', async () => {
     const suggestionsFor = async (size: number): Promise<readonly string[]> => {
       const world = createWorld();
-      await world.up({ given: { size } });
+      await world.up({ explicitSettings: { size } });
       await world.stop();
-      await world.up({ name: 'other', given: { size: 1, clientPort: 2181 } });
+      await world.up({ name: 'other', explicitSettings: { size: 1, clientPort: 2181 } });
       return (await failureOf(world.start({ members: [1] }))).suggestions.map(String);
     };
     expect(await suggestionsFor(1)).toEqual(['zkd cluster up zk --client-port PORT']);
@@ -277,7 +277,7 @@ describe('the wait of start', () => {
     expect(world.said).toContain('done: wait until members 1, 2 are in sync');
     expect(world.engine.container('zkd-zk-3').state).toBe('exited');
     const other = createWorld();
-    await other.up({ given: { size: 5 } });
+    await other.up({ explicitSettings: { size: 5 } });
     await other.stop({ members: [1] });
     other.zooKeeper.tell('zkd-zk-2', { silence: 'silent' });
     expect(await other.start({ members: [1] })).toMatchObject({ changed: true });

@@ -10,9 +10,9 @@ useFakeHostPorts();
 const broken = (): ZkdError => new ZkdError('failure', 'device is busy', { details: { reason: 'other' } });
 const interrupted = (): ZkdError => new ZkdError('interrupted', 'Interrupted by SIGINT');
 
-async function upWorld(given: object = {}): Promise<World> {
+async function upWorld(explicitSettings: object = {}): Promise<World> {
   const world = createWorld();
-  await world.up({ given });
+  await world.up({ explicitSettings });
   return world;
 }
 

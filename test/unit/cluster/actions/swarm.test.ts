@@ -42,12 +42,15 @@ function worldOf(...hosts: readonly (string | SwarmHost)[]): World {
   return world;
 }
 
-const up = (world: World, given: UpRequest['given'] = {}, further: Partial<UpRequest> = {}) =>
-  world.up({ ...TIMEOUT, yes: true, given, ...further });
+const up = (world: World, explicitSettings: UpRequest['explicitSettings'] = {}, further: Partial<UpRequest> = {}) =>
+  world.up({ ...TIMEOUT, yes: true, explicitSettings, ...further });
 
-async function createEnsemble(given: UpRequest['given'], ...hosts: readonly (string | SwarmHost)[]): Promise<World> {
+async function createEnsemble(
+  explicitSettings: UpRequest['explicitSettings'],
+  ...hosts: readonly (string | SwarmHost)[]
+): Promise<World> {
   const world = worldOf(...hosts);
-  await up(world, { swarm: true, ...given });
+  await up(world, { swarm: true, ...explicitSettings });
   return world;
 }
 
@@ -107,9 +110,9 @@ describe('an ensemble on a swarm', () => {
       ['a', hostOf('a', { id: 'other' })],
       /Two hosts of the swarm are called "a"/,
     ],
-  ])('is refused with %s, before anything is made', async (_, given, hosts, words) => {
+  ])('is refused with %s, before anything is made', async (_, explicitSettings, hosts, words) => {
     const world = worldOf(...hosts);
-    const failure = await failureOf(up(world, { swarm: true, ...given }));
+    const failure = await failureOf(up(world, { swarm: true, ...explicitSettings }));
     expect(failure).toMatchObject({ code: 'refused', message: expect.stringMatching(words) as string });
     expect(await world.inventory()).toEqual([]);
   });
@@ -430,7 +433,7 @@ describe('zkd is killed', () => {
   );
 
   it.each([
-    { what: 'creates an ensemble', request: { given: { swarm: true } }, places: ['1 a', '2 b', '3 c'] },
+    { what: 'creates an ensemble', request: { explicitSettings: { swarm: true } }, places: ['1 a', '2 b', '3 c'] },
     { what: 'replaces a host', request: { replaceHost: { from: 'b', to: 'd' } }, places: ['1 a', '3 c', '4 d'] },
   ])('while it $what: the same command finishes the work', async ({ request, places }) => {
     for (let changes = 0; ; changes += 1) {

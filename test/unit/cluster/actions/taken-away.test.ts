@@ -16,7 +16,7 @@ describe('up beside somebody who takes the containers away', () => {
   it('ends the wait at once, as a conflict', async () => {
     const world = createWorld();
     world.zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' });
-    const failing = failureOf(world.up({ given: { size: 1 }, timeoutMs: 60_000 }));
+    const failing = failureOf(world.up({ explicitSettings: { size: 1 }, timeoutMs: 60_000 }));
     await expect.poll(() => world.said.join('\n')).toContain('wait until the ensemble is ready');
     await world.engine.removeContainer('zkd-zk-1', { force: true });
     expect(await failing).toMatchObject({ code: 'conflict' });
@@ -28,7 +28,7 @@ describe('up beside somebody who takes the containers away', () => {
       'setRestartPolicy',
       new ZkdError('not-found', 'gone', { details: { reason: 'no-such-container' } }),
     );
-    expect(await failureOf(world.up({ given: { size: 1 } }))).toMatchObject({ code: 'conflict' });
+    expect(await failureOf(world.up({ explicitSettings: { size: 1 } }))).toMatchObject({ code: 'conflict' });
     expect(await world.inventory()).toEqual([]);
   });
 });
@@ -36,7 +36,7 @@ describe('up beside somebody who takes the containers away', () => {
 describe('an ephemeral ensemble whose containers were removed without their volumes', () => {
   async function orphaned() {
     const world = createWorld();
-    await world.up({ given: { size: 1, ephemeral: true } });
+    await world.up({ explicitSettings: { size: 1, ephemeral: true } });
     await world.engine.removeContainer('zkd-zk-1', { force: true, anonymousVolumes: false });
     return world;
   }
@@ -44,7 +44,9 @@ describe('an ephemeral ensemble whose containers were removed without their volu
   it('is no ensemble any more', async () => {
     const world = await orphaned();
     expect(await listClusters(world.engine)).toEqual([]);
-    expect(await world.up({ mode: 'run', given: { size: 1, ephemeral: true } })).toMatchObject({ changed: true });
+    expect(await world.up({ mode: 'run', explicitSettings: { size: 1, ephemeral: true } })).toMatchObject({
+      changed: true,
+    });
   });
 
   it('leaves nothing behind after down', async () => {
@@ -58,7 +60,7 @@ describe('an ephemeral ensemble whose containers were removed without their volu
 describe('rm of a member that is named twice', () => {
   it('counts it once, and leaves the network of the others alone', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 2 } });
+    await world.up({ explicitSettings: { size: 2 } });
     expect((await world.rm({ members: [1, 1], force: true })).members).toHaveLength(1);
     expect(await world.inventory()).toContain('network zkd-zk');
   });
@@ -67,7 +69,7 @@ describe('rm of a member that is named twice', () => {
 describe('an interruption of down', () => {
   it('ends it before network and volumes are touched', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     const stop = new AbortController();
     const engine = interceptEngine(world.engine, ({ method }) => {
       if (method === 'removeContainer') stop.abort(new ZkdError('interrupted', 'Interrupted by SIGINT'));
@@ -90,7 +92,7 @@ describe('an interruption of down', () => {
 
   it('does not wait for a member that does not stop', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     const stop = new AbortController();
     const engine = interceptEngine(world.engine, ({ method }) => {
       if (method !== 'stopContainer') return;
@@ -110,5 +112,5 @@ describe('an interruption of down', () => {
 
 it('counts a quorum that is there at the last look', async () => {
   const world = createWorld();
-  expect(await world.up({ given: { size: 1 }, timeoutMs: 1 }, never)).toMatchObject({ changed: true });
+  expect(await world.up({ explicitSettings: { size: 1 }, timeoutMs: 1 }, never)).toMatchObject({ changed: true });
 });

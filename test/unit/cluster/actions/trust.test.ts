@@ -49,12 +49,12 @@ const add = (world: World, name: string, interceptor?: Interceptor) =>
 const removeAlice = (world: World, further: { yes?: boolean; dryRun?: boolean } = {}) =>
   removeUser({ cluster: 'zk', name: 'alice', onlyOld: false, timeoutMs, ...further }, contextOf(world));
 
-async function secureWorld(given: UpRequest['given'] = {}, world = createWorld()): Promise<World> {
-  await world.up({ given: { secure: true, ...given }, timeoutMs, yes: true });
+async function secureWorld(given: UpRequest['explicitSettings'] = {}, world = createWorld()): Promise<World> {
+  await world.up({ explicitSettings: { secure: true, ...given }, timeoutMs, yes: true });
   return world;
 }
 
-async function worldWithAlice(given: UpRequest['given'] = {}, world = createWorld()): Promise<World> {
+async function worldWithAlice(given: UpRequest['explicitSettings'] = {}, world = createWorld()): Promise<World> {
   await add(await secureWorld(given, world), 'alice');
   return world;
 }
@@ -193,7 +193,7 @@ describe('the removal of a user', { timeout: 60_000 }, () => {
   it('does not give the other members the setting that has broken one', async () => {
     const world = await worldWithAlice();
     world.zooKeeper.crashWhere((zooCfg) => zooCfg.includes('snapCount=1'));
-    await failureOf(world.up({ timeoutMs, given: { set: { snapCount: '1' } } }));
+    await failureOf(world.up({ timeoutMs, explicitSettings: { set: { snapCount: '1' } } }));
     await removeAlice(world, { yes: true });
     expect(await userCounts(world)).toEqual([0, 0, 0]);
     expect(world.zooKeeper.write('zk')).toBe(true);

@@ -26,7 +26,7 @@ async function createEnsemble(size = 3): Promise<Recorded> {
       if (!isLook(method) && method !== 'hasFile') changes.push(method);
     }),
   );
-  await world.up({ given: { size } });
+  await world.up({ explicitSettings: { size } });
   world.zooKeeper.write('zk', 'precious');
   changes.length = 0;
   return { ...world, changes };
@@ -49,12 +49,16 @@ describe.each<[string, (world: Recorded) => Promise<void>, Partial<UpRequest>, s
   ['sets emptied files aside', emptyMember, {}, 'move the files of member 2'],
 ])('an up that %s', (_, arrange, request, firstStep) => {
   it.each<[string, Partial<UpRequest>, string]>([
-    ['fewer members without --yes', { given: { size: 2 } }, 'refused'],
-    ['a fixed setting', { given: { ephemeral: true } }, 'refused'],
-    ['a first alias without --yes', { given: { alias: ['zookeeper'] } }, 'usage|refused'],
+    ['fewer members without --yes', { explicitSettings: { size: 2 } }, 'refused'],
+    ['a fixed setting', { explicitSettings: { ephemeral: true } }, 'refused'],
+    ['a first alias without --yes', { explicitSettings: { alias: ['zookeeper'] } }, 'usage|refused'],
     ['flags that contradict each other', { allowPlain: true }, 'usage'],
-    ['an image that is not there', { given: { image: 'missing:1' }, pull: 'never' }, 'engine-unavailable'],
-    ['the same in a dry run', { given: { image: 'missing:1' }, pull: 'never', dryRun: true }, 'engine-unavailable'],
+    ['an image that is not there', { explicitSettings: { image: 'missing:1' }, pull: 'never' }, 'engine-unavailable'],
+    [
+      'the same in a dry run',
+      { explicitSettings: { image: 'missing:1' }, pull: 'never', dryRun: true },
+      'engine-unavailable',
+    ],
     ['a host outside a swarm', { replaceHost: { from: 'a', to: 'b' } }, 'refused'],
   ])('changes nothing if it is rejected for %s', async (_reason, rejected, code) => {
     const world = await createEnsemble();
@@ -66,7 +70,9 @@ describe.each<[string, (world: Recorded) => Promise<void>, Partial<UpRequest>, s
   it('changes nothing after a "no"', async () => {
     const world = await createEnsemble();
     await arrange(world);
-    const failure = await failureOf(world.up({ ...request, given: { size: 2 } }, undefined, async () => false));
+    const failure = await failureOf(
+      world.up({ ...request, explicitSettings: { size: 2 } }, undefined, async () => false),
+    );
     expect(failure.message).toBe('Ensemble "zk" was not changed');
     expect(world.changes).toEqual([]);
   });
@@ -74,7 +80,7 @@ describe.each<[string, (world: Recorded) => Promise<void>, Partial<UpRequest>, s
   it('asks once, and applies the steps that its dry run lists', async () => {
     const world = await createEnsemble(5);
     await arrange(world);
-    const change = { ...request, given: { size: 3 } };
+    const change = { ...request, explicitSettings: { size: 3 } };
     const preview = await world.up({ ...change, dryRun: true });
     expect(preview).toMatchObject({ dryRun: true, changed: true });
     expect(preview.plan[0]).toContain(firstStep);
@@ -93,7 +99,7 @@ it('up asks about an outage before it ends the fault that hides it', async () =>
   await addFault(world);
   // Without a quorum the running member is not healthy, as during a partition.
   await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 0 });
-  expect((await failureOf(world.up({ given: HEAP }))).message).toContain('means an outage');
+  expect((await failureOf(world.up({ explicitSettings: HEAP }))).message).toContain('means an outage');
   expect(world.changes).toEqual([]);
 });
 
@@ -104,12 +110,12 @@ it('up stops if the state after its first stage needs more than was confirmed', 
       if (isArmed && method === 'killContainer') await world.engine.startContainer('zkd-zk-1');
     }),
   );
-  await world.up({ given: { size: 1 } });
+  await world.up({ explicitSettings: { size: 1 } });
   await world.stop();
   await addFault(world);
   isArmed = true;
   const { id } = world.engine.container('zkd-zk-1');
-  expect((await failureOf(world.up({ given: HEAP }))).message).toContain(
+  expect((await failureOf(world.up({ explicitSettings: HEAP }))).message).toContain(
     'has begun, and the rest of it means an outage',
   );
   expect(world.engine.container('zkd-zk-1').id).toBe(id);
@@ -123,11 +129,11 @@ describe('a confirmation of up', () => {
     const world = await createEnsemble(2);
     const confirm = async (): Promise<boolean> => {
       await world.down({ volumes: true });
-      if (isCreated) await world.up({ given: { size: 2 } });
+      if (isCreated) await world.up({ explicitSettings: { size: 2 } });
       world.changes.length = 0;
       return true;
     };
-    expect(await failureOf(world.up({ given: { size: 1, ...HEAP } }, undefined, confirm))).toMatchObject({
+    expect(await failureOf(world.up({ explicitSettings: { size: 1, ...HEAP } }, undefined, confirm))).toMatchObject({
       code: 'conflict',
     });
     expect(world.changes).toEqual([]);
@@ -138,10 +144,10 @@ describe('a confirmation of up', () => {
     const questions: string[] = [];
     const confirm = async (question: string): Promise<boolean> => {
       questions.push(question);
-      if (questions.length === 1) await world.up({ given: { size: 4 } });
+      if (questions.length === 1) await world.up({ explicitSettings: { size: 4 } });
       return questions.length === 1;
     };
-    const failure = await failureOf(world.up({ given: { size: 2 } }, undefined, confirm));
+    const failure = await failureOf(world.up({ explicitSettings: { size: 2 } }, undefined, confirm));
     expect(questions[1]).toMatch(/^This change of ensemble "zk" means that members 3, 4 leave it/);
     expect(failure.message).toBe('Ensemble "zk" was not changed');
   });
@@ -153,14 +159,14 @@ it('a rebuild stops no member if the quorum came to depend on it during the prom
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 0 });
     return true;
   };
-  const failure = await failureOf(world.up({ rebuild: [2], given: { size: 2 } }, undefined, confirm));
+  const failure = await failureOf(world.up({ rebuild: [2], explicitSettings: { size: 2 } }, undefined, confirm));
   expect(failure.message).toContain('Cannot rebuild member 2');
   expect(world.changes).toEqual([]);
 });
 
 it('the question about fewer members names the outage of the conversion to TLS that follows', async () => {
   const world = await createEnsemble();
-  const { message } = await failureOf(world.up({ given: { size: 1, secure: true }, allowPlain: true }));
+  const { message } = await failureOf(world.up({ explicitSettings: { size: 1, secure: true }, allowPlain: true }));
   expect(message).toContain('members 2, 3 leave it. It also means an outage');
   expect(world.changes).toEqual([]);
 });

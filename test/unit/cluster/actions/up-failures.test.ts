@@ -19,7 +19,7 @@ const intercepted = (interceptor: Interceptor): World => createWorld((engine) =>
 /** The engine calls of a fresh `up` of two members that comes up at once. */
 async function callsOfUp(): Promise<string[]> {
   const methods: string[] = [];
-  await intercepted(({ method }) => void methods.push(method)).up({ given: { size: 2 } });
+  await intercepted(({ method }) => void methods.push(method)).up({ explicitSettings: { size: 2 } });
   return methods;
 }
 
@@ -36,7 +36,7 @@ describe('a failure at any engine call of a fresh up', () => {
         if (index === position + 1) throw broken();
       });
       const where = `call ${position + 1}, ${method}`;
-      const failure = await failureOf(world.up({ given: { size: 2 } }));
+      const failure = await failureOf(world.up({ explicitSettings: { size: 2 } }));
       expect(failure.message, where).toMatch(/^disk full/);
       expect(failure.code, where).toBe('failure');
       expect(await world.inventory(), where).toEqual([]);
@@ -52,7 +52,7 @@ describe('a failure at any engine call of a fresh up', () => {
       await engine.removeContainer(await create(spec), { force: true });
       throw broken();
     };
-    const failure = await failureOf(world.up({ given: { size: 1 } }));
+    const failure = await failureOf(world.up({ explicitSettings: { size: 1 } }));
     expect(failure).toMatchObject({ code: 'failure', details: { reason: 'disk-full', left: [] } });
     expect(failure.message).toContain('Everything that was created has been removed');
     expect(await world.inventory()).toEqual([]);
@@ -64,7 +64,7 @@ describe('a failure at any engine call of a fresh up', () => {
     const world = intercepted(({ index }) => {
       if (index === position) throw broken();
     });
-    const failure = await failureOf(world.up({ given: { size: 2 }, keepOnFailure: true }));
+    const failure = await failureOf(world.up({ explicitSettings: { size: 2 }, keepOnFailure: true }));
     expect(failure.message).toContain('--keep-on-failure');
     expect(await world.inventory()).toEqual(
       expect.arrayContaining([expect.stringContaining('container zkd-zk-1'), 'network zkd-zk', 'volume zkd-zk-2-conf']),
@@ -75,7 +75,7 @@ describe('a failure at any engine call of a fresh up', () => {
   it('does not leave what is made again with other ports, even where that is wanted', async () => {
     const world = createWorld();
     world.engine.occupyPort(2181);
-    const { cluster } = await world.up({ given: { size: 1 }, keepOnFailure: true });
+    const { cluster } = await world.up({ explicitSettings: { size: 1 }, keepOnFailure: true });
     expect(cluster?.connect).not.toContain('2181');
     expect(await world.inventory()).toHaveLength(5);
   });
@@ -94,7 +94,7 @@ describe('a failure at any engine call of a fresh up', () => {
     const world = createWorld();
     world.engine.failNext('startContainer', broken());
     world.engine.failNext('removeNetwork', broken());
-    const failure = await failureOf(world.up({ given: { size: 1 } }));
+    const failure = await failureOf(world.up({ explicitSettings: { size: 1 } }));
     expect(failure.message).toContain('network zkd-zk');
     expect(failure.details['left']).toEqual(['network zkd-zk (disk full)']);
     expect(await world.inventory()).toEqual(['network zkd-zk']);
@@ -117,7 +117,7 @@ describe('an interruption at any engine call of a fresh up', () => {
       const world = intercepted(({ index }) => {
         if (index === position + 1) stop.abort(new ZkdError('interrupted', 'Interrupted by SIGINT'));
       });
-      const outcome = await world.up({ given: { size: 2 } }, stop.signal).then(
+      const outcome = await world.up({ explicitSettings: { size: 2 } }, stop.signal).then(
         ({ cluster }) => cluster?.leader,
         (error: unknown) => error,
       );
@@ -135,7 +135,9 @@ describe('an interruption at any engine call of a fresh up', () => {
     world.zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' });
     setTimeout(() => stop.abort(new ZkdError('terminated', 'Ended by SIGTERM')), 50);
     const startedAt = performance.now();
-    expect((await failureOf(world.up({ given: { size: 1 }, timeoutMs: 60_000 }, stop.signal))).code).toBe('terminated');
+    expect((await failureOf(world.up({ explicitSettings: { size: 1 }, timeoutMs: 60_000 }, stop.signal))).code).toBe(
+      'terminated',
+    );
     expect(performance.now() - startedAt).toBeLessThan(5000);
     expect(await world.inventory()).toEqual([]);
   });
@@ -166,7 +168,7 @@ describe('an ensemble that does not become ready', () => {
       crash: { exitCode: 1, words: ['java.lang.IllegalArgumentException: myid file is missing'] },
     });
     const startedAt = performance.now();
-    const failure = await failureOf(world.up({ given: { size: 1 }, timeoutMs: 60_000 }));
+    const failure = await failureOf(world.up({ explicitSettings: { size: 1 }, timeoutMs: 60_000 }));
     expect(performance.now() - startedAt).toBeLessThan(10_000);
     expect(failure.code).toBe('timeout');
     expect(failure.message).toContain('myid file is missing');
@@ -273,7 +275,7 @@ describe('another zkd', () => {
       ]);
       const creation = sampleRecord();
       const plan = planEnsemble(
-        { name: 'zk', mode: 'up', given: {}, acceptDataLoss: false, creation },
+        { name: 'zk', mode: 'up', explicitSettings: {}, acceptDataLoss: false, creation },
         await observe(world.engine, 'zk'),
       );
       expect(plan.operations).toEqual([]);

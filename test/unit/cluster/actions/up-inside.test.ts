@@ -18,7 +18,7 @@ describe('on the network of the ensemble', () => {
   it('up asks the members by their names and ports, and shows these', async () => {
     const world = createWorld();
     await world.runIn('job');
-    const { cluster } = await world.up({ given: { size: 2, network: 'job' } });
+    const { cluster } = await world.up({ explicitSettings: { size: 2, network: 'job' } });
     expect(asked(world)).toEqual(['zkd-zk-1:2181', 'zkd-zk-2:2182']);
     expect(cluster?.connect).toBe('zkd-zk-1:2181,zkd-zk-2:2182');
     expect((await listMembers(world.engine, 'zk')).map(({ address }) => address)).toEqual([
@@ -39,7 +39,7 @@ describe('on the network of the ensemble', () => {
 
   it('a network that is connected in the middle of the wait counts from then on', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     await world.runIn('bridge');
     expect((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).healthy).toBe(false);
     const [network] = await world.engine.listNetworks({ name: 'zkd-zk' });
@@ -63,7 +63,7 @@ describe('off the network of the ensemble', () => {
   it('up --no-wait makes it, and says that nobody looked', async () => {
     const world = createWorld();
     await world.runIn('bridge');
-    const { changed, cluster } = await world.up({ given: { size: 1 }, wait: false });
+    const { changed, cluster } = await world.up({ explicitSettings: { size: 1 }, wait: false });
     expect({ changed, error: cluster?.members[0]?.mode }).toEqual({ changed: true, error: null });
     expect(world.said.filter((line) => line.startsWith('warning'))).toEqual([
       expect.stringContaining('cannot be reached from here: zkd runs in container "ci"'),
@@ -73,7 +73,7 @@ describe('off the network of the ensemble', () => {
 
   it('up changes nothing of a living one, and says how to get there: exit 6', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 3 } });
+    await world.up({ explicitSettings: { size: 3 } });
     await world.runIn('bridge');
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 0 });
     const before = await world.inventory();
@@ -89,7 +89,7 @@ describe('off the network of the ensemble', () => {
 
   it('status asks nobody: what answers on the own loopback is somebody else', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 3 } });
+    await world.up({ explicitSettings: { size: 3 } });
     await world.runIn('bridge');
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 0 });
     const before = world.zooKeeper.questions.length;
@@ -111,13 +111,13 @@ describe('with the network of the engine’s host', () => {
   it('all is as on that host', async () => {
     const world = createWorld();
     await world.runIn('host');
-    const { cluster } = await world.up({ given: { size: 1 } });
+    const { cluster } = await world.up({ explicitSettings: { size: 1 } });
     expect(cluster?.connect).toBe('127.0.0.1:2181');
   });
 });
 
 it('costs no engine call where zkd runs on a host', async () => {
   const world = createWorld();
-  await world.up({ given: { size: 1 } });
+  await world.up({ explicitSettings: { size: 1 } });
   expect(world.engine.calls.filter(({ method }) => method === 'findOwnContainer')).toEqual([]);
 });

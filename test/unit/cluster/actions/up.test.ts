@@ -12,7 +12,7 @@ const taken = useFakeHostPorts();
 describe('up, where nothing is there', () => {
   it('makes a healthy ensemble and answers what it is', async () => {
     const world = createWorld();
-    const { cluster, changed, plan, tookMs } = await world.up({ given: { size: 3, observers: 1 } });
+    const { cluster, changed, plan, tookMs } = await world.up({ explicitSettings: { size: 3, observers: 1 } });
     expect(changed).toBe(true);
     expect(plan).toHaveLength(13);
     expect(tookMs).toBeGreaterThanOrEqual(0);
@@ -36,7 +36,7 @@ describe('up, where nothing is there', () => {
 
   it('gives a member its restart policy only after its configuration was written and read back', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     const methods = world.engine.calls.map(({ method }) => method);
     const order = ['createContainer', 'writeFiles', 'findFile', 'setRestartPolicy', 'startContainer'] as const;
     const positions = order.map((method) => methods.lastIndexOf(method));
@@ -46,7 +46,7 @@ describe('up, where nothing is there', () => {
 
   it('sets no restart policy where none was wanted', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1, restart: 'no' } });
+    await world.up({ explicitSettings: { size: 1, restart: 'no' } });
     expect(world.engine.calls.map(({ method }) => method)).not.toContain('setRestartPolicy');
   });
 
@@ -62,7 +62,10 @@ describe('up, where nothing is there', () => {
 
   it('does nothing in a dry run, not even pull, and says what it would do', async () => {
     const world = createWorld();
-    const { cluster, changed, plan } = await world.up({ dryRun: true, given: { image: 'elsewhere:1', size: 1 } });
+    const { cluster, changed, plan } = await world.up({
+      dryRun: true,
+      explicitSettings: { image: 'elsewhere:1', size: 1 },
+    });
     expect({ cluster, changed, steps: plan.length }).toEqual({ cluster: null, changed: true, steps: 4 });
     expect(await world.inventory()).toEqual([]);
     expect(world.engine.calls.map(({ method }) => method)).not.toContain('pullImage');
@@ -79,7 +82,7 @@ describe('up, where nothing is there', () => {
 
   it('warns of an even size once', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 2 } });
+    await world.up({ explicitSettings: { size: 2 } });
     await world.up();
     expect(world.said.filter((line) => line.startsWith('warning:'))).toEqual([
       'warning: 2 voting members survive the loss of 0, as 1 does: an odd size is better',
@@ -96,8 +99,8 @@ describe('up, where nothing is there', () => {
 
   it('keeps several ensembles apart', async () => {
     const world = createWorld();
-    await world.up({ name: 'one', given: { size: 1 } });
-    const { cluster } = await world.up({ name: 'two', given: { size: 1 } });
+    await world.up({ name: 'one', explicitSettings: { size: 1 } });
+    const { cluster } = await world.up({ name: 'two', explicitSettings: { size: 1 } });
     expect(cluster?.internalConnect).toMatch(/^zkd-two-1:2/);
     expect(cluster?.connect).not.toBe('127.0.0.1:2181');
     expect((await world.up({ name: 'one' })).changed).toBe(false);
@@ -110,7 +113,7 @@ describe('up, where it is there already', () => {
     const created = await world.up();
     world.engine.calls.length = 0;
     world.said.length = 0;
-    const again = await world.up({ given: { size: 3 } });
+    const again = await world.up({ explicitSettings: { size: 3 } });
     expect(again).toMatchObject({ changed: false, plan: [], cluster: created.cluster });
     expect(new Set(world.engine.calls.map(({ method }) => method))).toEqual(
       new Set(['exec', 'listContainers', 'listNetworks', 'listVolumes']),
@@ -193,7 +196,7 @@ describe('up, where it is there already', () => {
 
   it('takes the data up again after down, and run does not', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1, heapBytes: 128 * 1024 ** 2 } });
+    await world.up({ explicitSettings: { size: 1, heapBytes: 128 * 1024 ** 2 } });
     await world.down();
     expect((await failureOf(world.up({ mode: 'run' }))).code).toBe('conflict');
     const { cluster } = await world.up();
@@ -204,7 +207,7 @@ describe('up, where it is there already', () => {
   it('goes on with a creation that was cut short, once nothing moves any more', async () => {
     const world = createWorld();
     world.engine.failNext('startContainer', new ZkdError('failure', 'killed', { details: { reason: 'other' } }));
-    await failureOf(world.up({ keepOnFailure: true, given: { size: 1 } }));
+    await failureOf(world.up({ keepOnFailure: true, explicitSettings: { size: 1 } }));
     const { plan } = await world.up({ timeoutMs: 5000 });
     expect(plan).toEqual([
       expect.stringMatching(/^replace member 1 .*: never started$/),

@@ -47,10 +47,10 @@ async function isTrusted(world: World, key: string): Promise<boolean> {
   return issuers.some((issuer) => new X509Certificate(key).verify(new X509Certificate(issuer).publicKey));
 }
 
-async function createWithUser(given: UpRequest['given'] = {}): Promise<World> {
+async function createWithUser(given: UpRequest['explicitSettings'] = {}): Promise<World> {
   await rm(join(out, 'shop'), { recursive: true, force: true });
   const world = createWorld();
-  await world.up({ given: { secure: true, size: 1, ...given }, timeoutMs });
+  await world.up({ explicitSettings: { secure: true, size: 1, ...given }, timeoutMs });
   await add(contextOf(world));
   return world;
 }
@@ -171,7 +171,7 @@ it('users are told about a new CA after the keys were lost, and keep their own k
 describe('a folder with a key for another ensemble of the same name', () => {
   async function createSecond(clientPort: number): Promise<World> {
     const world = createWorld();
-    await world.up({ given: { secure: true, size: 1, clientPort }, timeoutMs });
+    await world.up({ explicitSettings: { secure: true, size: 1, clientPort }, timeoutMs });
     return world;
   }
 
@@ -215,7 +215,7 @@ it('a folder with the key of another user is refused', async () => {
 
 it('the certificates name the gateway that zkd writes into the files when it runs in a container', async () => {
   const world = createWorld();
-  await world.up({ given: { secure: true, size: 1, bind: '0.0.0.0' }, timeoutMs });
+  await world.up({ explicitSettings: { secure: true, size: 1, bind: '0.0.0.0' }, timeoutMs });
   await world.runIn('bridge');
   expect((await world.up({ timeoutMs })).changed).toBe(false);
   await add(contextOf(world));

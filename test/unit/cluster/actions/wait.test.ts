@@ -8,7 +8,7 @@ useFakeHostPorts();
 
 async function upWorld(size = 3): Promise<World> {
   const world = createWorld();
-  await world.up({ given: { size } });
+  await world.up({ explicitSettings: { size } });
   return world;
 }
 

@@ -34,9 +34,9 @@ describe('the learners beyond a list of three voters and an observer', () => {
   });
 });
 
-async function upWorld(given: GivenSettings = {}): Promise<World> {
+async function upWorld(explicitSettings: GivenSettings = {}): Promise<World> {
   const world = createWorld();
-  await world.up({ given, timeoutMs: 5000 });
+  await world.up({ explicitSettings, timeoutMs: 5000 });
   return world;
 }
 
@@ -167,7 +167,7 @@ it('a member that follows before it is listed, or after it was removed from the 
   isResizing = true;
   for (const size of [5, 3]) {
     nonVotingLooks = 0;
-    await world.up({ given: { size }, yes: true, timeoutMs: 60_000 });
+    await world.up({ explicitSettings: { size }, yes: true, timeoutMs: 60_000 });
     expect(nonVotingLooks).toBeGreaterThan(0);
   }
   expect(seen).toEqual([]);

@@ -19,7 +19,7 @@ async function earlierEnsemble(given: GivenSettings = {}): Promise<World> {
         Reflect.deleteProperty((spec as ContainerSpec).env ?? {}, 'JMXDISABLE');
     }),
   );
-  await world.up({ given: { heapBytes: 2048 * MEBIBYTE, ...given }, timeoutMs: 10_000 });
+  await world.up({ explicitSettings: { heapBytes: 2048 * MEBIBYTE, ...given }, timeoutMs: 10_000 });
   isEarlierRelease = false;
   world.said.length = 0;
   return world;
@@ -43,7 +43,7 @@ describe('members with the JMX port of an earlier release', () => {
     const world = await earlierEnsemble();
     await world.restart();
     expect(await warningsOf(world)).toHaveLength(1);
-    await world.up({ given: { heapBytes: 2047 * MEBIBYTE } });
+    await world.up({ explicitSettings: { heapBytes: 2047 * MEBIBYTE } });
     expect(jmxLines(world)).toEqual([]);
     expect(await warningsOf(world)).toEqual([]);
   });
@@ -57,7 +57,7 @@ describe('members with the JMX port of an earlier release', () => {
 
   it('are named without those that have joined since', async () => {
     const world = await earlierEnsemble();
-    await world.up({ given: { size: 5 }, yes: true });
+    await world.up({ explicitSettings: { size: 5 }, yes: true });
     expect(await warningsOf(world)).toEqual([expect.stringMatching(WARNING)]);
   });
 

@@ -166,7 +166,7 @@ describe('a stopped ensemble with a record', () => {
 
 it('the only copy on an observer is offered for a rescue, and set aside if the loss is accepted', async () => {
   const world = createWorld();
-  await world.up({ given: { size: 1, observers: 1 } });
+  await world.up({ explicitSettings: { size: 1, observers: 1 } });
   await world.stop();
   for (const path of [LOG, SNAPSHOT]) world.engine.container('zkd-zk-1').files.delete(path);
   expect((await failureOf(world.up())).suggestions).toContain('zkd cluster rescue zk');

@@ -12,8 +12,8 @@ let world: World;
 
 beforeEach(async () => {
   world = createWorld();
-  await world.up({ ...TIMEOUT, given: { size: 5 } });
-  await world.up({ ...TIMEOUT, given: { size: 3 } });
+  await world.up({ ...TIMEOUT, explicitSettings: { size: 5 } });
+  await world.up({ ...TIMEOUT, explicitSettings: { size: 3 } });
 });
 
 async function expectThreeMembers(): Promise<void> {
@@ -39,7 +39,7 @@ it.each([undefined, 3])(
   async (size) => {
     const line = 'server.9=zkd-zk-9:2888:3888:participant;zkd-zk-9:2189';
     await world.engine.exec('zkd-zk-1', { command: ['zkCli.sh'], stdin: `reconfig -add ${line}\n` });
-    await world.up({ ...TIMEOUT, yes: false, given: size === undefined ? {} : { size } });
+    await world.up({ ...TIMEOUT, yes: false, explicitSettings: size === undefined ? {} : { size } });
     await expectThreeMembers();
   },
 );

@@ -7,9 +7,9 @@ import { failureOf } from '../../../support/failure-of.js';
 
 useFakeHostPorts();
 
-async function upWorld(given = {}): Promise<World> {
+async function upWorld(explicitSettings = {}): Promise<World> {
   const world = createWorld();
-  await world.up({ given });
+  await world.up({ explicitSettings });
   return world;
 }
 const statusOf = ({ engine, zooKeeper }: World): Promise<StatusResult> => readStatus(engine, 'zk', zooKeeper.probe);

@@ -17,7 +17,7 @@ beforeEach(async () => {
   parent = await mkdtemp(join(tmpdir(), 'zkd-export-'));
   dir = join(parent, 'made', 'bundle');
   world = createWorld();
-  await world.up({ given: { size: 2 } });
+  await world.up({ explicitSettings: { size: 2 } });
 });
 afterEach(() => rm(parent, { recursive: true, force: true }));
 

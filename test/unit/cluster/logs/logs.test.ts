@@ -23,7 +23,7 @@ beforeEach(async () => {
   over = new AbortController();
   followers = [];
   world = createWorld();
-  await world.up({ given: { size: 3 } });
+  await world.up({ explicitSettings: { size: 3 } });
 });
 // One that went on would look every few milliseconds, also in the tests of other files.
 afterEach(async () => {

@@ -76,7 +76,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'`);
 describe('reading it', () => {
   it('needs no running member, only an ensemble', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 2 } });
+    await world.up({ explicitSettings: { size: 2 } });
     expect(await readEnvironment(world.engine, 'zk')).toEqual(ENVIRONMENT);
     await world.down();
     expect(await readEnvironment(world.engine, 'zk')).toEqual(ENVIRONMENT);
@@ -86,7 +86,7 @@ describe('reading it', () => {
   it('tells the members’ own names in a container on their network, and that no hosts entry is needed', async () => {
     const world = createWorld();
     await world.runIn('job');
-    await world.up({ given: { size: 2, network: 'job' } });
+    await world.up({ explicitSettings: { size: 2, network: 'job' } });
     expect(await readEnvironment(world.engine, 'zk')).toEqual({
       ...ENVIRONMENT,
       ZKD_CONNECT: ENVIRONMENT.ZOOKEEPER_INTERNAL_CONNECT,
@@ -96,7 +96,7 @@ describe('reading it', () => {
 
   it('tells no address that leads nowhere: exit 6, with what to do', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 2 } });
+    await world.up({ explicitSettings: { size: 2 } });
     await world.runIn('bridge');
     const failure = await failureOf(readEnvironment(world.engine, 'zk'));
     expect(failure).toMatchObject({ code: 'zookeeper-unavailable', details: { reason: 'out-of-reach' } });
@@ -105,7 +105,7 @@ describe('reading it', () => {
 
   it('tells 127.0.0.1 where members are published everywhere, and the engine’s host where that is elsewhere', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1, bind: '0.0.0.0' } });
+    await world.up({ explicitSettings: { size: 1, bind: '0.0.0.0' } });
     expect((await readEnvironment(world.engine, 'zk')).ZKD_CONNECT).toBe('127.0.0.1:2181');
     world.engine.endpoint = { kind: 'ssh', url: 'ssh://me@far', remoteHost: 'far', source: 'a test' };
     expect(await readEnvironment(world.engine, 'zk')).toMatchObject({
@@ -121,11 +121,11 @@ describe('reading it', () => {
 });
 
 describe('reading it while another ensemble has the port of a stopped one', () => {
-  const OTHER = { name: 'other', given: { size: 1, clientPort: 2181 } };
+  const OTHER = { name: 'other', explicitSettings: { size: 1, clientPort: 2181 } };
 
   it('is exit 6, with how to run it again: the data behind the port is not its own', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     await world.stop();
     await world.up(OTHER);
     const failure = await failureOf(readEnvironment(world.engine, 'zk'));
@@ -149,7 +149,7 @@ describe('reading it while another ensemble has the port of a stopped one', () =
     const world = createWorld();
     await world.up();
     await world.down();
-    await world.up({ ...OTHER, given: { size: 3, clientPort: 2181 } });
+    await world.up({ ...OTHER, explicitSettings: { size: 3, clientPort: 2181 } });
     expect(await failureOf(readEnvironment(world.engine, 'zk'))).toMatchObject({
       code: 'zookeeper-unavailable',
       suggestions: ['zkd cluster stop other', 'zkd cluster up zk'],

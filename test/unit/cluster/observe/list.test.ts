@@ -12,10 +12,10 @@ describe('the ensembles of an engine', () => {
 
   it('are listed by name, running, partial or stopped, with kept ones', async () => {
     const world = createWorld();
-    await world.up({ name: 'whole', given: { size: 3, clientPort: 2181 } });
-    await world.up({ name: 'part', given: { size: 1, observers: 1, clientPort: 3181 } });
-    await world.up({ name: 'halted', given: { size: 1, clientPort: 4181 } });
-    await world.up({ name: 'kept', given: { size: 1, clientPort: 5181, image: 'zookeeper:3.9' } });
+    await world.up({ name: 'whole', explicitSettings: { size: 3, clientPort: 2181 } });
+    await world.up({ name: 'part', explicitSettings: { size: 1, observers: 1, clientPort: 3181 } });
+    await world.up({ name: 'halted', explicitSettings: { size: 1, clientPort: 4181 } });
+    await world.up({ name: 'kept', explicitSettings: { size: 1, clientPort: 5181, image: 'zookeeper:3.9' } });
     await world.engine.stopContainer('zkd-part-2', { timeoutMs: 1 });
     await world.engine.pauseContainer('zkd-halted-1');
     await world.down({ name: 'kept' });
@@ -38,7 +38,7 @@ describe('the ensembles of an engine', () => {
 
   it('of another zkd are reported, and do not hide the others', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     await world.engine.createVolume('v', { 'zkd.schema': '3', 'zkd.cluster': 'future', 'zkd.settings': '{}' });
     await world.engine.createVolume('w', { 'zkd.schema': '3', 'zkd.cluster': 'later' });
     const unreadable: string[] = [];
@@ -49,7 +49,7 @@ describe('the ensembles of an engine', () => {
 
   it('cost two calls of the engine, however many they are', async () => {
     const world = createWorld();
-    for (const name of ['a', 'b', 'c']) await world.up({ name, given: { size: 1, clientPort: 'auto' } });
+    for (const name of ['a', 'b', 'c']) await world.up({ name, explicitSettings: { size: 1, clientPort: 'auto' } });
     world.engine.calls.length = 0;
     await listClusters(world.engine);
     expect(world.engine.calls).toHaveLength(2);
@@ -59,7 +59,7 @@ describe('the ensembles of an engine', () => {
 describe('the members of an ensemble', () => {
   it('are its containers as the engine sees them; the servers are not asked', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 2, observers: 1 } });
+    await world.up({ explicitSettings: { size: 2, observers: 1 } });
     await world.engine.killContainer('zkd-zk-2', 'KILL');
     world.zooKeeper.questions.length = 0;
     const members = await listMembers(world.engine, 'zk');
@@ -83,7 +83,7 @@ describe('the members of an ensemble', () => {
 
   it('are none after down, and not found where there is no ensemble', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1 } });
+    await world.up({ explicitSettings: { size: 1 } });
     await world.down();
     expect(await listMembers(world.engine, 'zk')).toEqual([]);
     expect((await failureOf(listMembers(world.engine, 'other'))).code).toBe('not-found');
@@ -93,8 +93,8 @@ describe('the members of an ensemble', () => {
 describe('the states of members', () => {
   it('are those of its containers by id, each member once, by one listing', async () => {
     const world = createWorld();
-    await world.up({ given: { size: 1, observers: 1, clientPort: 2181 } });
-    await world.up({ name: 'other', given: { size: 3, clientPort: 3181 } });
+    await world.up({ explicitSettings: { size: 1, observers: 1, clientPort: 2181 } });
+    await world.up({ name: 'other', explicitSettings: { size: 3, clientPort: 3181 } });
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
     const { labels = {} } = (await world.engine.findContainer('zkd-zk-1')) ?? {};
     await world.engine.createContainer({ name: 'zkd-zk-1-new-x', image: 'zookeeper:3.9', labels });

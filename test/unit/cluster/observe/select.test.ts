@@ -9,7 +9,7 @@ useFakeHostPorts();
 /** Selects on an engine with these ensembles; answers the name, and whether the engine was asked. */
 async function select(names: readonly string[], selection: Partial<Selection> = {}) {
   const world = createWorld();
-  for (const name of names) await world.up({ name, given: { size: 1 }, wait: false });
+  for (const name of names) await world.up({ name, explicitSettings: { size: 1 }, wait: false });
   let isAsked = false;
   const engine = async () => {
     isAsked = true;
@@ -50,7 +50,7 @@ describe('no name', () => {
   it('means the one ensemble there is, even one whose volumes only are left', async () => {
     expect((await select(['dev'])).name).toBe('dev');
     const world = createWorld();
-    await world.up({ name: 'dev', given: { size: 1 } });
+    await world.up({ name: 'dev', explicitSettings: { size: 1 } });
     await world.down({ name: 'dev' });
     const none = { argument: undefined, flag: undefined, isFlagTyped: false, prompt: undefined, mustBeSaid: false };
     expect(await selectCluster(async () => world.engine, none)).toBe('dev');

@@ -4,7 +4,7 @@ import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 describe('the creation of an ensemble', () => {
   it('of one member', () => {
-    expect(linesFor({ given: { size: 1 } })).toEqual([
+    expect(linesFor({ explicitSettings: { size: 1 } })).toEqual([
       'create member 1 (participant, zkd-zk-1, 127.0.0.1:2181): new',
       'create network zkd-zk',
       'configure member 1',
@@ -28,7 +28,7 @@ describe('the creation of an ensemble', () => {
   });
 
   it('of five members and two observers, on another address', () => {
-    const lines = linesFor({ given: { size: 5, observers: 2, bind: '0.0.0.0' } });
+    const lines = linesFor({ explicitSettings: { size: 5, observers: 2, bind: '0.0.0.0' } });
     expect(lines.filter((line) => line.startsWith('create member'))).toEqual([
       'create member 1 (participant, zkd-zk-1, 0.0.0.0:2181): new',
       'create member 2 (participant, zkd-zk-2, 0.0.0.0:2182): new',
@@ -58,33 +58,33 @@ describe('the creation of an ensemble', () => {
   });
 
   it('creates no network where one was given', () => {
-    const plan = planFor({ given: { size: 1, network: 'shared' } }, { foreignNetwork: 'shared' });
+    const plan = planFor({ explicitSettings: { size: 1, network: 'shared' } }, { foreignNetwork: 'shared' });
     expect(orderOf(plan)).toEqual(['create-1 <-', 'configure-1 <- create-1', 'start-1 <- create-1 configure-1']);
     expect(plan.network).toBe('shared');
   });
 
   it('takes what creation would take, and what was given over the defaults', () => {
-    const plan = planFor({ given: { size: 1, tickTimeMs: 500 } });
+    const plan = planFor({ explicitSettings: { size: 1, tickTimeMs: 500 } });
     expect(plan.isCreation).toBe(true);
     expect(plan.record).toEqual(sampleRecord({ size: 1, tickTimeMs: 500 }));
   });
 
   it.each([2, 4, 6, 8])('of %d voters warns that it survives no more than with one less', (size) => {
-    const { warnings } = planFor({ given: { size } });
+    const { warnings } = planFor({ explicitSettings: { size } });
     expect(warnings).toEqual([
       `${size} voting members survive the loss of ${Math.ceil(size / 2) - 1}, as ${size - 1} ${size === 2 ? 'does' : 'do'}: an odd size is better`,
     ]);
   });
 
   it.each([1, 3, 5, 7, 9])('of %d voters warns of nothing', (size) =>
-    expect(planFor({ given: { size } }).warnings).toEqual([]),
+    expect(planFor({ explicitSettings: { size } }).warnings).toEqual([]),
   );
 });
 
 it('can be done in the order it is printed, for every size and number of observers', () => {
   for (let size = 1; size <= 9; size += 1) {
     for (let observers = 0; observers <= 9; observers += 1) {
-      expect(() => assertDoable(planFor({ given: { size, observers } }))).not.toThrow();
+      expect(() => assertDoable(planFor({ explicitSettings: { size, observers } }))).not.toThrow();
     }
   }
 });

@@ -9,7 +9,10 @@ const record = sampleRecord();
 describe('settings an ensemble keeps for life', () => {
   it('are refused, each by name, with what is and what was asked', async () => {
     const failure = await failureOf(() =>
-      planFor({ given: { growable: true, ephemeral: true, tickTimeMs: 500, bind: '127.0.0.1' } }, { record }),
+      planFor(
+        { explicitSettings: { growable: true, ephemeral: true, tickTimeMs: 500, bind: '127.0.0.1' } },
+        { record },
+      ),
     );
     expect(failure.code).toBe('refused');
     expect(failure.message).toContain('growable is false, not true; ephemeral is false, not true');
@@ -25,7 +28,8 @@ describe('settings an ensemble keeps for life', () => {
 
   it('are refused for volumes that were kept, too', async () => {
     expect(
-      (await failureOf(() => planFor({ given: { growable: true } }, { record, members: NO_CONTAINERS }))).code,
+      (await failureOf(() => planFor({ explicitSettings: { growable: true } }, { record, members: NO_CONTAINERS })))
+        .code,
     ).toBe('refused');
   });
 });
@@ -57,7 +61,9 @@ describe('names that are taken', () => {
 
   it('does not mind volumes it would not use', () => {
     expect(linesFor({}, { conflicts: { volumes: ['zkd-zk-4-data'] } })).toHaveLength(10);
-    expect(linesFor({ given: { ephemeral: true } }, { conflicts: { volumes: ['zkd-zk-1-data'] } })).toHaveLength(10);
+    expect(
+      linesFor({ explicitSettings: { ephemeral: true } }, { conflicts: { volumes: ['zkd-zk-1-data'] } }),
+    ).toHaveLength(10);
   });
 
   it('refuses a network of that name that is not its own', async () => {
@@ -68,20 +74,20 @@ describe('names that are taken', () => {
 
   it('joins that network when told to', () => {
     const lines = linesFor(
-      { given: { size: 1, network: 'zkd-zk' } },
+      { explicitSettings: { size: 1, network: 'zkd-zk' } },
       { conflicts: { networks: ['abc'] }, foreignNetwork: 'zkd-zk' },
     );
     expect(lines[0]).toMatch(/^create member 1/);
   });
 
   it('does not find a given network that is not there, at creation and later', async () => {
-    expect((await failureOf(() => planFor({ given: { network: 'shared' } }))).code).toBe('not-found');
+    expect((await failureOf(() => planFor({ explicitSettings: { network: 'shared' } }))).code).toBe('not-found');
     const failure = await failureOf(() => planFor({}, { record: sampleRecord({ network: 'shared' }) }));
     expect(failure).toMatchObject({ code: 'not-found', message: 'Network "shared" does not exist' });
   });
 
   it('checks settings against one another at creation', async () => {
-    expect((await failureOf(() => planFor({ given: { memoryBytes: 64 * 1024 ** 2 } }))).code).toBe('usage');
+    expect((await failureOf(() => planFor({ explicitSettings: { memoryBytes: 64 * 1024 ** 2 } }))).code).toBe('usage');
   });
 });
 

@@ -10,7 +10,9 @@ describe('an ensemble that is as asked', () => {
   it('needs nothing', () => expect(linesFor({}, { record })).toEqual([]));
 
   it('needs nothing where what it lives with is given again', () => {
-    expect(linesFor({ given: { size: 3, clientPort: 'auto', image: 'zookeeper:3.9' } }, { record })).toEqual([]);
+    expect(linesFor({ explicitSettings: { size: 3, clientPort: 'auto', image: 'zookeeper:3.9' } }, { record })).toEqual(
+      [],
+    );
   });
 
   it('is not warned about its even size again', () => {
@@ -19,7 +21,7 @@ describe('an ensemble that is as asked', () => {
 
   it('is warned about a change that makes ACL entries useless, and only then', () => {
     const key = 'DigestAuthenticationProvider.digestAlg';
-    const warningsOf = (set: Record<string, string>) => planFor({ given: { set } }, { record }).warnings;
+    const warningsOf = (set: Record<string, string>) => planFor({ explicitSettings: { set } }, { record }).warnings;
     expect(warningsOf({ [key]: 'SHA-256' })).toEqual([expect.stringContaining('will match no password')]);
     expect(warningsOf({ [key]: 'SHA1' })).toEqual([]);
     expect(warningsOf({ snapCount: '5000' })).toEqual([]);
