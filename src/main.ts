@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { settings } from '@oclif/core/settings';
-import { lendAccountVariables } from './cli/account-variables.js';
+import { setAccountFallbacks } from './cli/account-variables.js';
 
 // Node opens its debugger at SIGUSR1 and goes on; any other program ends, unless it listens to it.
 process.on('SIGUSR1', () => {
@@ -20,7 +20,7 @@ settings.enableAutoTranspile = false;
  * fail after ten seconds if the output is still being read, as in a pager.
  */
 export async function execute({ args = process.argv.slice(2), dir }: { args?: string[]; dir: string }): Promise<void> {
-  lendAccountVariables();
+  setAccountFallbacks();
   const [{ run }, { handle }] = await Promise.all([import('@oclif/core/run'), import('@oclif/core/handle')]);
   const root = dir.startsWith('file:') ? fileURLToPath(dir) : dir;
   await run(args, { root, userPlugins: false, devPlugins: false }).catch(handle);

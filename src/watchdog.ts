@@ -4,9 +4,9 @@
  * stdin, and writes one report per line to stdout.
  */
 import { createInterface } from 'node:readline';
-import { judge, nextLookMs, type DeadlineRules } from './runtime/watchdog/deadline.js';
-import { TERMINATING } from './runtime/process/listen-to-signals.js';
-import { elapsedMs, thisMoment, type Moment } from './runtime/text/moment.js';
+import { evaluateDeadline, msUntilNextAction, type DeadlineRules } from './runtime/watchdog/deadline.js';
+import { TERMINATING_SIGNALS } from './runtime/process/listen-to-signals.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from './runtime/text/moment.js';
 import { ProcessTree } from './runtime/process/process-tree.js';
 import type { WatchdogMessage, WatchdogReport, WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
 
@@ -36,7 +36,7 @@ class Watchdog {
   #hasOwnGroup = false;
   /** When to list the process tree next, by the monotonic clock. */
   #pollAtMs = 0;
-  #guarded: { readonly rules: DeadlineRules; readonly proof: Moment } | undefined;
+  #guarded: { readonly rules: DeadlineRules; readonly proof: Timestamp } | undefined;
   /** When to kill the target after it was asked to end, by the monotonic clock. */
   #killAtMs: number | undefined;
   #isAlone = false;
@@ -102,7 +102,7 @@ class Watchdog {
   #timeToKillMs(): number {
     if (!this.#guarded) return 0;
     const { rules, proof } = this.#guarded;
-    const toDeadlineMs = rules.validMs - elapsedMs(proof, thisMoment());
+    const toDeadlineMs = rules.validMs - elapsedMs(proof, currentTimestamp());
     return Math.min(toDeadlineMs, (this.#killAtMs ?? Infinity) - performance.now());
   }
 
@@ -144,7 +144,7 @@ class Watchdog {
     clearTimeout(this.#timer);
     if (!this.#target || !this.#guarded) return;
     const { rules, proof } = this.#guarded;
-    const action = judge(rules, proof, thisMoment());
+    const action = evaluateDeadline(rules, proof, currentTimestamp());
     if (action !== 'run') this.#end(action === 'kill' ? 0 : rules.graceMs);
     if (this.#killAtMs !== undefined && performance.now() >= this.#killAtMs) {
       const retryUntilMs = this.#killAtMs + RETRY_MS;
@@ -156,7 +156,9 @@ class Watchdog {
     }
     const leftMs = Math.min(
       LONGEST_SLEEP_MS,
-      this.#killAtMs === undefined ? nextLookMs(rules, proof, thisMoment()) : this.#killAtMs - performance.now(),
+      this.#killAtMs === undefined
+        ? msUntilNextAction(rules, proof, currentTimestamp())
+        : this.#killAtMs - performance.now(),
     );
     // After a kill, check again: a process may have been starting at that moment.
     this.#timer = setTimeout(() => this.#lookSoon(), leftMs <= 0 ? LONGEST_SLEEP_MS : Math.ceil(leftMs));
@@ -164,7 +166,7 @@ class Watchdog {
 }
 
 // Ignore signals that are sent to zkd's terminal, process group or service. The watchdog exits only after zkd has.
-for (const signal of TERMINATING) process.on(signal, () => undefined);
+for (const signal of TERMINATING_SIGNALS) process.on(signal, () => undefined);
 process.stdout.on('error', () => undefined);
 const watchdog = new Watchdog();
 let work = Promise.resolve();

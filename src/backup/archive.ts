@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { ZOOKEEPER_UID } from '../cluster/index.js';
 import { ZkdError } from '../errors.js';
-import { END_OF_TAR, joinChunks, tarEntry, type Bytes } from '../runtime/streams/tar.js';
+import { END_OF_TAR, joinChunks, encodeTarEntry, type Bytes } from '../runtime/streams/tar.js';
 import {
   archivePath,
   FOLDERS,
@@ -29,9 +29,9 @@ const ZEROS = Buffer.alloc(MIB);
 /** Each chunk passes several streams, so few large ones are much faster than the many that an engine sends. */
 const CHUNK_BYTES = ZEROS.length;
 
-const folderEntry = (name: string): Bytes => tarEntry({ name: `${name}/`, size: 0, mode: 0o755, ...OWNER });
+const folderEntry = (name: string): Bytes => encodeTarEntry({ name: `${name}/`, size: 0, mode: 0o755, ...OWNER });
 const fileEntry = (name: string, size: number, content: Bytes): Bytes =>
-  tarEntry({ name, size, mode: 0o644, ...OWNER }, content);
+  encodeTarEntry({ name, size, mode: 0o644, ...OWNER }, content);
 
 /** Copies the files of a server, and knows what it has copied. */
 export class DataCopy {

@@ -19,8 +19,8 @@ export const backupName = (cluster: string, time: Date): string =>
 /** Returns the size. */
 export async function writeBackupFile(file: string, bytes: Bytes): Promise<number> {
   await removeUnfinished(await realpath(file).catch(() => file));
-  const partOf = (target: string): string => `${target}.${randomBytes(4).toString('hex')}.part`;
-  return replaceFile(file, { partOf, unwritable: (error) => unwritable(file, error) }, async (write) => {
+  const temporaryPathOf = (target: string): string => `${target}.${randomBytes(4).toString('hex')}.part`;
+  return replaceFile(file, { temporaryPathOf, toWriteError: (error) => unwritable(file, error) }, async (write) => {
     let sizeBytes = 0;
     for await (const chunk of bytes) {
       sizeBytes += chunk.length;

@@ -133,14 +133,14 @@ async function copyMember(
     manifest = parseManifest(content, name);
     yield* endArchive({ name: MANIFEST, content });
   }
-  await withCleanUp(async (later) => {
+  await withCleanUp(async (defer) => {
     const checkServer = verify
       ? await CheckServer.create(engine, { cluster: name, image: image.id, settings, signal })
       : undefined;
-    later(() => checkServer?.remove());
+    defer(() => checkServer?.remove());
     observer.start(copying);
     const shell = await ContainerShell.open(engine, member.containerId, signal);
-    later(() => shell.close());
+    defer(() => shell.close());
     const source = watchedSource(await memberSource(shell), signal, (note) => observer.update(copying, note));
     await write(gzip(archive(new DataCopy(source), checkServer)));
   });

@@ -17,8 +17,8 @@ export async function findCoveringMember(
   { engine, observer, signal }: ReadContext & { readonly engine: Engine },
 ): Promise<BackupMember> {
   if (members.length === 1) return members[0];
-  return withCleanUp(async (later) => {
-    const opened = await openMembers(engine, members, { signal, later });
+  return withCleanUp(async (defer) => {
+    const opened = await openMembers(engine, members, { signal, defer });
     for (const { member, source } of opened) {
       const wholeUntil = { zxid: member.zxid, timeMs: Date.now() };
       if (await hasAllSince({ ...source, wholeUntil }, since)) return member;

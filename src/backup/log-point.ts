@@ -1,6 +1,6 @@
 /** A place in the history of an ensemble. Pure. */
 import { ZkdError } from '../errors.js';
-import { parseMoment } from '../runtime/text/quantities.js';
+import { parsePointInTime } from '../runtime/text/quantities.js';
 import { formatHex } from '../zookeeper/index.js';
 import type { TransactionHeader } from './formats/transaction-log.js';
 
@@ -14,7 +14,7 @@ export function parseLogPoint(input: string, now = Date.now()): LogPoint {
   const text = input.trim();
   if (/^(0x[0-9a-f]{1,16}|\d{1,19})$/i.test(text)) return { text, zxid: BigInt(text) };
   try {
-    return { text, timeMs: Date.parse(parseMoment(text, 'Time', now)) };
+    return { text, timeMs: Date.parse(parsePointInTime(text, 'Time', now)) };
   } catch (cause) {
     const forms = 'a zxid such as 0x100000007, a time such as 2026-11-22T15:48:30Z, or a duration such as 10m';
     throw new ZkdError('usage', `Moment ${JSON.stringify(input)} is not valid: use ${forms}`, { cause });

@@ -148,11 +148,11 @@ function withNeeded(
 /** Copies the files of a server, so that all members get the same, also if the server goes on or is removed. */
 async function keep(
   source: DataSource,
-  { later, observer }: SourceContext,
+  { defer, observer }: SourceContext,
 ): Promise<{ data: DataSource; files: BackupFile[] }> {
   const step = 'copy the data';
   observer.start(step);
-  const place = await TemporaryPlace.open(later);
+  const place = await TemporaryPlace.open(defer);
   const files: BackupFile[] = [];
   for (const folder of FOLDERS)
     for (const [name, size] of source.files[folder]) {

@@ -39,11 +39,11 @@ export async function planTreeRestore(
   if (isReserved(path, session.chroot))
     throw new ZkdError('refused', `Znode "${path}" is not restored: ZooKeeper keeps its own data there`);
   const scratch = new Scratch();
-  context.later(() => scratch.close());
+  context.defer(() => scratch.close());
 
   // The source is closed before the comparison, which no longer needs it.
-  const past = await withCleanUp(async (later) => {
-    const { source } = await openData(origin, FOLDERS, { ...context, later });
+  const past = await withCleanUp(async (defer) => {
+    const { source } = await openData(origin, FOLDERS, { ...context, defer });
     const root = absolutePath(session.chroot ?? '/', path);
     return readPastTree(source, root, loadRequest, { ...context, scratch });
   });

@@ -37,7 +37,7 @@ import type { ActionContext } from '../action-context.js';
  * `refused` if data is missing, would be lost, or is too new. After a SIGKILL, the same call finishes the work.
  */
 export const restore = (request: RestoreRequest, given: UpContext): Promise<RestoreResult> =>
-  withCleanUp(async (later) => {
+  withCleanUp(async (defer) => {
     // The members are planned twice: as a check, and when they are created.
     const context = { ...given, observer: warnOnce(given.observer) };
     const { from } = request;
@@ -45,7 +45,7 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const { engine } = context;
     const usual = request.name ?? ('cluster' in from ? from.cluster : DEFAULT_CLUSTER);
     const reader = { name: usual, pull, image: request.settings({}).image };
-    const reading = { ...context, later, reader, openEngine: async () => engine };
+    const reading = { ...context, defer, reader, openEngine: async () => engine };
     const file = 'file' in from ? await openData(from, FOLDERS, reading) : undefined;
     const name = request.name ?? file?.backup?.cluster ?? usual;
     const target = await findRestoreTarget(engine, name);
@@ -60,7 +60,7 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const { dryRun, yes } = request;
     const { backup } = plan;
     const sourceFile = isOwn ? (earlier?.source ?? join(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
-    if (sourceFile !== undefined && !dryRun) later(() => removeUnusedSource(engine, name, sourceFile));
+    if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
     if (earlier?.isFilled) {
       const result = await bringUp({ ...AS_STORED, ...upRequest(named, plan), explicitSettings: {}, dryRun }, context);
       return { ...result, backup, saved: earlier.saved ?? null };

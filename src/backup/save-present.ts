@@ -73,9 +73,9 @@ function hasNewSnapshot(
   { files }: BackupManifest,
   { engine, signal }: ActionContext,
 ): Promise<boolean> {
-  return withCleanUp(async (later) => {
+  return withCleanUp(async (defer) => {
     const shell = await ContainerShell.open(engine, containerId, signal);
-    later(() => shell.close());
+    defer(() => shell.close());
     const { data } = (await memberSource(shell)).files;
     const [newest = ''] = snapshotsIn([...data.keys()]);
     return !files.some(({ path, sizeBytes }) => path === archivePath('data', newest) && sizeBytes === data.get(newest));

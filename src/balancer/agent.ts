@@ -1,7 +1,7 @@
 /** Runs the registry's agent, and keeps the balancers of its engine in step once it leads. */
 import { messageOf } from '../errors.js';
 import { identifyRegistry, runAgent, type AgentContext, type AgentRules } from '../registry/index.js';
-import { outlast } from '../runtime/async/outlast.js';
+import { retryDuringOutage } from '../runtime/async/outlast.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 import type { SyncOutcome } from './sync.js';
@@ -27,7 +27,7 @@ export async function runAgentWithBalancers(
   // Once it has begun, it outlasts lost sessions just like the agent. Until then each new lead is another chance.
   const onLead = (session: ZooKeeperSession): void => {
     const isOutage = (): boolean => session.state !== 'expired' && session.state !== 'closed';
-    balancing ??= outlast({ signal, isOutage, onOutage }, () => identifyRegistry(session)).then(
+    balancing ??= retryDuringOutage({ signal, isOutage, onOutage }, () => identifyRegistry(session)).then(
       (registryId) => reconcileBalancers({ ...context, registryId, windowMs: session.timeoutMs, signal, log }),
       () => (balancing = undefined),
     );

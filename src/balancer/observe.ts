@@ -1,7 +1,7 @@
 /** Finds the balancers of an engine by their labels, and reads their files. Makes no decisions. */
 import type { ContainerSummary, Engine } from '../engine/index.js';
 import type { ZkdError } from '../errors.js';
-import { newerFormat } from '../runtime/stored-format.js';
+import { newerFormatError } from '../runtime/stored-format.js';
 import type { Certificate, CertificateSummary } from './model/certificate.js';
 import { CONFIGURATION_FILE, FOLDER, LABEL, MEMORY_FILE, ROLE, SCHEMA, successorName } from './model/names.js';
 import { readCreationSettings, readLiveSettings, type CreationSettings, type LiveSettings } from './model/settings.js';
@@ -41,7 +41,7 @@ export function asBalancer(container: ContainerSummary): Balancer | undefined {
  */
 export function newerBalancerError({ name, labels }: ContainerSummary): ZkdError | undefined {
   if (labels[LABEL.role] !== ROLE) return undefined;
-  return newerFormat(`Balancer "${name}"`, { version: labels[LABEL.schema], known: SCHEMA }, { balancer: name });
+  return newerFormatError(`Balancer "${name}"`, { version: labels[LABEL.schema], known: SCHEMA }, { balancer: name });
 }
 
 /** Reads a balancer's configuration and memory file, empty if missing. Works for stopped containers too. */

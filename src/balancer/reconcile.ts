@@ -15,7 +15,7 @@ import {
   type AddressedRegistration,
   type RegistryView,
 } from '../registry/index.js';
-import { outlastUntilAborted } from '../runtime/async/outlast.js';
+import { retryUntilAborted } from '../runtime/async/outlast.js';
 import { ReconcileLoop, RESYNC_MS, RETRY_MS } from '../runtime/async/reconcile-loop.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { LABEL, ROLE } from './model/names.js';
@@ -227,7 +227,7 @@ class Reconciler {
     const { open, log } = this.#request;
     const signal = AbortSignal.any([this.#request.signal, watched.controller.signal]);
     const onOutage = (error: unknown): void => this.#reportFailure('the registry', error);
-    await outlastUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
+    await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
       for await (const view of followRegistry({ root }, { open, signal, onConnection: log.connection })) {
         recovered();
         watched.view = view;

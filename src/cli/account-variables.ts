@@ -5,7 +5,7 @@
 const STAND_INS = { SHELL: '/bin/sh', HOME: '/nonexistent' };
 const lent = new Map<string, string | undefined>();
 
-export function lendAccountVariables(): void {
+export function setAccountFallbacks(): void {
   for (const [name, value] of Object.entries(STAND_INS)) {
     if (process.env[name]) continue;
     lent.set(name, process.env[name]);
@@ -13,7 +13,7 @@ export function lendAccountVariables(): void {
   }
 }
 
-export function returnAccountVariables(): void {
+export function restoreAccountVariables(): void {
   for (const [name, before] of lent)
     if (before === undefined) Reflect.deleteProperty(process.env, name);
     else process.env[name] = before;

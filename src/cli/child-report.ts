@@ -18,7 +18,7 @@ export class ChildReport {
   /** From then on stdout belongs to the child, so zkd must not print its own document. */
   isStarted = false;
   /** Additional fields for the document of `--result` if the command fails. */
-  facts: object = {};
+  failureFields: object = {};
   #file: FileHandle | undefined;
 
   /** Must be called before any other work. Rejects with `usage` if the file is not writable. */
@@ -32,7 +32,7 @@ export class ChildReport {
   }
 
   /** Ends with the child's exit code. */
-  async endAsChild<Result extends ChildResult>(result: Result): Promise<Result> {
+  async exitAsChild<Result extends ChildResult>(result: Result): Promise<Result> {
     await this.#write(result);
     process.exitCode = result.code;
     return result;
@@ -48,8 +48,8 @@ export class ChildReport {
   }
 
   /** The command has already failed, so a write error of this file is ignored. */
-  async failed(error: Failure): Promise<void> {
-    await this.#write({ ...this.facts, source: 'zkd', code: error.exitCode, error }).catch(() => undefined);
+  async writeFailure(error: Failure): Promise<void> {
+    await this.#write({ ...this.failureFields, source: 'zkd', code: error.exitCode, error }).catch(() => undefined);
   }
 
   async close(): Promise<void> {

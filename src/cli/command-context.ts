@@ -5,14 +5,14 @@
 import type { EndpointOptions, Engine } from '../engine/index.js';
 import type { FourLetterProbe, OpenSession, ServerProbe } from '../zookeeper/index.js';
 import type { Watchdog } from '../runtime/watchdog/watchdog-client.js';
-import type { TerminalFacts } from './terminal/terminal.js';
+import type { TerminalInputs } from './terminal/terminal.js';
 
 /** An output stream, with the properties that matter if it is a terminal. */
 export type Output = Pick<NodeJS.WriteStream, 'write'> &
-  TerminalFacts['stdout'] & { readonly columns?: number; readonly rows?: number; readonly writableLength?: number };
+  TerminalInputs['stdout'] & { readonly columns?: number; readonly rows?: number; readonly writableLength?: number };
 
 /** An input stream, as far as it supports reading. A terminal can be switched to raw mode. */
-export type Input = TerminalFacts['stdin'] &
+export type Input = TerminalInputs['stdin'] &
   Pick<NodeJS.ReadStream, 'on' | 'off' | 'pause' | 'resume' | typeof Symbol.asyncIterator> &
   Partial<Pick<NodeJS.ReadStream, 'setRawMode' | 'unref'>>;
 
@@ -27,7 +27,7 @@ export interface CommandContext {
   readonly openSession: OpenSession;
   startWatchdog(): Promise<Watchdog>;
   /** Call this only if the terminal is interactive. */
-  askConsent(question: string): Promise<boolean>;
+  promptConsent(question: string): Promise<boolean>;
 }
 
 const CONTEXT = Symbol.for('zkd.context');
@@ -55,7 +55,7 @@ export function contextOf(config: object): CommandContext {
     ),
     openSession: async (options) => (await import('../zookeeper/index.js')).openSession(options),
     startWatchdog: async () => (await import('../runtime/watchdog/watchdog-client.js')).startWatchdog(process.env),
-    askConsent: async (question) => (await import('./terminal/prompt.js')).askConsent(question),
+    promptConsent: async (question) => (await import('./terminal/prompt.js')).promptConsent(question),
     ...replaced,
   };
 }

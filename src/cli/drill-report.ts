@@ -19,7 +19,7 @@ export async function checkReportFile(file: string): Promise<void> {
   await (existing ? access(file, constants.W_OK) : checkCreatable(dirname(file))).catch(reject);
 }
 
-export async function withReport(
+export async function withJunitReport(
   file: string,
   { cluster, names }: { readonly cluster: string; readonly names: readonly string[] },
   drill: (onProgress: DrillProgress) => Promise<DrillResult>,

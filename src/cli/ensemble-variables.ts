@@ -2,7 +2,7 @@
 import type { AddressOwner } from '../cluster/index.js';
 import type { EndpointOptions } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
-import { within } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/within.js';
 import type { ServerAddress } from '../zookeeper/index.js';
 import type { CommandContext } from './command-context.js';
 
@@ -21,7 +21,7 @@ export async function findOwners(
     return findAddressOwners(engine, servers);
   };
   try {
-    return (await within(ANSWER_MS, search())) ?? [];
+    return (await waitAtMost(ANSWER_MS, search())) ?? [];
   } catch (error) {
     if (error instanceof ZkdError) return [];
     throw error;
@@ -41,7 +41,7 @@ interface Disagreement {
 }
 
 /** Returns the error for two variables that select different ensembles. */
-export function variableConflict({ owner, cluster, chroot, flags }: Disagreement): ZkdError {
+export function variableConflictError({ owner, cluster, chroot, flags }: Disagreement): ZkdError {
   const [connectVariable, clusterVariable] = flags.map((flag) => `ZKD_${flag.toUpperCase().replace('-', '_')}`);
   const message = `${connectVariable} leads to ensemble "${owner}", but ${clusterVariable} names "${cluster}"`;
   // Without its chroot, the same path is another znode.
@@ -56,7 +56,7 @@ export function variableConflict({ owner, cluster, chroot, flags }: Disagreement
 }
 
 /** Returns the error for a `ZKD_EPHEMERAL` that can mean the ensemble or the znode. */
-export function ambiguousEphemeral(cluster: string): ZkdError {
+export function ambiguousEphemeralError(cluster: string): ZkdError {
   const message = `ZKD_EPHEMERAL is set and ensemble "${cluster}" is ephemeral, so it may not be meant for the znode`;
   return new ZkdError('usage', message, {
     suggestions: [

@@ -5,9 +5,9 @@
 import { ZkdError, messageOf } from '../errors.js';
 import { exitNumber, type ExitCodeName } from '../exit-codes.js';
 import { maskValue } from '../runtime/text/encode-text.js';
-import { nearest } from '../runtime/text/nearest.js';
+import { findSimilarWords } from '../runtime/text/nearest.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
-import { asTalk, type Style } from './terminal/style.js';
+import { asMessage, type Style } from './terminal/style.js';
 import { wrapMessage } from './terminal/wrap.js';
 
 /** The document printed under `error` with `--json`. */
@@ -33,7 +33,7 @@ interface ParseError extends Error {
 }
 
 /** Suggestions by the flag or argument that they replace. */
-export type Pointers = ReadonlyMap<string, Suggestion>;
+export type Hints = ReadonlyMap<string, Suggestion>;
 
 export const isParseError = (error: unknown): error is ParseError =>
   error instanceof Error && ('parse' in error || (error as ParseError).oclif?.exit === 2);
@@ -84,16 +84,16 @@ function parseMessage(error: ParseError): string {
 
 /**
  * Converts anything thrown into a failure. `command` (its words, e.g. `cluster up`) and `flags` (its long flag names)
- * are used for suggestions, which start with the `pointers`. An error that is not a ZkdError becomes `failure` with its
+ * are used for suggestions, which start with the `hints`. An error that is not a ZkdError becomes `failure` with its
  * message only, so that no stack trace or local path is printed.
  */
 export function toFailure(
   error: unknown,
   command: string,
   flags: readonly string[],
-  pointers: Pointers = new Map(),
+  hints: Hints = new Map(),
 ): Failure<Suggestion> {
-  const pointed = uniqueSuggestions([...pointers.values()]);
+  const pointed = uniqueSuggestions([...hints.values()]);
   const help = cmd`zkd ${command.split(' ').filter(Boolean)} --help`;
   const build = (
     code: ExitCodeName,
@@ -113,12 +113,11 @@ export function toFailure(
     return build(error.code, withoutParserWords(error.message), [...pointed, ...suggestions], error.details);
   }
   // Depending on the flag, oclif wraps an error thrown by its parse function or passes it on unchanged.
-  if (error instanceof Error && error.cause instanceof ZkdError)
-    return toFailure(error.cause, command, flags, pointers);
+  if (error instanceof Error && error.cause instanceof ZkdError) return toFailure(error.cause, command, flags, hints);
   if (isParseError(error)) {
     const meant = unknownFlagsOf(error)
-      .filter((flag) => flag.startsWith('--') && !pointers.has(flag))
-      .flatMap((flag) => nearest(flag.slice(2), flags))
+      .filter((flag) => flag.startsWith('--') && !hints.has(flag))
+      .flatMap((flag) => findSimilarWords(flag.slice(2), flags))
       .map((flag) => `--${flag}`);
     const didYouMean = meant.length > 0 ? [`Did you mean ${meant.join(' or ')}?`] : [];
     return build('usage', parseMessage(error), [...pointed, ...didYouMean, help], {});
@@ -141,5 +140,5 @@ export function formatFailure(failure: Failure<Suggestion>, error: unknown, styl
       (suggestion, index) => `${index === 0 ? style.strong('Try:  ') : '      '} ${String(suggestion)}`,
     ),
   );
-  return lines.map((line) => asTalk(wrapMessage(line, width))).join('\n');
+  return lines.map((line) => asMessage(wrapMessage(line, width))).join('\n');
 }

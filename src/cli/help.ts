@@ -7,7 +7,7 @@ import type { Command } from '@oclif/core/command';
 import { CommandHelp, Help } from '@oclif/core/help';
 import { EXIT_CODES, type ExitCodeName } from '../exit-codes.js';
 import { formatJson } from '../runtime/text/encode-text.js';
-import { asksForJson } from './flags/output.js';
+import { hasJsonFlag } from './flags/output.js';
 import { topicVariableOf } from './flags/topic-variables.js';
 import { contextOf } from './command-context.js';
 import { unknownCommand } from './pointers/unknown-command.js';
@@ -79,7 +79,7 @@ export default class ZkdHelp extends Help {
     }
     const text = await this.text(argv);
     // For `zkd cluster --json` oclif passes on only the topic.
-    const json = asksForJson(argv) || asksForJson(process.argv.slice(2));
+    const json = hasJsonFlag(argv) || hasJsonFlag(process.argv.slice(2));
     const { stdout } = contextOf(this.config);
     stdout.write(`${json ? formatJson({ help: stripVTControlCharacters(text) }, 2) : `${text}\n`}\n`);
   }

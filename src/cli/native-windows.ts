@@ -8,7 +8,7 @@ const REASONS = {
 } as const;
 
 /** Throws `refused` on native Windows. `what` names the command or flag, and `needs` what Windows does not have. */
-export function refuseOnWindows(platform: NodeJS.Platform, what: string, needs: keyof typeof REASONS): void {
+export function rejectOnWindows(platform: NodeJS.Platform, what: string, needs: keyof typeof REASONS): void {
   if (platform !== 'win32') return;
   throw new ZkdError('refused', `${what} is not supported on native Windows: ${REASONS[needs]}`, {
     suggestions: ['Install zkd in WSL2, and run the command there'],

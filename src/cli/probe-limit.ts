@@ -4,7 +4,7 @@ import { hasReason } from '../errors.js';
 import type { Address, FourLetterProbe, ServerProbe } from '../zookeeper/index.js';
 
 /** A `--timeout` of minutes is meant for the whole wait. A server that needs longer than this serves no client. */
-export const LONGEST_PROBE_MS = 20_000;
+export const MAX_PROBE_TIMEOUT_MS = 20_000;
 /** Callers choose a shorter limit for answers that they can do without. It is never raised. */
 const SHORTEST_RAISED_MS = 2000;
 /** A server that has used up the raised limit gets the normal one for so many times as long, or until it answers. */
@@ -26,7 +26,7 @@ interface Probe<Answer> {
 
 /** Returns probes that wait up to `timeoutMs`, but stall a wait only for a small part of its time. */
 export function withRaisedLimit(ask: ServerProbe, timeoutMs: number): ServerProbe {
-  const limitMs = Math.min(timeoutMs, LONGEST_PROBE_MS);
+  const limitMs = Math.min(timeoutMs, MAX_PROBE_TIMEOUT_MS);
   const penalizedUntil = new Map<string, number>();
   const isRaised = (normal: Limit): boolean => normal.timeoutMs >= SHORTEST_RAISED_MS && normal.timeoutMs < limitMs;
 

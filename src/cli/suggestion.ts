@@ -102,13 +102,13 @@ function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   const all = withImplied(target);
   if (!isReading(command)) return all;
   const needsAddresses = takesAnyServers(command) && all['cluster'] === undefined;
-  return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.typed };
+  return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
 
 /** A typed flag also overrides the variable of its alternative. */
-function withImplied({ typed, implied }: CommandTarget): TargetFlags {
-  const overridden = [ENGINE_FLAGS, ENSEMBLE_FLAGS].filter((pair) => pair.some((name) => name in typed)).flat();
-  return { ...Object.fromEntries(Object.entries(implied).filter(([name]) => !overridden.includes(name))), ...typed };
+function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
+  const overridden = [ENGINE_FLAGS, ENSEMBLE_FLAGS].filter((pair) => pair.some((name) => name in explicit)).flat();
+  return { ...Object.fromEntries(Object.entries(implied).filter(([name]) => !overridden.includes(name))), ...explicit };
 }
 
 function sidesOf(flags: TargetFlags): TargetFlags[] {

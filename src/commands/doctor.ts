@@ -79,13 +79,14 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
     const diagnosis = queriesServers ? await this.#examineServers(flags) : { checks: [], servers: [], ensemble: '' };
     const checks = withSavedLogs(diagnosis.checks, savedLogs).map((check) => ({
       ...check,
-      cures: this.onTarget(check.cures),
+      cures: this.renderSuggestions(check.cures),
     }));
     const isFolded = this.context.stdout.isTTY === true && !flags.all && queriesServers;
     const render = isFolded ? renderSummary : renderChecks;
     if (flags.output === 'prometheus') this.print(renderMetrics(checks, diagnosis.servers, diagnosis.ensemble));
     else this.printReport(render(checks, this.style.stdout));
-    if (checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn'))) this.endWith('negative');
+    if (checks.some(({ status }) => status === 'fail' || (flags.strict && status === 'warn')))
+      this.setExitCode('negative');
     return { checks };
   }
 
@@ -97,7 +98,7 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
   async #examineServers(flags: DoctorFlags): Promise<Diagnosis> {
     const signal = this.interruption();
     const insight = this.insight(flags, 'no container is looked at');
-    const name = this.isExplicit('connect') ? undefined : await this.ownCluster(flags);
+    const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     const connection = await this.connection(flags);
     const own = name === undefined ? undefined : { name, engine: await this.engine(flags) };
     const progress = flags.deep ? trackNodes(await this.progress(), 'Read the tree') : undefined;

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { ZkdCommand } from '../cli/base/base-command.js';
-import { written } from '../cli/terminal/flow.js';
+import { writeAndWait } from '../cli/terminal/flow.js';
 
 interface HelpResult {
   readonly help: string;
@@ -23,7 +23,7 @@ export default class HelpCommand extends ZkdCommand<HelpResult> {
     const { default: Help } = await import('../cli/help.js');
     const help = await new Help(this.config, this.config.pjson.oclif.helpOptions).text(args.command ?? []);
     // Write directly, because oclif has already added colours to the text.
-    if (!this.jsonEnabled()) await written(this.context.stdout, `${help}\n\n`);
+    if (!this.jsonEnabled()) await writeAndWait(this.context.stdout, `${help}\n\n`);
     return { help };
   }
 }

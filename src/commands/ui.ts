@@ -39,7 +39,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
 
   async run(): Promise<Streamed> {
     const { flags } = await this.parse(Ui);
-    const name = this.isExplicit('connect') ? undefined : await this.ownCluster(flags);
+    const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     // A wrong name or file fails here. Servers that are away do not: the page shows that.
     await this.connection(flags);
     const ground = {
@@ -53,14 +53,14 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
       engine: () => this.engine(flags),
       connection: () => this.connection(flags),
       connect: () => this.connect(flags),
-      onTarget: (commands: readonly Suggestion[]) => this.onTarget(commands),
+      renderSuggestions: (commands: readonly Suggestion[]) => this.renderSuggestions(commands),
     };
-    await withCleanUp(async (later) => {
+    await withCleanUp(async (defer) => {
       const onListen = async (url: string): Promise<void> => {
         await this.writePart({ url }, () => url);
         this.printInfo(`Serving ${ground.name}${ground.mayWrite ? '' : ' read-only'} until Ctrl-C`);
         if (this.isDryRun) this.printWarning('--write has no effect in a dry run (--dry-run or ZKD_DRY_RUN)');
-        if (this.terminal.interactive && !flags['no-open']) await openBrowser(url, this.context.env, later);
+        if (this.terminal.interactive && !flags['no-open']) await openBrowser(url, this.context.env, defer);
       };
       await this.stream((signal) =>
         serve(ground, { port: flags.port ?? 0, page: new URL('../page/', import.meta.url), signal, onListen }),

@@ -37,7 +37,7 @@ export class AdminServer {
 
   /** Rejects unless the server behind the client port has given the answer. */
   ask(word: string, timeoutMs: number): Promise<string | undefined> {
-    return this.#queries.take(async () => {
+    return this.#queries.run(async () => {
       for (let attempt = 0; attempt < CONNECTIONS && !this.#isOtherServer; attempt += 1) {
         if (this.#isVerified || (await this.#verify(timeoutMs))) {
           const connections = this.#connections;
@@ -56,7 +56,7 @@ export class AdminServer {
   /** Returns the answer of whichever server a new connection reaches, unless that is known to be a wrong one. */
   askAnyServer(word: string, timeoutMs: number): Promise<string | undefined> {
     if (this.#isOtherServer) return Promise.reject(new Error(OTHER_SERVER));
-    return this.#queries.take(() => askAdmin(this.#commands(timeoutMs), word).finally(() => this.#disconnect()));
+    return this.#queries.run(() => askAdmin(this.#commands(timeoutMs), word).finally(() => this.#disconnect()));
   }
 
   #disconnect(): void {
@@ -66,7 +66,7 @@ export class AdminServer {
 
   /** It is the same server if each `srvr` increments the counter that the AdminServer reports. */
   #verify(timeoutMs: number): Promise<boolean> {
-    return this.target.verifications.take(async () => {
+    return this.target.verifications.run(async () => {
       let before = await readAdminStatus(this.#commands(timeoutMs));
       for (let turn = 0; turn < TURNS; turn += 1) {
         const { mode, isReadOnly, received = NaN } = await this.target.readStatus(timeoutMs);

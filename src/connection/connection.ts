@@ -1,7 +1,7 @@
 /** One ZooKeeper and how to get in: sessions and four-letter words take the same way. Opens nothing by itself. */
 import { isIP, isIPv4 } from 'node:net';
 import { hasReason, ZkdError } from '../errors.js';
-import { within } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/within.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import { resolveHost } from '../runtime/resolve-host.js';
 import { cmd } from '../runtime/text/suggestion.js';
@@ -80,7 +80,7 @@ export class Connection {
 
   /** Returns nothing for a name that does not resolve in time. */
   readonly #resolveHost = async (host: string): Promise<string[]> =>
-    (await within(RESOLVE_TIMEOUT_MS, (this.#network.resolveHost ?? resolveHost)(host))) ?? [];
+    (await waitAtMost(RESOLVE_TIMEOUT_MS, (this.#network.resolveHost ?? resolveHost)(host))) ?? [];
 
   /** Resolves every address of each name, and returns the distinct servers behind them. Opens no session. */
   async findServers(signal?: AbortSignal): Promise<DistinctServer[]> {
@@ -101,7 +101,7 @@ export class Connection {
     options: Partial<SessionOptions>,
     work: (session: ZooKeeperSession) => Promise<T>,
   ): Promise<T | undefined> {
-    return this.#visits.take(() => this.#visit(address, { ...options, isProbe: true }, work));
+    return this.#visits.run(() => this.#visit(address, { ...options, isProbe: true }, work));
   }
 
   async #visit<T>(

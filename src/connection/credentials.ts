@@ -1,7 +1,7 @@
 /** Reads the credentials of sessions. */
 import { ZkdError } from '../errors.js';
 import { readFileAtMost } from '../runtime/streams/read-at-most.js';
-import { decodeLines, linesOf } from '../runtime/text/decode-text.js';
+import { decodeLines, splitLines } from '../runtime/text/decode-text.js';
 import type { SessionOptions } from '../zookeeper/index.js';
 
 export type Credentials = NonNullable<SessionOptions['auth']>;
@@ -11,7 +11,7 @@ export type Credentials = NonNullable<SessionOptions['auth']>;
  * around a line. Errors never contain the credentials.
  */
 export function parseCredentials(text: string, where: string): Credentials {
-  const lines = linesOf(text).map((line, index) => ({ line: line.trim(), number: index + 1 }));
+  const lines = splitLines(text).map((line, index) => ({ line: line.trim(), number: index + 1 }));
   return lines
     .filter(({ line }) => line !== '' && !line.startsWith('#'))
     .map(({ line, number }) => {
@@ -27,6 +27,6 @@ export function parseCredentials(text: string, where: string): Credentials {
 
 /** Reads credentials from a file; rejects with `usage` if it is unreadable. */
 export async function readCredentials(path: string): Promise<Credentials> {
-  const bytes = await readFileAtMost(path, { what: 'The credentials', kilobytes: 64 });
+  const bytes = await readFileAtMost(path, { label: 'Thecredentials', maxKilobytes: 64 });
   return parseCredentials(decodeLines(bytes, `File ${JSON.stringify(path)}`).join('\n'), path);
 }

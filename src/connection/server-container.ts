@@ -32,8 +32,8 @@ export async function findServerContainer(
   const ended = containers.filter(
     ({ state, image }) => isEnginesHost && state !== 'running' && /zookeeper/i.test(image),
   );
-  const [only, ...others] = (
-    await Promise.all(ended.map(({ id }) => pool.take(() => engine.findContainer(id))))
-  ).filter((one) => one?.wantedPorts.some(isAt));
+  const [only, ...others] = (await Promise.all(ended.map(({ id }) => pool.run(() => engine.findContainer(id))))).filter(
+    (one) => one?.wantedPorts.some(isAt),
+  );
   return others.length === 0 ? only : undefined;
 }

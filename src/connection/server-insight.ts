@@ -1,7 +1,7 @@
 /** What can be learnt of servers beside their client port: from their AdminServer, and from their containers. */
 import type { ContainerDetails, Engine } from '../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
-import { within } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/within.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import {
   formatServer,
@@ -21,7 +21,7 @@ export interface InsightOptions {
   /** One for each server, in their order, or for the servers on the same hosts. */
   readonly adminUrls: readonly URL[];
   /** Undefined if no engine answers. */
-  readonly askEngine: <T>(ask: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
+  readonly queryEngine: <T>(ask: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
   readonly warn: (text: string) => void;
 }
 
@@ -70,7 +70,7 @@ export class ServerInsight {
   /** `id`: that of the container, if the caller knows it. */
   container(server: ServerAddress, id?: string | null): Promise<ContainerDetails | undefined> {
     return once(this.#containers, server, () =>
-      this.options.askEngine((engine) => (id ? engine.findContainer(id) : findServerContainer(engine, server))),
+      this.options.queryEngine((engine) => (id ? engine.findContainer(id) : findServerContainer(engine, server))),
     );
   }
 
@@ -91,8 +91,8 @@ export class ServerInsight {
     const container = await this.container(server);
     if (container?.state !== 'running') return undefined;
     const command = ['timeout', String(INSIDE_MS / 1000), 'bash', '-c', ...script];
-    const result = await this.options.askEngine((engine) =>
-      within(
+    const result = await this.options.queryEngine((engine) =>
+      waitAtMost(
         INSIDE_MS,
         engine.exec(container.id, { command }).catch(() => undefined),
       ),

@@ -7,7 +7,7 @@ import { messageOf, ZkdError } from '../errors.js';
 import { readFileAtMost } from '../runtime/streams/read-at-most.js';
 import { asUtf8 } from '../runtime/text/decode-text.js';
 import { asShellWord } from '../runtime/text/encode-text.js';
-import { pemBlocks } from '../runtime/text/pem.js';
+import { findPemBlocks } from '../runtime/text/pem.js';
 import { secureContextOf, type TlsOptions } from '../zookeeper/index.js';
 
 export interface TlsFiles {
@@ -49,7 +49,8 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
   const contents = new Map<string, Content>();
   const read = async (file: string, what: string): Promise<Content> => {
     const content =
-      contents.get(file) ?? (await decode(await readFileAtMost(file, { what, kilobytes: 1024 }), file, files));
+      contents.get(file) ??
+      (await decode(await readFileAtMost(file, { label: what, maxKilobytes: 1024 }), file, files));
     contents.set(file, content);
     return content;
   };
@@ -122,9 +123,9 @@ async function decode(bytes: Buffer, file: string, files: TlsFiles): Promise<Con
       ? locked(file, 'an encrypted key', files)
       : wrong(file, 'has a damaged private key');
   };
-  const certificates = pemBlocks(text, 'CERTIFICATE').flatMap((block) => tried(() => new X509Certificate(block)));
+  const certificates = findPemBlocks(text, 'CERTIFICATE').flatMap((block) => tried(() => new X509Certificate(block)));
   if (certificates.length === 0 && text.includes('CERTIFICATE-----')) throw wrong(file, 'has a damaged certificate');
-  return { certificates, keys: () => pemBlocks(text, 'PRIVATE KEY').map(keyOf) };
+  return { certificates, keys: () => findPemBlocks(text, 'PRIVATE KEY').map(keyOf) };
 }
 
 const locked = (file: string, what: string, { passphrases, prefix }: TlsFiles): ZkdError =>

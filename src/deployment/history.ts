@@ -7,8 +7,8 @@ import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:
 import type { ContainerSpec, ContainerSummary, Engine } from '../engine/index.js';
 import { hasReason } from '../errors.js';
 import { SERVICE_LABEL } from '../registry/index.js';
-import { eachOf } from '../runtime/async/work-pool.js';
-import { newerFormat, storedFields } from '../runtime/stored-format.js';
+import { forEachConcurrently } from '../runtime/async/work-pool.js';
+import { newerFormatError, parseStoredObject } from '../runtime/stored-format.js';
 import { MIB } from '../runtime/bytes.js';
 
 const PATH = '/.zkd-rollout';
@@ -78,11 +78,11 @@ export async function readHistory(
   containers: readonly ContainerSummary[],
 ): Promise<History | undefined> {
   let latest: History | undefined;
-  await eachOf(containers, CONCURRENCY, async (container) => {
+  await forEachConcurrently(containers, CONCURRENCY, async (container) => {
     const [file, key] = await Promise.all([readFile(engine, container.id), findKey(engine, container)]);
-    const fields = file && storedFields(file);
+    const fields = file && parseStoredObject(file);
     if (!fields || !key) return;
-    const newer = newerFormat(`File ${PATH} of container "${container.name}"`, {
+    const newer = newerFormatError(`File ${PATH} of container "${container.name}"`, {
       version: fields['version'],
       known: VERSION,
     });
@@ -98,7 +98,7 @@ export async function writeHistory(
   containers: readonly ContainerSummary[],
   history: History,
 ): Promise<void> {
-  await eachOf(containers, CONCURRENCY, async (container) => {
+  await forEachConcurrently(containers, CONCURRENCY, async (container) => {
     const key = await findKey(engine, container);
     if (!key) return;
     await writeFile(engine, container.id, encrypt(history, key)).catch((error: unknown) => {

@@ -19,7 +19,7 @@ const INTERVAL_MS = 1000;
 /** Requests per second. */
 const BUSY_CLIENT_RATE = 10;
 
-export interface ActivityRequest extends Pick<InsightOptions, 'askEngine'> {
+export interface ActivityRequest extends Pick<InsightOptions, 'queryEngine'> {
   /** Sends a four-letter word, and returns undefined if there is no answer. */
   readonly query: (word: string) => Promise<string | undefined>;
   /** Causes a few writes between the samples, so that even an idle server shows its fsyncs. */
@@ -72,7 +72,7 @@ async function readStatus({ query }: ActivityRequest): Promise<ServerStatus | un
 async function findBusiestClient(
   first: Sample,
   last: Sample,
-  { askEngine }: ActivityRequest,
+  { queryEngine }: ActivityRequest,
 ): Promise<BusyClient | undefined> {
   if (!first.connections || !last.connections) return undefined;
   const [busiest] = measureSessions(first.connections, last.connections);
@@ -80,7 +80,7 @@ async function findBusiestClient(
   const requestsPerSecond = (1000 * busiest.requests) / (last.takenAtMs - first.takenAtMs);
   if (requestsPerSecond < BUSY_CLIENT_RATE) return undefined;
   const { session, address } = busiest;
-  const clients = await askEngine((engine) =>
+  const clients = await queryEngine((engine) =>
     readClients(engine, ({ addresses }) => addresses.includes(hostOf(address))),
   );
   return { session, address, requestsPerSecond, container: identifyConnection(busiest, clients).container?.name };

@@ -11,7 +11,7 @@ const LINES_READ = 5000;
 /** Returns undefined if the log cannot be read, as with some log drivers. */
 export function examineLog(
   container: ContainerDetails,
-  { askEngine, signal }: Pick<InsightOptions, 'askEngine'> & { readonly signal: AbortSignal },
+  { queryEngine, signal }: Pick<InsightOptions, 'queryEngine'> & { readonly signal: AbortSignal },
   { status, silence }: MemberView['health'],
 ): Promise<ServerLog | undefined> {
   // If the client port does not answer, the state is read from the log.
@@ -19,7 +19,7 @@ export function examineLog(
   if (status?.mode) runningState = 'serving';
   else if (status?.isReadOnly || silence === 'not-serving') runningState = 'not-serving';
   const state = container.state === 'running' || container.state === 'paused' ? runningState : 'stopped';
-  return askEngine(async (engine) => {
+  return queryEngine(async (engine) => {
     const lines: LogLine[] = [];
     for await (const line of engine.logs(container.id, { tail: LINES_READ, signal })) lines.push(line);
     return analyzeLog(lines, { nowMs: await engine.readClock(), state });

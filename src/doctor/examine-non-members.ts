@@ -35,6 +35,6 @@ export async function examineNonMembers(
   if (count === 0) return none;
   const container = leader.container?.name;
   const search = container === undefined ? undefined : { leader: container, count, memberIds: [...listed.keys()] };
-  const learners = search && (await how.askEngine((engine) => identifyLearners(engine, search)));
+  const learners = search && (await how.queryEngine((engine) => identifyLearners(engine, search)));
   return { count, learners, cure: STOP_UNLESS_JOINING };
 }

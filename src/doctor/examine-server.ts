@@ -10,7 +10,7 @@ import type { OwnSessions } from './own-sessions.js';
 import { MONITORING_WORDS, type Activity, type Disk, type ServerFacts } from './server-facts.js';
 import { isLoopback } from '../runtime/loopback.js';
 
-export interface Examination extends Pick<InsightOptions, 'askEngine'> {
+export interface Examination extends Pick<InsightOptions, 'queryEngine'> {
   readonly connection: Connection;
   readonly insight: ServerInsight;
   readonly ownSessions: OwnSessions;
@@ -76,7 +76,7 @@ async function queryServer(
   isExposed: boolean | undefined,
   how: Examination,
 ): Promise<Answers> {
-  const { ownSessions, askEngine, signal } = how;
+  const { ownSessions, queryEngine, signal } = how;
   const canWrite = roundTrip?.outcome === 'done';
   const query = async (word: string): Promise<string | undefined> =>
     status || silence === 'closed' ? askWord(address, word, how) : undefined;
@@ -85,7 +85,7 @@ async function queryServer(
   const envi = await query('envi');
   const rejectedWords = status ? await findRejectedWords(address, how) : [];
   const timeOwnSession = async () => (canWrite ? ownSessions.time(address, conf === undefined) : undefined);
-  const activity = await examineActivity({ query, timeOwnSession, askEngine, signal });
+  const activity = await examineActivity({ query, timeOwnSession, queryEngine, signal });
   const mayAdmitStrangers = canWrite && isExposed !== false;
   return {
     ...activity,

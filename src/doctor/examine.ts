@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { checkServers, checkStatus, isInRecord, listUsers, type Member, type StatusCheck } from '../cluster/index.js';
 import { loadServerInsight, type Connection, type InsightOptions } from '../connection/index.js';
 import type { Engine } from '../engine/index.js';
-import { pemBlocks } from '../runtime/text/pem.js';
+import { findPemBlocks } from '../runtime/text/pem.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { parseConnectString, type Address, type ServerAddress, type ServerProbe } from '../zookeeper/index.js';
 import { examineNonMembers } from './examine-non-members.js';
@@ -124,7 +124,7 @@ async function certificatesOf(
   }
   const endOf = (pem: string): string => new Date(new X509Certificate(pem).validTo).toISOString();
   const [authorities = [], chain = []] = [tls.ca, tls.cert].map((file) =>
-    pemBlocks(file?.toString() ?? '', 'CERTIFICATE').map(endOf),
+    findPemBlocks(file?.toString() ?? '', 'CERTIFICATE').map(endOf),
   );
   return [
     ...ofMembers,

@@ -27,7 +27,7 @@ export class OwnSessions {
 
   /** Runs a task that opens a session, which is a write. It is skipped once writes have proved very slow. */
   inTurn<T>(task: () => Promise<T>): Promise<T | undefined> {
-    return this.#turns.take(async () => (this.#isVerySlow ? undefined : task()));
+    return this.#turns.run(async () => (this.#isVerySlow ? undefined : task()));
   }
 
   /** `requestsLongSession`: requests a session of an hour, to learn the longest timeout that the server grants. */

@@ -1,7 +1,7 @@
 /** Reports an unknown command and suggests the right one. It never asks, and never runs a suggestion. */
 import type { Hook } from '@oclif/core/hooks';
 import { formatFailure, toFailure, type Failure } from '../cli/failure.js';
-import { asksForJson } from '../cli/flags/output.js';
+import { hasJsonFlag } from '../cli/flags/output.js';
 import { contextOf } from '../cli/command-context.js';
 import { unknownCommand } from '../cli/pointers/unknown-command.js';
 import { loadStyle } from '../cli/terminal/style.js';
@@ -20,7 +20,7 @@ const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
   const typed = id.replaceAll(':', ' ');
   const error = unknownCommand(typed, config);
   const words = typed.startsWith('-') ? [typed, ...argv] : argv;
-  const json = asksForJson(words);
+  const json = hasJsonFlag(words);
   const bare = toFailure(error, typed, []);
   const failure: Failure = { ...bare, suggestions: bare.suggestions.map(String) };
   if (json) {

@@ -1,7 +1,7 @@
 /** Runs at the start, and again after a command is loaded. */
 import type { Hook } from '@oclif/core/hooks';
-import { watchOutput } from '../cli/terminal/output-errors.js';
+import { handleOutputErrors } from '../cli/terminal/output-errors.js';
 
-const hook: Hook<'init' | 'prerun'> = async () => watchOutput();
+const hook: Hook<'init' | 'prerun'> = async () => handleOutputErrors();
 
 export default hook;

@@ -1,6 +1,6 @@
 /** Supports `zkd --version --json`. For `--version` oclif prints its own line and ignores all further arguments. */
 import type { Hook } from '@oclif/core/hooks';
-import { asksForJson } from '../cli/flags/output.js';
+import { hasJsonFlag } from '../cli/flags/output.js';
 import { contextOf } from '../cli/command-context.js';
 
 interface Versions {
@@ -10,7 +10,7 @@ interface Versions {
 }
 
 const hook: Hook.Init = async function ({ id, argv, config }) {
-  if (id !== '--version' || !asksForJson(argv)) return;
+  if (id !== '--version' || !hasJsonFlag(argv)) return;
   const document: Versions = {
     version: config.version,
     node: process.version,

@@ -2,7 +2,7 @@
  * The steps of every change: show the plan, confirm it, apply that plan, and verify the result. The caller has resolved
  * the target, validated its input and made the plan, all without changing anything.
  */
-import { demandConsent, type Consent, type Question } from './consent.js';
+import { requireConsent, type Consent, type Question } from './consent.js';
 
 export interface ChangePlan<Result> {
   /** What will be done, one line each. A dry run shows these lines, and so does a question. */
@@ -31,7 +31,7 @@ export async function executeChange<Result>(plan: ChangePlan<Result>, options: C
     else options.show?.(steps);
   }
   if (options.dryRun) return plan.preview();
-  for (const question of questions) await demandConsent(options, question);
+  for (const question of questions) await requireConsent(options, question);
   const result = await plan.apply();
   await plan.verify?.(result);
   return result;

@@ -11,18 +11,21 @@ export interface Consent {
 export interface Question {
   readonly text: string;
   /** The error if there is no terminal. Default: `usage`. */
-  readonly unasked?: ZkdError;
+  readonly noTerminalError?: ZkdError;
   /** The error if the user says no. Default: `refused`. */
-  readonly declined?: ZkdError;
+  readonly declinedError?: ZkdError;
 }
 
 /** Rejects unless `--yes` was given or the user says yes. */
-export async function demandConsent({ yes, confirm }: Consent, { text, unasked, declined }: Question): Promise<void> {
+export async function requireConsent(
+  { yes, confirm }: Consent,
+  { text, noTerminalError, declinedError }: Question,
+): Promise<void> {
   if (yes) return;
   if (!confirm) {
     const message = `This needs a confirmation, and there is no terminal to ask: ${text} Confirm it with --yes`;
-    throw unasked ?? new ZkdError('usage', message, { suggestions: ['--yes'] });
+    throw noTerminalError ?? new ZkdError('usage', message, { suggestions: ['--yes'] });
   }
   if (await confirm(text)) return;
-  throw declined ?? new ZkdError('refused', 'Cancelled: not confirmed', { details: { flag: '--yes' } });
+  throw declinedError ?? new ZkdError('refused', 'Cancelled: not confirmed', { details: { flag: '--yes' } });
 }

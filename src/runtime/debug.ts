@@ -1,5 +1,5 @@
 /** Logs requests on stderr if `ZKD_DEBUG` names their channel. Callers pass neither secrets nor data. */
-import { onOneLine } from './text/encode-text.js';
+import { escapeLine } from './text/encode-text.js';
 
 /** Begins the line of a request. The returned function writes it, with the outcome and the duration. */
 export type DebugLog = (request: string) => (outcome: string) => void;
@@ -11,13 +11,13 @@ export function debugLog(channel: 'engine' | 'zookeeper'): DebugLog | undefined 
     const startedAt = performance.now();
     return (outcome) => {
       const took = (performance.now() - startedAt).toFixed(1);
-      process.stderr.write(`${onOneLine(`${channel}: ${request}: ${outcome} (${took} ms)`)}\n`);
+      process.stderr.write(`${escapeLine(`${channel}: ${request}: ${outcome} (${took} ms)`)}\n`);
     };
   };
 }
 
 /** Logs work that has no outcome but its success. */
-export function logged<T>(channel: 'engine' | 'zookeeper', request: string, work: Promise<T>): Promise<T> {
+export function withDebugLog<T>(channel: 'engine' | 'zookeeper', request: string, work: Promise<T>): Promise<T> {
   const end = debugLog(channel)?.(request);
   if (end)
     work.then(

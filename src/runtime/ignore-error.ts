@@ -1,6 +1,6 @@
 /** Ignores errors that a command can do without, and logs them on stderr if `ZKD_DEBUG` is set. */
 import { ZkdError } from '../errors.js';
-import { onOneLine } from './text/encode-text.js';
+import { escapeLine } from './text/encode-text.js';
 
 interface IgnoreOptions {
   /** Selects the errors to ignore. All others are thrown again. */
@@ -33,7 +33,7 @@ export function ignoreError<T>(
 /** Logs an error that a `catch` block ignores. */
 export function logIgnoredError(reason: string, error: unknown): void {
   if (!process.env['ZKD_DEBUG']) return;
-  const line = onOneLine(`ignored: ${describeWithoutData(error)} (${reason})`);
+  const line = escapeLine(`ignored: ${describeWithoutData(error)} (${reason})`);
   process.stderr.write(`${line}\n`);
 }
 

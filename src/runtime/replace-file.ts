@@ -2,11 +2,11 @@
 import { access, constants, open, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-export interface Replacement {
+export interface ReplaceOptions {
   /** The path of the unfinished file, in the folder of `target`. */
-  readonly partOf: (target: string) => string;
+  readonly temporaryPathOf: (target: string) => string;
   /** Makes the error for a failure of the file system. */
-  readonly unwritable: (error: unknown, step: 'open' | 'write') => Error;
+  readonly toWriteError: (error: unknown, step: 'open' | 'write') => Error;
   /** Called when the new file is complete. If it rejects, the old one stays. */
   readonly beforeRename?: (part: string) => Promise<void>;
 }
@@ -17,13 +17,13 @@ export interface Replacement {
  */
 export async function replaceFile<T>(
   path: string,
-  { partOf, unwritable, beforeRename }: Replacement,
+  { temporaryPathOf, toWriteError, beforeRename }: ReplaceOptions,
   fill: (write: (data: string | Uint8Array) => Promise<void>, handle: FileHandle) => Promise<T>,
 ): Promise<T> {
-  const failed = (step: 'open' | 'write') => (error: unknown) => Promise.reject(unwritable(error, step));
+  const failed = (step: 'open' | 'write') => (error: unknown) => Promise.reject(toWriteError(error, step));
   const target = await realpath(path).catch(() => path);
   const isDirect = (await stat(path).catch(() => undefined))?.isFile() === false;
-  const part = isDirect ? path : partOf(target);
+  const part = isDirect ? path : temporaryPathOf(target);
   const discard = async () => isDirect || rm(part, { force: true }).catch(() => undefined);
   await discard();
   const handle = await open(part, isDirect ? 'w' : 'wx', 0o600).catch(failed('open'));
@@ -44,12 +44,16 @@ export async function replaceFile<T>(
 }
 
 /** Rejects where {@link replaceFile} could not open the file, and changes nothing. For dry runs. */
-export async function checkReplaceable(path: string, { unwritable }: Pick<Replacement, 'unwritable'>): Promise<void> {
+export async function checkReplaceable(
+  path: string,
+  { toWriteError }: Pick<ReplaceOptions, 'toWriteError'>,
+): Promise<void> {
   const target = await realpath(path).catch(() => path);
   const existing = await stat(path).catch(() => undefined);
-  if (existing?.isDirectory()) throw unwritable(Object.assign(new Error('It is a folder'), { code: 'EISDIR' }), 'open');
+  if (existing?.isDirectory())
+    throw toWriteError(Object.assign(new Error('It is a folder'), { code: 'EISDIR' }), 'open');
   const written = existing?.isFile() === false ? path : `${dirname(target)}/`;
-  await access(written, constants.W_OK).catch((error: unknown) => Promise.reject(unwritable(error, 'open')));
+  await access(written, constants.W_OK).catch((error: unknown) => Promise.reject(toWriteError(error, 'open')));
 }
 
 export const isFolderError = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EISDIR';

@@ -58,7 +58,7 @@ export async function withRollback<T>(work: () => Promise<T>, rollbacks: readonl
 }
 
 /** Runs `work`, and then `cleanup` in any case. A failure of the cleanup never hides one of the work. */
-export async function withCleanup<T>(work: () => Promise<T>, cleanup: Rollback): Promise<T> {
+export async function runThenCleanUp<T>(work: () => Promise<T>, cleanup: Rollback): Promise<T> {
   const result = await withRollback(work, [cleanup]);
   try {
     await cleanup.run();

@@ -16,7 +16,7 @@ export interface FormatVersions {
  * Returns an error if the stored version is newer than the known one, else undefined. Callers throw it before they
  * change anything, or show it if they can continue without the data. `about` becomes part of the error's details.
  */
-export function newerFormat(
+export function newerFormatError(
   what: string,
   { version, known }: FormatVersions,
   about: object = {},
@@ -31,7 +31,7 @@ export function newerFormat(
 }
 
 /** Returns the fields of a stored JSON object; undefined if the data is not a JSON object. */
-export function storedFields(data: Uint8Array | string): Readonly<Record<string, unknown>> | undefined {
+export function parseStoredObject(data: Uint8Array | string): Readonly<Record<string, unknown>> | undefined {
   try {
     const stored: unknown = JSON.parse(typeof data === 'string' ? data : Buffer.from(data).toString());
     return typeof stored === 'object' && stored !== null && !Array.isArray(stored)

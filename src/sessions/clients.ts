@@ -1,6 +1,6 @@
 /** Containers as clients of ZooKeeper, with their addresses and start times. */
 import type { ContainerSummary, Engine } from '../engine/index.js';
-import { eachOf } from '../runtime/async/work-pool.js';
+import { forEachConcurrently } from '../runtime/async/work-pool.js';
 import type { OwnerContainer } from './owner.js';
 
 export interface ClientContainer extends OwnerContainer {
@@ -33,7 +33,7 @@ export async function readClients(
 ): Promise<Clients> {
   const all = await engine.listContainers({});
   const containers = new Map(all.map((summary) => [summary.id, toClient(summary)]));
-  await eachOf(
+  await forEachConcurrently(
     [...containers.values()].filter(isOfInterest).map(({ id }) => id),
     AT_ONCE,
     async (id) => {

@@ -5,7 +5,7 @@
 import { hostname } from 'node:os';
 import type { ZkdError } from '../errors.js';
 import { findOwnContainerId } from '../runtime/process/own-container.js';
-import { newerFormat } from '../runtime/stored-format.js';
+import { newerFormatError } from '../runtime/stored-format.js';
 import type { DeclaredOwner } from './owner.js';
 
 /** Variables in which CI systems provide the address of the running job. */
@@ -47,7 +47,11 @@ export const readAtLeast = (data: Uint8Array): number | null => numberOrNull(rea
 
 /** Returns an error if a newer zkd wrote the owner information in "`node`"; undefined otherwise. Pure. */
 export const newerDeclaration = (node: string, data: Uint8Array): ZkdError | undefined =>
-  newerFormat(`The owner information in "${node}"`, { version: parse(data)?.['version'], known: VERSION }, { node });
+  newerFormatError(
+    `The owner information in "${node}"`,
+    { version: parse(data)?.['version'], known: VERSION },
+    { node },
+  );
 
 const readOwn = (data: Uint8Array): Record<string, unknown> | null => (newerDeclaration('', data) ? null : parse(data));
 

@@ -40,7 +40,7 @@ export async function readOwners(
   declared: readonly (DeclaredOwner | null)[],
   withWatches = false,
 ): Promise<Owners> {
-  const { connection, signal, askEngine, warn } = inquiry;
+  const { connection, signal, queryEngine, warn } = inquiry;
   const insight = new (await loadServerInsight()).ServerInsight(connection, inquiry);
   const servers = await connection.findServers(signal);
   const view = await readSessions(servers, insight, {
@@ -58,7 +58,7 @@ export async function readOwners(
     );
   const addresses = new Set(Array.from(view.connections.values(), ({ address }) => hostOf(address)));
   const ids = new Set(declared.map((one) => one?.container));
-  const clients = await askEngine((engine) =>
+  const clients = await queryEngine((engine) =>
     readClients(engine, ({ id, addresses: own }) => ids.has(id) || own.some((address) => addresses.has(address))),
   );
   return { view, clients, of: (id, own) => identifyOwner(id, own, view, clients) };

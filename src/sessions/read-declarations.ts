@@ -1,6 +1,6 @@
 /** Reads the information that clients have written about themselves into their ephemeral nodes. */
 import { ZkdError } from '../errors.js';
-import { eachOf } from '../runtime/async/work-pool.js';
+import { forEachConcurrently } from '../runtime/async/work-pool.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { readDeclaration } from './declared-owner.js';
 import type { DeclaredOwner } from './owner.js';
@@ -18,7 +18,7 @@ export async function readDeclarations(
   const nodes = Array.from(ephemerals, ([owner, paths]) =>
     paths.slice(0, NODES_EACH).map((path) => ({ owner, path })),
   ).flat();
-  await eachOf(nodes, AT_ONCE, async ({ owner, path }) => {
+  await forEachConcurrently(nodes, AT_ONCE, async ({ owner, path }) => {
     try {
       const found = readDeclaration((await session.get(path)).data);
       if (found) declared.set(owner, found);

@@ -1,8 +1,8 @@
 /** Sends one four-letter word to several servers. */
 import { hasReason, ZkdError } from '../errors.js';
-import { eachOf } from '../runtime/async/work-pool.js';
+import { forEachConcurrently } from '../runtime/async/work-pool.js';
 import type { ChangePlan } from '../runtime/change.js';
-import { nearest } from '../runtime/text/nearest.js';
+import { findSimilarWords } from '../runtime/text/nearest.js';
 import type { FourLetterProbe } from '../zookeeper/index.js';
 import { explainError, nameOf, type Target } from './targets.js';
 
@@ -29,7 +29,7 @@ export function checkWord(word: string, nextArgument = ''): void {
       suggestions: ["Use the AdminServer's command set_trace_mask"],
     });
   }
-  const similar = nearest(word.toLowerCase(), WORDS).map((other) => `Did you mean ${other}?`);
+  const similar = findSimilarWords(word.toLowerCase(), WORDS).map((other) => `Did you mean ${other}?`);
   throw new ZkdError('usage', "The first argument is not one of ZooKeeper's four-letter words", {
     suggestions: [...similar.slice(0, 1), `Use one of ${WORDS.join(', ')}`],
   });
@@ -71,7 +71,7 @@ export function planQuery(query: Query): ChangePlan<MemberAnswer[]> {
 async function queryAll(query: Query): Promise<MemberAnswer[]> {
   const answers: MemberAnswer[] = [];
   const atOnce = EXPENSIVE_WORDS.includes(query.word) ? 1 : SERVERS_AT_ONCE;
-  await eachOf([...query.targets.entries()], atOnce, async ([index, target]) => {
+  await forEachConcurrently([...query.targets.entries()], atOnce, async ([index, target]) => {
     answers[index] = await queryOne(target, query);
   });
   return answers;

@@ -1,6 +1,6 @@
 /** The samples of one set of servers. Each search for servers starts a new series, so its probes are in no interval. */
 import { loadServerInsight, type InsightOptions } from '../connection/index.js';
-import { within } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/within.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Measurement } from './measure.js';
 import { Sampler } from './sample.js';
@@ -70,7 +70,7 @@ export class Series {
     const patienceMs = patienceOf(this.ensemble);
     const limitMs = performance.now() - startedAtMs + patienceMs;
     const punctual = servers.filter(({ requestedAtMs, tookMs }) => requestedAtMs >= startedAtMs && tookMs < limitMs);
-    await within(patienceMs, Promise.all(pendingOf(punctual)));
+    await waitAtMost(patienceMs, Promise.all(pendingOf(punctual)));
   }
 
   async #complete(server: WatchedServer): Promise<void> {

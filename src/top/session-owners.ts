@@ -1,6 +1,6 @@
 /** Finds the containers of the busiest sessions. It queries the engine only for connections that are new to it. */
 import type { InsightOptions } from '../connection/index.js';
-import { within } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/within.js';
 import { hostOf, identifyConnection, readClients, type Clients, type Owner } from '../sessions/index.js';
 import type { BusySession } from './measure.js';
 
@@ -28,7 +28,7 @@ export class SessionOwners {
   readonly #known = new Map<string, Owner>();
   #engineFailedAtMs = -Infinity;
 
-  constructor(private readonly askEngine: InsightOptions['askEngine']) {}
+  constructor(private readonly queryEngine: InsightOptions['queryEngine']) {}
 
   async describe(sessions: readonly BusySession[]): Promise<SessionLoad[]> {
     if (this.#known.size > MAX_KNOWN_OWNERS) this.#known.clear();
@@ -50,10 +50,10 @@ export class SessionOwners {
   async #readClients(sessions: readonly BusySession[]): Promise<Clients | undefined> {
     if (sessions.length === 0 || performance.now() < this.#engineFailedAtMs + RETRY_ENGINE_MS) return undefined;
     const hosts = new Set(sessions.map(({ address }) => hostOf(address)));
-    const reading = this.askEngine((engine) =>
+    const reading = this.queryEngine((engine) =>
       readClients(engine, ({ addresses }) => addresses.some((address) => hosts.has(address))),
     );
-    const clients = await within(ENGINE_TIMEOUT_MS, reading);
+    const clients = await waitAtMost(ENGINE_TIMEOUT_MS, reading);
     if (!clients) this.#engineFailedAtMs = performance.now();
     return clients;
   }

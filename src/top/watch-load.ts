@@ -69,7 +69,7 @@ function startSeries(request: LoadRequest, previous?: Series): Promise<Series> {
 
 async function* measureIntervals(first: Series, request: LoadRequest): AsyncGenerator<Load, void, undefined> {
   const { intervalMs, count, signal } = request;
-  const owners = new SessionOwners(request.askEngine);
+  const owners = new SessionOwners(request.queryEngine);
   let series = first;
   let searchedAtMs = performance.now();
   let failedSearches = 0;

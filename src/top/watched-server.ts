@@ -33,7 +33,7 @@ export class WatchedServer {
   request(pool: WorkPool): void {
     if (this.pending) return;
     this.requestedAtMs = performance.now();
-    this.pending = pool.take(() => this.#measure()).then((measurement) => this.#record(measurement));
+    this.pending = pool.run(() => this.#measure()).then((measurement) => this.#record(measurement));
     // Whoever waits for the sample gets its unexpected error. Nobody may be waiting now.
     this.pending.catch(() => undefined);
   }

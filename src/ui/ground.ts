@@ -19,5 +19,5 @@ export interface Ground {
   readonly connection: () => Promise<Connection>;
   readonly connect: () => Promise<Connected>;
   /** Completes commands, so that they work on the same ensemble. */
-  readonly onTarget: (commands: readonly Suggestion[]) => string[];
+  readonly renderSuggestions: (commands: readonly Suggestion[]) => string[];
 }

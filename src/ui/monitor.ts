@@ -1,7 +1,7 @@
 /** Follows the status for all tabs. ZooKeeper keeps no past figures, so this keeps the last ones. */
 import { EventEmitter, once } from 'node:events';
 import { checkServers, checkStatus, watchStatus, type StatusCheck, type StatusResult } from '../cluster/index.js';
-import { outlastUntilAborted } from '../runtime/async/outlast.js';
+import { retryUntilAborted } from '../runtime/async/outlast.js';
 import type { Ground } from './ground.js';
 
 export interface Sample {
@@ -37,7 +37,7 @@ export class Monitor {
       this.#latest = { error };
       this.#events.emit('update');
     };
-    await outlastUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
+    await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
       for await (const update of watchStatus(check, { intervalMs: INTERVAL_MS, signal, until: signal })) {
         recovered();
         if (update.kind === 'back') continue;

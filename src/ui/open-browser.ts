@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Later } from '../runtime/async/clean-up.js';
+import type { Defer } from '../runtime/async/clean-up.js';
 
 /** The address has the token, and all users can read the arguments of a process. So a private file leads to it. */
-export async function openBrowser(address: string, env: NodeJS.ProcessEnv, later: Later): Promise<void> {
+export async function openBrowser(address: string, env: NodeJS.ProcessEnv, defer: Defer): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-ui-'));
-  later(() => rm(folder, { recursive: true, force: true }));
+  defer(() => rm(folder, { recursive: true, force: true }));
   const file = join(folder, 'open.html');
   await writeFile(file, `<!doctype html><meta http-equiv="refresh" content="0;url=${address}">`, { mode: 0o600 });
   const program = env['BROWSER'] || (process.platform === 'darwin' ? 'open' : 'xdg-open');

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
-import { storedFields } from '../runtime/stored-format.js';
+import { parseStoredObject } from '../runtime/stored-format.js';
 import { readAtMost } from '../runtime/streams/read-at-most.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import type { Ground } from './ground.js';
@@ -24,7 +24,7 @@ interface ServeOptions {
   readonly onListen: (address: string) => Promise<void>;
 }
 
-const REQUEST = { what: 'The request', kilobytes: 4096 };
+const REQUEST = { label: 'Therequest', maxKilobytes: 4096 };
 /**
  * The names in the printed address and at the end of an SSH tunnel, which may have any port. This is narrower than
  * `isLoopback` on purpose: the server listens only on 127.0.0.1, and an allowlist should not grow with a shared helper.
@@ -116,8 +116,8 @@ function checkToken({ authorization = '' }: IncomingHttpHeaders, token: string):
 }
 
 function checkContentLength(headers: IncomingHttpHeaders): void {
-  if (Number(headers['content-length']) > REQUEST.kilobytes * 1024)
-    throw new ZkdError('usage', `A request can have ${REQUEST.kilobytes / 1024} MB at most`, {
+  if (Number(headers['content-length']) > REQUEST.maxKilobytes * 1024)
+    throw new ZkdError('usage', `A request can have ${REQUEST.maxKilobytes / 1024} MB at most`, {
       details: { reason: 'too-large' },
     });
 }
@@ -133,7 +133,7 @@ async function answer(request: IncomingMessage, response: ServerResponse, site: 
   }
   checkToken(headers, site.token);
   checkContentLength(headers);
-  const body = storedFields(await readAtMost(request, REQUEST)) ?? {};
+  const body = parseStoredObject(await readAtMost(request, REQUEST)) ?? {};
   const call = method === 'POST' ? url.replace(/^\/api\//, '') : '';
   if (call === 'tab') return openTab(response, site);
   const kind = WRITES.find((one) => one === call);
@@ -159,7 +159,7 @@ async function openTab(response: ServerResponse, { shared, tabs }: Site): Promis
       tab: id,
       name: shared.name,
       target: shared
-        .onTarget([cmd`zkd doctor`])
+        .renderSuggestions([cmd`zkd doctor`])
         .join()
         .replace('zkd doctor', ''),
       isOwn: shared.own !== undefined,

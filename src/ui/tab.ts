@@ -1,17 +1,17 @@
 /** The feeds of one tab of a browser. They share a session, which takes their watches with it when the tab closes. */
 import type { Connected } from '../connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
-import { outlastUntilAborted } from '../runtime/async/outlast.js';
+import { retryUntilAborted } from '../runtime/async/outlast.js';
 import { closeWhenBack, type Feed, type FeedContext } from './feeds/feed.js';
 import type { Ground } from './ground.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
 
 export type Shared = Omit<FeedContext, 'inquire' | 'signal'>;
 
-export const problemOf = (error: unknown, { onTarget }: Ground): Problem => ({
+export const problemOf = (error: unknown, { renderSuggestions }: Ground): Problem => ({
   code: error instanceof ZkdError ? error.code : 'failure',
   message: messageOf(error),
-  suggestions: error instanceof ZkdError ? onTarget(error.suggestions) : [],
+  suggestions: error instanceof ZkdError ? renderSuggestions(error.suggestions) : [],
 });
 
 const BY_NAME: ReadonlyMap<string, Feed<unknown>> = new Map(Object.entries(FEEDS));
@@ -53,14 +53,14 @@ export class Tab {
     const warnings = new Set<string>();
     const insight = { ...shared.insight, warn: (text: string) => void warnings.add(text) };
     const inquire = async () => ({ ...(await this.#connect(signal)), ...insight, signal, onPartial() {} });
-    const [command = ''] = shared.onTarget([feed.command(about, shared)]);
+    const [command = ''] = shared.renderSuggestions([feed.command(about, shared)]);
     let last = '';
     const send = async (update: Omit<Update, 'key'>): Promise<void> => {
       const line = JSON.stringify({ key, command, ...update });
       if (line !== last && !signal.aborted) await this.#send((last = line));
     };
     const onOutage = (error: unknown): void => void send({ problem: problemOf(error, shared) });
-    await outlastUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
+    await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
       for await (const data of feed.follow(about, { ...shared, insight, inquire, signal })) {
         recovered();
         await send({ data, warnings: [...warnings], problem: null });

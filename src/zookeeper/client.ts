@@ -2,7 +2,7 @@
  * The interface between a session and its client: one connection that carries the session. There are two
  * implementations: `protocol-client.ts`, and one for the npm package `zookeeper`.
  */
-import type { Moment } from '../runtime/text/moment.js';
+import type { Timestamp } from '../runtime/text/moment.js';
 import type { AclEntry, NodeChange, SessionOptions, TransactionStep } from './port.js';
 import type { RawStat } from './stat.js';
 import type { Watches, WatchKind } from './watches.js';
@@ -103,7 +103,7 @@ export interface Client {
   /** The session timeout granted for this connection. */
   readonly timeoutMs: number;
   /** The time just before the connection was requested. */
-  readonly askedAt: Moment;
+  readonly askedAt: Timestamp;
   /** The server has no quorum and allows only reads. */
   readonly isReadOnly: boolean;
   readonly requests: ClientRequests;

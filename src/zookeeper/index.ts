@@ -14,7 +14,7 @@ export {
   type ServerStatus,
   type ServerTicks,
 } from './four-letter-words.js';
-import { logged } from '../runtime/debug.js';
+import { withDebugLog } from '../runtime/debug.js';
 import { formatServer } from './connect-string.js';
 import { askFourLetterWord, type Address, type FourLetterProbe } from './four-letter-words.js';
 import type { OpenSession } from './port.js';
@@ -71,10 +71,10 @@ export interface ServerProbe extends FourLetterProbe {
 
 export const queryServer: ServerProbe = Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
   (address, word, options) =>
-    logged('zookeeper', `${word} ${formatServer(address)}`, askFourLetterWord(address, word, options)),
+    withDebugLog('zookeeper', `${word} ${formatServer(address)}`, askFourLetterWord(address, word, options)),
   {
     roundTrip: async (address, options) =>
-      logged(
+      withDebugLog(
         'zookeeper',
         `round trip ${formatServer(address)}`,
         (await import('./round-trip.js')).roundTrip(address, options),
@@ -92,7 +92,11 @@ export const openSession: OpenSession = async (options) => {
     process.env['ZKD_CLIENT'] === 'zookeeper'
       ? (await import('./npm-client/index.js')).npmClient(options)
       : { open: (await import('./protocol/open-protocol-client.js')).openProtocolClient };
-  return logged('zookeeper', `connect ${options.servers.map(formatServer).join()}`, openSessionWith(client, options));
+  return withDebugLog(
+    'zookeeper',
+    `connect ${options.servers.map(formatServer).join()}`,
+    openSessionWith(client, options),
+  );
 };
 export { keepSession, type SessionSource } from './keep-session.js';
 export { NO_TLS, secureContextOf, TLS_ONLY } from './server-socket.js';

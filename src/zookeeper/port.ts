@@ -4,7 +4,7 @@
  * `path`.
  */
 
-import type { Moment } from '../runtime/text/moment.js'; // failure: used after its end
+import type { Timestamp } from '../runtime/text/moment.js'; // failure: used after its end
 
 /** The lifetime of a node. Names of sequential nodes end with a ten-digit number from the server. */
 export type CreateMode =
@@ -124,7 +124,7 @@ export interface ZooKeeperSession {
   /** The session timeout, as granted at the last connect. Each connect may change it, but never increase it. */
   readonly timeoutMs: number;
   /** When that connection was requested. The servers keep the session for at least `timeoutMs` from then on. */
-  readonly connectedAt: Moment;
+  readonly connectedAt: Timestamp;
   readonly state: SessionState;
   /** The server has no quorum: data may be outdated, and writes are impossible. */
   readonly isReadOnly: boolean;

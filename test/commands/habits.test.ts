@@ -1,6 +1,6 @@
 /** What people type by habit. */
 import { expect, it } from 'vitest';
-import { nearestCommands } from '../../src/runtime/text/nearest.js';
+import { findSimilarCommands } from '../../src/runtime/text/nearest.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
 import { loadCommands } from '../support/commands.js';
@@ -26,7 +26,7 @@ it.each([
   ['up', 'cluster up'],
   ['get /a', 'znode get'],
   ['ls /', 'znode ls'],
-])('zkd %s suggests zkd %s', (typed, meant) => expect(nearestCommands(typed, commands)[0]).toBe(meant));
+])('zkd %s suggests zkd %s', (typed, meant) => expect(findSimilarCommands(typed, commands)[0]).toBe(meant));
 
 it.each([
   'cluster down zk',

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from '@oclif/core/parser';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { ARGUMENT_POINTERS, COMMAND_POINTERS, FLAG_POINTERS } from '../../src/cli/pointers/table.js';
+import { ARGUMENT_HINTS, COMMAND_HINTS, FLAG_HINTS } from '../../src/cli/pointers/table.js';
 import { ZkdError } from '../../src/errors.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { flagsOf, loadCommands } from '../support/commands.js';
@@ -234,11 +234,11 @@ async function expectCommandToParse(suggestion: string): Promise<void> {
 
 describe('the pointers', () => {
   const scoped = [
-    ...FLAG_POINTERS.map(({ appliesTo, suggest }) => ({ appliesTo, suggestion: suggest('-x') })),
-    ...ARGUMENT_POINTERS,
+    ...FLAG_HINTS.map(({ appliesTo, suggest }) => ({ appliesTo, suggestion: suggest('-x') })),
+    ...ARGUMENT_HINTS,
   ];
   const all = [
-    ...COMMAND_POINTERS.flatMap(({ suggestions }) => suggestions),
+    ...COMMAND_HINTS.flatMap(({ suggestions }) => suggestions),
     ...scoped.map(({ suggestion }) => suggestion),
   ];
 

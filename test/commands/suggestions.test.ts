@@ -30,7 +30,7 @@ describe.each(commands)('%s', (id, command) => {
   const bare = cmd`zkd ${id.split(':')}`;
 
   it('is suggested with every flag of the target that it takes, and with no other', () => {
-    const [text = ''] = renderSuggestion(bare, { topic, typed: PLACE, implied: {} });
+    const [text = ''] = renderSuggestion(bare, { topic, explicit: PLACE, implied: {} });
     const carried = Object.entries(PLACE).filter(([name, value]) => text.includes(` --${name} ${value}`));
     expect(carried.map(([name]) => name)).toEqual(Object.keys(PLACE).filter((name) => name in flagsOf(command)));
   });
@@ -62,8 +62,8 @@ it.each<[Advice, Record<string, string>, string[]]>([
     ['zkd znode ls / --connect a', 'zkd znode ls / --cluster b'],
   ],
   [cmd`zkd znode rm /a`, { connect: 'a', 'to-cluster': 'b' }, []],
-])('%s, with %j', (text, typed, completed) =>
-  expect(renderSuggestion(text, { topic: 'znode', typed, implied: {} })).toEqual(completed),
+])('%s, with %j', (text, explicit, completed) =>
+  expect(renderSuggestion(text, { topic: 'znode', explicit, implied: {} })).toEqual(completed),
 );
 
 it.each([
@@ -91,7 +91,7 @@ describe('a rendered suggestion', () => {
 
   it.each(['bash', 'zsh'])('parses back to the same arguments in %s', { tags: ['zsh'] }, (shell) => {
     const samples = fc.sample(fc.tuple(text, text, text), 500).map(([name, data, file]) => {
-      const target = { topic: 'znode', typed: { connect: 'a:1', 'auth-file': `./${file}` }, implied: {} };
+      const target = { topic: 'znode', explicit: { connect: 'a:1', 'auth-file': `./${file}` }, implied: {} };
       const [line = ''] = renderSuggestion(cmd`zkd znode set /${name} ${data}`, target);
       return { line, words: ['znode', 'set', `/${name}`, data, '--connect', 'a:1', '--auth-file', `./${file}`] };
     });
@@ -103,7 +103,7 @@ describe('a rendered suggestion', () => {
 });
 
 it('a suggestion to repeat a dry run is a dry run, and other commands are not', () => {
-  const target = { topic: 'cluster', typed: {}, implied: {}, dryRunOf: 'cluster down' };
+  const target = { topic: 'cluster', explicit: {}, implied: {}, dryRunOf: 'cluster down' };
   const rendered = [cmd`zkd cluster down zk --force`, cmd`zkd cluster stop zk`].flatMap((one) =>
     renderSuggestion(one, target),
   );

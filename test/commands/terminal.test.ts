@@ -39,7 +39,7 @@ it('keeps what is said in the middle of the work, and shows what did not end as 
       progress.start('wait');
       this.printInfo('the second');
       this.print('result');
-      this.next('zkd x');
+      this.suggestNext('zkd x');
       return {};
     }
   }

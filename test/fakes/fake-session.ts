@@ -6,7 +6,7 @@
  */
 import { ZkdError } from '../../src/errors.js';
 import type { SessionReason } from '../../src/reasons.js';
-import { thisMoment, type Moment } from '../../src/runtime/text/moment.js';
+import { currentTimestamp, type Timestamp } from '../../src/runtime/text/moment.js';
 import { isWithin } from '../../src/znodes/index.js';
 import type * as port from '../../src/zookeeper/port.js';
 import { digestId } from '../../src/zookeeper/index.js';
@@ -245,7 +245,7 @@ class FakeWatch implements port.Watch {
 class FakeSession implements port.ZooKeeperSession {
   readonly id: string;
   timeoutMs: number;
-  connectedAt: Moment = thisMoment();
+  connectedAt: Timestamp = currentTimestamp();
   state: port.SessionState = 'connected';
   readonly isReadOnly = false;
   readonly #server: FakeZooKeeper;
@@ -467,7 +467,7 @@ class FakeSession implements port.ZooKeeperSession {
   reconnect(grantedMs = this.timeoutMs): void {
     if (this.state !== 'disconnected') return;
     this.timeoutMs = Math.min(this.timeoutMs, grantedMs);
-    this.connectedAt = thisMoment();
+    this.connectedAt = currentTimestamp();
     this.state = 'connected';
     for (const watch of this.#watches) watch.tell('connected');
     for (const watch of this.#missed) this.#fire(watch);

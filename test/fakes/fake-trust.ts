@@ -1,7 +1,7 @@
 /** The trust store of a fake member: whom it accepts, and the script that replaces it. */
 import { createHash, X509Certificate } from 'node:crypto';
 import type { ExecResult } from '../../src/engine/index.js';
-import { pemBlocks } from '../../src/runtime/text/pem.js';
+import { findPemBlocks } from '../../src/runtime/text/pem.js';
 import type { Address } from '../../src/zookeeper/index.js';
 import type { FakeContainer } from './fake-engine.js';
 
@@ -25,7 +25,7 @@ export const trustStoreOf = ({ files }: FakeContainer): string => files.get(USER
 export function acceptsClient(trustStore: string, { tls }: Address): boolean {
   const client = tls?.cert && parseCertificate(tls.cert);
   if (!client || !client.issuer.startsWith('CN=zkd user ')) return true;
-  return pemBlocks(trustStore, 'CERTIFICATE').some((issuer) => client.verify(parseCertificate(issuer).publicKey));
+  return findPemBlocks(trustStore, 'CERTIFICATE').some((issuer) => client.verify(parseCertificate(issuer).publicKey));
 }
 
 /** Does what `replace-trust-store.sh` does. Undefined for other commands. */

@@ -19,7 +19,7 @@ export class FakeWatchdog implements Watchdog {
     this.gone = new Promise((resolve) => (this.die = resolve));
   }
 
-  tell(message: WatchdogMessage): void {
+  send(message: WatchdogMessage): void {
     this.messages.push(message);
     this.#awaited.get(message.kind)?.();
   }

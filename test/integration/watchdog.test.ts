@@ -8,8 +8,8 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import { isAlive } from '../../src/runtime/process/process-end.js';
-import { TERMINATING } from '../../src/runtime/process/listen-to-signals.js';
-import { thisMoment } from '../../src/runtime/text/moment.js';
+import { TERMINATING_SIGNALS } from '../../src/runtime/process/listen-to-signals.js';
+import { currentTimestamp } from '../../src/runtime/text/moment.js';
 import { ProcessTree } from '../../src/runtime/process/process-tree.js';
 import type { WatchdogMessage, WatchdogReport } from '../../src/runtime/watchdog/watchdog-messages.js';
 import { LIKE_MACOS } from '../support/machines/like-macos.js';
@@ -70,7 +70,9 @@ const POLITE = "trap 'exit 9' TERM; echo on; while :; do sleep 0.05; done";
 /** The last signal it begins to listen to: it runs by then (proc(5)). */
 function catchesAll(pid: number): boolean {
   const caught = /^SigCgt:\s*([0-9a-f]+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? '0';
-  return (BigInt(`0x${caught}`) & (1n << BigInt(constants.signals[TERMINATING.at(-1) ?? 'SIGTERM'] - 1))) !== 0n;
+  return (
+    (BigInt(`0x${caught}`) & (1n << BigInt(constants.signals[TERMINATING_SIGNALS.at(-1) ?? 'SIGTERM'] - 1))) !== 0n
+  );
 }
 
 describe('the watchdog', () => {
@@ -78,11 +80,11 @@ describe('the watchdog', () => {
     const [polite, stubborn] = await Promise.all([guarded(POLITE), guarded(STUBBORN)]);
     const end = async (command: typeof polite, leftMs: number): Promise<readonly [unknown, string | undefined]> => {
       const { tell, words } = watchdog();
-      const proof = thisMoment();
+      const proof = currentTimestamp();
       const rules = { validMs: 500 + GRACE_MS, graceMs: GRACE_MS };
       tell({ kind: 'guard', target: command.target, rules, proof }, { kind: 'started', pid: command.pid });
       const how = await command.end;
-      expect(thisMoment().monotonicMs - proof.monotonicMs).toBeGreaterThanOrEqual(leftMs);
+      expect(currentTimestamp().monotonicMs - proof.monotonicMs).toBeGreaterThanOrEqual(leftMs);
       return [how, words[0]];
     };
     expect(await Promise.all([end(polite, 500), end(stubborn, 500 + GRACE_MS)])).toEqual([
@@ -95,7 +97,7 @@ describe('the watchdog', () => {
     const command = await guarded(STUBBORN);
     const { tell, words, child } = watchdog();
     const rules = { validMs: 60_000, graceMs: 100 };
-    const first = thisMoment();
+    const first = currentTimestamp();
     // It would be told to end in 400 ms.
     const proof = { monotonicMs: first.monotonicMs - 59_500, wallMs: first.wallMs - 59_500 };
     tell(
@@ -115,19 +117,19 @@ describe('the watchdog', () => {
   it('goes by the newest proof, also where it comes late to read the ones before', async () => {
     const command = await guarded(POLITE);
     const { tell } = watchdog();
-    const newest = thisMoment();
+    const newest = currentTimestamp();
     const before = { monotonicMs: newest.monotonicMs - 60_000, wallMs: newest.wallMs - 60_000 };
     const rules = { validMs: 1000 + GRACE_MS, graceMs: GRACE_MS };
     tell({ kind: 'guard', target: command.target, rules, proof: before }, { kind: 'started', pid: command.pid });
     tell({ kind: 'proof', proof: newest, rules });
     expect(await command.end).toEqual([9, null]);
-    expect(thisMoment().monotonicMs - newest.monotonicMs).toBeGreaterThanOrEqual(1000);
+    expect(currentTimestamp().monotonicMs - newest.monotonicMs).toBeGreaterThanOrEqual(1000);
   });
 
   it('counts by the time that the newest proof is good for', async () => {
     const command = await guarded(POLITE);
     const { tell } = watchdog();
-    const proof = thisMoment();
+    const proof = currentTimestamp();
     tell({ kind: 'guard', target: command.target, rules: LONG, proof }, { kind: 'started', pid: command.pid });
     tell({ kind: 'proof', proof, rules: { validMs: GRACE_MS, graceMs: GRACE_MS } });
     expect(await command.end).toEqual([9, null]);
@@ -137,7 +139,7 @@ describe('the watchdog', () => {
     const command = await guarded(`setsid sleep 60 & ${STUBBORN}`);
     const { tell, child } = watchdog();
     tell(
-      { kind: 'guard', target: command.target, rules: LONG, proof: thisMoment() },
+      { kind: 'guard', target: command.target, rules: LONG, proof: currentTimestamp() },
       { kind: 'started', pid: command.pid },
     );
     expect(markedProcesses(command.mark).length).toBeGreaterThanOrEqual(2);
@@ -152,7 +154,7 @@ describe('the watchdog', () => {
     const [parent = NaN, orphan = NaN] = command.output.split(' ').map(Number);
     const { tell, child, reportedPids } = watchdog(LIKE_MACOS);
     tell(
-      { kind: 'guard', target: { ...command.target, hasOwnGroup: false }, rules: LONG, proof: thisMoment() },
+      { kind: 'guard', target: { ...command.target, hasOwnGroup: false }, rules: LONG, proof: currentTimestamp() },
       { kind: 'started', pid: command.pid },
     );
     await expect.poll(() => reportedPids.has(orphan)).toBe(true);
@@ -166,7 +168,7 @@ describe('the watchdog', () => {
     const command = await guarded(POLITE);
     const { tell, words } = watchdog({ ...LIKE_MACOS, TEST_PS: 'false' });
     tell(
-      { kind: 'guard', target: command.target, rules: LONG, proof: thisMoment() },
+      { kind: 'guard', target: command.target, rules: LONG, proof: currentTimestamp() },
       { kind: 'started', pid: command.pid },
       { kind: 'end', graceMs },
     );
@@ -178,11 +180,11 @@ describe('the watchdog', () => {
     const command = await guarded(POLITE);
     const { tell, child } = watchdog();
     tell(
-      { kind: 'guard', target: command.target, rules: { ...LONG, graceMs: GRACE_MS }, proof: thisMoment() },
+      { kind: 'guard', target: command.target, rules: { ...LONG, graceMs: GRACE_MS }, proof: currentTimestamp() },
       { kind: 'started', pid: command.pid },
     );
     await expect.poll(() => catchesAll(child.pid ?? 0)).toBe(true);
-    for (const signal of TERMINATING) child.kill(signal);
+    for (const signal of TERMINATING_SIGNALS) child.kill(signal);
     await new Promise((resolve) => setTimeout(resolve, 200));
     expect(child.exitCode ?? child.signalCode).toBeNull();
     child.stdin.end();

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { eachOf } from '../../src/runtime/async/work-pool.js';
+import { forEachConcurrently } from '../../src/runtime/async/work-pool.js';
 import { OPEN_ACL } from '../../src/zookeeper/index.js';
 import type { Ensembles, StatusDocument } from '../support/story.js';
 import { docker, IMAGE, succeed, up, useEnsembles } from '../support/story.js';
@@ -78,7 +78,7 @@ it.each([
 it('too many ephemeral znodes, watches and connections', async () => {
   const server = await runPlainServers(forOneTest, 1, ...env('ZOO_CFG_EXTRA=forceSync=no'));
   const session = await server.open();
-  await eachOf(
+  await forEachConcurrently(
     Array.from({ length: 12_000 }, (_, index) => `/${String(index).padStart(200, 'e')}`),
     64,
     async (path) => {

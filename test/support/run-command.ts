@@ -5,7 +5,7 @@
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { Config } from '@oclif/core/config';
-import { asksForJson } from '../../src/cli/flags/output.js';
+import { hasJsonFlag } from '../../src/cli/flags/output.js';
 import { replaceContext, type CommandContext } from '../../src/cli/command-context.js';
 import type { EndpointOptions, Engine } from '../../src/engine/index.js';
 import type { SessionOptions, SessionState, ZooKeeperSession } from '../../src/zookeeper/index.js';
@@ -186,7 +186,7 @@ export function fakePorts(world: RunWorld | Error, options: RunOptions = {}) {
       opened.push(session);
       return session;
     },
-    ...(answer && { askConsent: async (question) => answer(question) }),
+    ...(answer && { promptConsent: async (question) => answer(question) }),
     startWatchdog: async () => (world instanceof Error ? undefined : world.watchdog) ?? new FakeWatchdog(),
   };
   const sessionStates = () => opened.map(({ state }) => state);
@@ -220,7 +220,7 @@ export async function runCommand(
   const { ports, openings, sessions, sessionStates, stdout, bytes, stderr } = fakePorts(world, options);
   try {
     await command.run([...argv], replaceContext(config, ports));
-    if (asksForJson(argv)) expectReleasedFields(id, stdout());
+    if (hasJsonFlag(argv)) expectReleasedFields(id, stdout());
     return {
       stdout: stdout(),
       bytes: bytes(),

@@ -1,7 +1,7 @@
 /** Signals for the code under test only: the test runner listens to them too. */
-import { TERMINATING } from '../../src/runtime/process/listen-to-signals.js';
+import { TERMINATING_SIGNALS } from '../../src/runtime/process/listen-to-signals.js';
 
-const NAMES = [...TERMINATING, 'SIGWINCH'] as const;
+const NAMES = [...TERMINATING_SIGNALS, 'SIGWINCH'] as const;
 export type SignalName = (typeof NAMES)[number];
 
 /** Answers a function that delivers a signal to whoever began to listen after this call. */

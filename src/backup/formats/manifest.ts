@@ -1,7 +1,7 @@
 /** The description of a backup, which is the last file in its archive: without it the archive is incomplete. */
 import type { Settings } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
-import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 
 export const MANIFEST = 'manifest.json';
 /** Only backups of secure ensembles have version 2: an older zkd would restore them as plain ones. */
@@ -44,8 +44,8 @@ export const formatManifest = (manifest: Omit<BackupManifest, 'version'>): Buffe
 
 /** Rejects with `refused` if a newer zkd wrote it, and with `usage` if it is no manifest. */
 export function parseManifest(text: Uint8Array, file: string): BackupManifest {
-  const fields = storedFields(text);
-  const newer = fields && newerFormat(`Backup "${file}"`, { version: fields['version'], known: FORMAT });
+  const fields = parseStoredObject(text);
+  const newer = fields && newerFormatError(`Backup "${file}"`, { version: fields['version'], known: FORMAT });
   if (newer) throw newer;
   if (typeof fields?.['cluster'] !== 'string' || !Array.isArray(fields['files'])) throw notABackup(file);
   return fields as unknown as BackupManifest;

@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { PullPolicy } from '../../images/index.js';
-import type { Later } from '../../runtime/async/clean-up.js';
+import type { Defer } from '../../runtime/async/clean-up.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { isAnyDataFile } from '../formats/data-files.js';
 import { ContainerShell } from './container-shell.js';
@@ -18,7 +18,7 @@ export interface SourceContext extends ReadContext {
   /** Not called for files of this machine. */
   readonly openEngine: () => Promise<Engine>;
   readonly probe: ServerProbe;
-  readonly later: Later;
+  readonly defer: Defer;
   /** For the container that reads a volume. `name` is that of the ensemble that is restored. */
   readonly reader?: { readonly name: string; readonly image: string | undefined; readonly pull: PullPolicy };
 }
@@ -27,7 +27,7 @@ export const VOLUME_ROOT = '/source';
 
 /** Reads a volume through a container that does nothing. */
 export async function volumePlace(volume: string, root: string, context: SourceContext): Promise<DataPlace> {
-  const { signal, later, reader } = context;
+  const { signal, defer, reader } = context;
   const engine = await context.openEngine();
   if (!(await engine.listVolumes({ names: [volume] })).some(({ name }) => name === volume))
     throw new ZkdError('not-found', `Volume "${volume}" does not exist`, { suggestions: [cmd`docker volume ls`] });
@@ -40,10 +40,10 @@ export async function volumePlace(volume: string, root: string, context: SourceC
     network: 'none',
     mounts: [{ volume, target: VOLUME_ROOT, readOnly: true }],
   });
-  later(() => engine.removeContainer(container, { force: true, anonymousVolumes: true }));
+  defer(() => engine.removeContainer(container, { force: true, anonymousVolumes: true }));
   await engine.startContainer(container);
   const shell = await ContainerShell.open(engine, container, signal);
-  later(() => shell.close());
+  defer(() => shell.close());
   return shellPlace(shell, [root]);
 }
 
@@ -51,12 +51,12 @@ export const readerPrefix = (cluster?: string): string => `zkd-${cluster === und
 
 /** Copies the files out, because the container may be stopped, or have no shell. */
 export async function containerPlace(name: string, root: string, context: SourceContext): Promise<DataPlace> {
-  const { observer, signal, later } = context;
+  const { observer, signal, defer } = context;
   const engine = await context.openEngine();
   const container = await engine.findContainer(name);
   if (!container)
     throw new ZkdError('not-found', `There is no container "${name}"`, { suggestions: [cmd`docker ps --all`] });
-  const place = await TemporaryPlace.open(later);
+  const place = await TemporaryPlace.open(defer);
   const step = `search container "${name}" for data`;
   observer.start(step);
   for await (const { path, content } of engine.streamFiles(container.id, root)) {

@@ -81,12 +81,12 @@ interface OpenMember {
 export async function openMembers(
   engine: Engine,
   members: readonly BackupMember[],
-  { signal, later }: Pick<SourceContext, 'signal' | 'later'>,
+  { signal, defer }: Pick<SourceContext, 'signal' | 'defer'>,
 ): Promise<OpenMember[]> {
   const opened = await Promise.all(
     members.map(async (member) => {
       const shell = await ContainerShell.open(engine, member.containerId, signal);
-      later(() => shell.close());
+      defer(() => shell.close());
       const source = await memberSource(shell);
       const [oldest] = logsSince([...source.files.datalog.keys()], 0n);
       return { member, source, since: oldest === undefined ? member.zxid : zxidIn(oldest) };

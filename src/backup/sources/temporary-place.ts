@@ -3,7 +3,7 @@ import { mkdtemp, open, rm, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
-import type { Later } from '../../runtime/async/clean-up.js';
+import type { Defer } from '../../runtime/async/clean-up.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
 import { isZeros } from '../formats/transaction-log.js';
 import type { DataPlace } from './data-source.js';
@@ -22,11 +22,11 @@ export class TemporaryPlace implements DataPlace {
   readonly #starts = new Map<string, number>();
   #size = 0;
 
-  static async open(later: Later): Promise<TemporaryPlace> {
+  static async open(defer: Defer): Promise<TemporaryPlace> {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-restore-')).catch(failToWrite);
     try {
       const file = await open(join(folder, 'data'), 'a+', 0o600).catch(failToWrite);
-      later(() => file.close());
+      defer(() => file.close());
       return new TemporaryPlace(file);
     } finally {
       await rm(folder, { recursive: true, force: true });

@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import type { ContainerSummary, Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { storedFields } from '../../runtime/stored-format.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
 import { isCertificateSummary, type CertificateSummary } from './certificate.js';
 import { isCustomLineList, type CustomLine } from './custom-lines.js';
 import { LABEL, ROLE, SCHEMA } from './names.js';
@@ -185,7 +185,7 @@ export function liveSettingsLine(settings: LiveSettings): string {
  */
 export function readLiveSettings(configuration: string): LiveSettings {
   const line = configuration.split('\n').find((text) => text.startsWith(SETTINGS_PREFIX)) ?? '';
-  const { globalLines, ...stored } = storedFields(line.slice(SETTINGS_PREFIX.length)) ?? {};
+  const { globalLines, ...stored } = parseStoredObject(line.slice(SETTINGS_PREFIX.length)) ?? {};
   const invalid = Object.entries(VALIDATORS).flatMap(([key, isValid]) => (isValid(stored[key]) ? [] : [key]));
   const valid = Object.fromEntries(Object.entries(stored).filter(([key]) => !invalid.includes(key)));
   const settings: LiveSettings = { ...DEFAULTS, ...valid };

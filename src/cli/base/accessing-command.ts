@@ -5,11 +5,11 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { formatServer, sharesServer, type ConnectTarget, type TlsOptions } from '../../zookeeper/index.js';
 import type { OtherSideFlagValues } from '../flags/session.js';
 import { hasTls, readTls } from '../flags/tls.js';
-import { SelectingCommand, type Flags, type Named } from './selecting-command.js';
+import { SelectingCommand, type Flags, type TargetSelection } from './selecting-command.js';
 
 export abstract class AccessingCommand<Result extends object> extends SelectingCommand<Result> {
   /** `needsTls`: an attempt without TLS has failed. `--super-user` is only for the first side. */
-  protected async access(flags: Flags, named: Named, needsTls: boolean): Promise<Access> {
+  protected async resolveAccess(flags: Flags, named: TargetSelection, needsTls: boolean): Promise<Access> {
     const name = await this.selectTarget(flags, named);
     if (flags['super-user'] && named.names[0] === 'connect') return this.#superUserAccess(flags, name);
     if (name !== undefined) return this.#ensembleAccess(flags, named, name);
@@ -26,8 +26,8 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
   }
 
   /** Returns the ensemble that the flags name, or the one whose running members have the given addresses. */
-  protected async clusterOfSuperUser(flags: Flags): Promise<string | undefined> {
-    const name = await this.clusterMeant(flags);
+  protected async findClusterForSuperUser(flags: Flags): Promise<string | undefined> {
+    const name = await this.selectedCluster(flags);
     if (name !== undefined) return name;
     const [owner, ...others] = await this.ownersOf(flags, (flags.connect as ConnectTarget).servers);
     return others.length === 0 ? owner?.name : undefined;
@@ -35,7 +35,7 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
 
   /** A connection string only selects the ensemble and the chroot. The addresses always come from the engine. */
   async #superUserAccess(flags: Flags, selected: string | undefined): Promise<Access> {
-    const name = selected ?? (await this.clusterOfSuperUser(flags));
+    const name = selected ?? (await this.findClusterForSuperUser(flags));
     if (name === undefined) {
       const servers = (flags.connect as ConnectTarget).servers.map(formatServer).join();
       const message = `--super-user requires an ensemble of zkd, but ${servers} does not lead to exactly one that is running on this engine`;
@@ -46,7 +46,7 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     return { ...(await readSuperUserAccess(await this.engine(flags), name)), ...(chroot !== null && { chroot }) };
   }
 
-  async #ensembleAccess(flags: Flags, named: Named, name: string): Promise<Access> {
+  async #ensembleAccess(flags: Flags, named: TargetSelection, name: string): Promise<Access> {
     const { readAccess } = await import('../../cluster/index.js');
     const engine = await this.engine(flags);
     let given: TlsOptions | undefined;
@@ -56,7 +56,10 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
   }
 
   /** The first side's files also serve a second one that is given by its addresses, unless it has flags of its own. */
-  async #readTls(flags: Flags & OtherSideFlagValues, { names, connect }: Named): Promise<TlsOptions | undefined> {
+  async #readTls(
+    flags: Flags & OtherSideFlagValues,
+    { names, connect }: TargetSelection,
+  ): Promise<TlsOptions | undefined> {
     const isApart = names[0] === 'to-connect' && (flags['to-plain'] === true || hasTls(flags, 'to-tls') || !connect);
     return readTls(flags, this.context.env, isApart ? 'to-tls' : 'tls');
   }

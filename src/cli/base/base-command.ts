@@ -16,16 +16,16 @@ import type { Consent } from '../../runtime/consent.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
-import { returnAccountVariables } from '../account-variables.js';
+import { restoreAccountVariables } from '../account-variables.js';
 import { ChildReport } from '../child-report.js';
 import { formatFailure, toFailure, unknownFlagsOf, type Failure } from '../failure.js';
-import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/yes-or-no.js';
 import { explainFlags } from '../flags/explained.js';
-import { settleBooleanVariables } from '../flags/boolean.js';
+import { normalizeBooleanVariables } from '../flags/boolean.js';
 import { ownExitBase } from '../flags/child.js';
 import { engineChoice, type EngineFlagValues } from '../flags/engine.js';
-import { yieldVariables } from '../flags/exclusive.js';
-import { asksForJson } from '../flags/output.js';
+import { dropExcludedVariables } from '../flags/exclusive.js';
+import { hasJsonFlag } from '../flags/output.js';
 import { describeSharedVariable, findSharedVariables, type SharedVariable } from '../flags/shared-variables.js';
 import { readTarget, type CommandTarget } from '../flags/target.js';
 import type { FailedCommand } from '../pointers/table.js';
@@ -33,10 +33,10 @@ import { withRaisedLimit } from '../probe-limit.js';
 import { rejectSettingsFile } from '../settings-file-guard.js';
 import { renderSuggestion } from '../suggestion.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { removeCarriageReturns, topicVariables } from '../flags/topic-variables.js';
+import { removeCarriageReturns, withTopicVariables } from '../flags/topic-variables.js';
 import { contextOf } from '../command-context.js';
 import type { EmptyList } from '../render/empty-list.js';
-import { asTalk } from '../terminal/style.js';
+import { asMessage } from '../terminal/style.js';
 import { widthOf } from '../terminal/terminal.js';
 import { OutputCommand } from './output-command.js';
 import type { ActionContext } from '../../action-context.js';
@@ -60,10 +60,10 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   /** The arguments after the first `--`, unchanged. */
   protected childArgv: readonly string[] = [];
   /** Whether there was a `--`. */
-  protected isChildTyped = false;
-  protected readonly report = new ChildReport();
+  protected hasChildSeparator = false;
+  protected readonly childReport = new ChildReport();
 
-  #target: CommandTarget = { topic: '', typed: {}, implied: {} };
+  #target: CommandTarget = { topic: '', explicit: {}, implied: {} };
   /** The parsed flags and arguments. */
   #input: Values = {};
   #sharedVariables: readonly SharedVariable[] = [];
@@ -74,21 +74,21 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   abstract override run(): Promise<Result>;
 
   override async init(): Promise<void> {
-    returnAccountVariables();
+    restoreAccountVariables();
     this.context = contextOf(this.config);
     const cut = this.argv.indexOf('--');
-    this.isChildTyped = cut !== -1;
-    if (this.isChildTyped) {
+    this.hasChildSeparator = cut !== -1;
+    if (this.hasChildSeparator) {
       this.childArgv = this.argv.slice(cut + 1);
       this.argv = this.argv.slice(0, cut);
     }
     const { env } = this.context;
     removeCarriageReturns(env);
     await this.openOutput();
-    settleBooleanVariables(this.#withVariables({ ...this.ctor.baseFlags, ...this.ctor.flags }), env);
+    normalizeBooleanVariables(this.#withVariables({ ...this.ctor.baseFlags, ...this.ctor.flags }), env);
     if (cut !== -1 && !(this.ctor as typeof ZkdCommand).takesChild) {
-      throw new ZkdError('usage', `"--" cannot be used here: "zkd ${this.words}" does not run another command`, {
-        suggestions: [cmd`zkd ${this.words.split(' ')} --help`],
+      throw new ZkdError('usage', `"--" cannot be used here: "zkd ${this.commandName}" does not run another command`, {
+        suggestions: [cmd`zkd ${this.commandName.split(' ')} --help`],
       });
     }
     await super.init();
@@ -102,7 +102,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     // oclif finds a class's static properties through inheritance, but a copy of the options loses inherited ones, so
     // they are copied explicitly.
     const inherited = { ...(baseFlags && { baseFlags }), enableJsonFlag };
-    const own = flags && yieldVariables(this.#withVariables(flags), argv);
+    const own = flags && dropExcludedVariables(this.#withVariables(flags), argv);
     const input = { ...options, ...inherited, ...(own && { flags: own }) };
     const parsed = await super.parse(input, argv).catch(async (error: unknown) => {
       if (!hasReason(error, 'invalid-path')) throw error;
@@ -134,9 +134,9 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     const file = this.#sharedVariables.find(({ name }) => name === 'ZKD_FILE');
     if (file && this.#topic !== 'cluster') await rejectSettingsFile(file.value, this.#topic);
     for (const variable of this.#sharedVariables) this.printInfo(describeSharedVariable(variable, this.#topic));
-    const isRehearsal = booleanOf(this.context.env['ZKD_DRY_RUN'] ?? '') === true;
+    const isRehearsal = parseBoolean(this.context.env['ZKD_DRY_RUN'] ?? '') === true;
     if (isRehearsal && !('dry-run' in this.#input))
-      this.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.words}": this is not a dry run`);
+      this.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.commandName}": this is not a dry run`);
   }
 
   /** Whether a variable that several topics read has set this flag. */
@@ -145,20 +145,20 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   }
 
   #withVariables<Flags extends object>(flags: Flags): Flags {
-    return topicVariables(flags as Flags & Record<string, object>, this.#topic, this.context.env);
+    return withTopicVariables(flags as Flags & Record<string, object>, this.#topic, this.context.env);
   }
 
   get #topic(): string {
-    return this.words.split(' ')[0] ?? '';
+    return this.commandName.split(' ')[0] ?? '';
   }
 
   /** `--json` counts only before `--`, and has no variable. Once a child runs, stdout is the child's. */
   override jsonEnabled(): boolean {
-    return !this.report.isStarted && asksForJson(this.argv);
+    return !this.childReport.isStarted && hasJsonFlag(this.argv);
   }
 
   /** Whether the command ends with the exit code of a child, which must differ from zkd's own. */
-  protected get endsAsChild(): boolean {
+  protected get exitsAsChild(): boolean {
     return 'own-exit-base' in { ...this.ctor.baseFlags, ...this.ctor.flags };
   }
 
@@ -168,7 +168,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     return (question) => {
       const target = this.#targetName;
       const isNamed = target === undefined || question.includes(target);
-      return this.context.askConsent(isNamed ? question : `On ${target}: ${question}`);
+      return this.context.promptConsent(isNamed ? question : `On ${target}: ${question}`);
     };
   }
 
@@ -193,7 +193,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   }
 
   /** Sets how prompts and summaries call the target, such as `ensemble "zk"`. */
-  protected nameTarget(name: string): void {
+  protected setTargetName(name: string): void {
     this.#targetName = name;
   }
 
@@ -214,39 +214,40 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   }
 
   protected printWarning(warning: Suggestion): void {
-    for (const text of this.onTarget([warning])) this.printInfo(`${this.style.stderr.warning('Warning:')} ${text}`);
+    for (const text of this.renderSuggestions([warning]))
+      this.printInfo(`${this.style.stderr.warning('Warning:')} ${text}`);
   }
 
   /** Suggests the next useful command as the last line of a success, ready for a shell. */
-  protected next(suggestion: Suggestion): void {
+  protected suggestNext(suggestion: Suggestion): void {
     if (this.jsonEnabled()) return;
-    for (const text of this.onTarget([suggestion])) this.printInfo(this.style.stderr.faint(`next: ${text}`));
+    for (const text of this.renderSuggestions([suggestion])) this.printInfo(this.style.stderr.faint(`next: ${text}`));
   }
 
   /** Says why a list may be empty, and what comes next. */
-  protected ifEmpty(list: readonly unknown[], { why, next }: EmptyList): void {
+  protected explainIfEmpty(list: readonly unknown[], { explanation, next }: EmptyList): void {
     if (list.length > 0 || this.jsonEnabled()) return;
-    this.printInfo(why);
-    this.next(next);
+    this.printInfo(explanation);
+    this.suggestNext(next);
   }
 
   /** Notes a part of the target that no flag has named. */
-  protected implyTarget(flag: string, value: string): void {
+  protected setImpliedTarget(flag: string, value: string): void {
     this.#target = { ...this.#target, implied: { ...this.#target.implied, [flag]: value } };
   }
 
   /** Adds the flags that let suggested commands work where this one does. */
-  protected onTarget(suggestions: readonly Suggestion[]): string[] {
+  protected renderSuggestions(suggestions: readonly Suggestion[]): string[] {
     return suggestions.flatMap((suggestion) => renderSuggestion(suggestion, this.#target));
   }
 
   /** Ends with another exit code than 0 although there is a result, e.g. `negative` for "no". */
-  protected endWith(code: ExitCodeName): void {
+  protected setExitCode(code: ExitCodeName): void {
     process.exitCode = exitNumber(code);
   }
 
   /**
-   * Returns the engine that the flags select, opened once. `typed`: the arguments in which a typed flag overrides an
+   * Returns the engine that the flags select, opened once. `explicit`: the arguments in which a typed flag overrides an
    * environment variable.
    */
   protected async engine(flags: EngineFlagValues, typed: readonly string[] = this.argv): Promise<Engine> {
@@ -280,54 +281,54 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     this.#hasFailed = true;
     this.closeProgress();
     const bare = await this.#toFailure(error);
-    const exitCode = bare.exitCode + (this.endsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
-    if (this.isDryRun) this.#target = { ...this.#target, dryRunOf: this.words };
-    const failure: Failure = { ...bare, exitCode, suggestions: this.onTarget(bare.suggestions) };
+    const exitCode = bare.exitCode + (this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
+    if (this.isDryRun) this.#target = { ...this.#target, dryRunOf: this.commandName };
+    const failure: Failure = { ...bare, exitCode, suggestions: this.renderSuggestions(bare.suggestions) };
     const { stderr } = this.context;
     if (this.jsonEnabled()) this.logJson({ error: failure });
-    else if (!this.isNormalEnd(error))
+    else if (!this.isNormalInterruption(error))
       stderr.write(`${formatFailure(failure, error, this.style.stderr, widthOf(stderr))}\n`);
-    if (this.context.env['ZKD_DEBUG'] && error.stack) stderr.write(`${asTalk(error.stack)}\n`);
+    if (this.context.env['ZKD_DEBUG'] && error.stack) stderr.write(`${asMessage(error.stack)}\n`);
     process.exitCode = exitCode;
-    if (this.endsAsChild) await this.reportFailure(failure);
+    if (this.exitsAsChild) await this.reportFailure(failure);
   }
 
   /** Converts an error, and adds pointers. Their modules load only for the errors that they can explain. */
   async #toFailure(error: Error): Promise<Failure<Suggestion>> {
-    const name = this.words;
+    const name = this.commandName;
     const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
     const failure = toFailure(error, name, flags);
     if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
     const explained = await this.#pointToEnsemble(error, { name, flags });
     if (failure.code === 'not-found') return toFailure(explained, name, flags);
-    const { findPointers } = await import('../pointers/usage-error.js');
-    return toFailure(explained, name, flags, findPointers(error, { name, flags }, this.argv));
+    const { findHints } = await import('../pointers/usage-error.js');
+    return toFailure(explained, name, flags, findHints(error, { name, flags }, this.argv));
   }
 
   async #pointToEnsemble(error: Error, command: FailedCommand): Promise<Error> {
     if (!(error instanceof ZkdError) || !('cluster' in error.details)) return error;
-    const engine = await this.#engine.find();
+    const engine = await this.#engine.peek();
     if (!engine) return error;
-    const { pointToEnsemble } = await import('../pointers/member-container.js');
-    return pointToEnsemble(error, command, engine);
+    const { explainContainerName } = await import('../pointers/member-container.js');
+    return explainContainerName(error, command, engine);
   }
 
   protected async reportFailure(failure: Failure): Promise<void> {
-    await this.report.failed(failure);
+    await this.childReport.writeFailure(failure);
     this.context.stderr.write(`zkd: exit code ${failure.exitCode} is zkd's own, not the command's\n`);
   }
 
   override async finally(): Promise<void> {
-    await this.report.close();
+    await this.childReport.close();
     this.closeProgress();
     if (this.isDryRun && !this.#hasFailed) this.#reportDryRun();
     this.releaseSignals();
-    await (await this.#engine.find())?.close();
+    await (await this.#engine.peek())?.close();
     this.abandonUnreadOutput();
   }
 
   /** The command as it is typed, e.g. `cluster up`. */
-  protected get words(): string {
+  protected get commandName(): string {
     return (this.id ?? '').replaceAll(':', ' ');
   }
 }

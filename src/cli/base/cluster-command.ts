@@ -2,12 +2,12 @@
 import { findMemberByContainer, parseContainerName, saidName, selectCluster } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
-import type { ChildStart } from '../../runtime/process/run-child.js';
+import type { ChildOptions } from '../../runtime/process/run-child.js';
 import { ZkdCommand } from './base-command.js';
 import { clusterFlag } from '../flags/cluster.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
-import { refuseOnWindows } from '../native-windows.js';
-import { askChoice } from '../terminal/prompt.js';
+import { rejectOnWindows } from '../native-windows.js';
+import { promptChoice } from '../terminal/prompt.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 
 interface Named {
@@ -31,22 +31,22 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
       argument: args.name,
       flag: flags.cluster,
       isFlagTyped: this.isExplicit('cluster'),
-      prompt: this.terminal.interactive ? (names) => askChoice('Which ensemble?', names) : undefined,
+      prompt: this.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
       mustBeSaid: options.mustBeSaid ?? false,
     });
-    this.nameTarget(`ensemble "${name}"`);
+    this.setTargetName(`ensemble "${name}"`);
     return name;
   }
 
   /** For commands that do harm: the ensemble is never guessed. */
-  protected namedCluster({ args, flags }: Named): string {
+  protected requireClusterName({ args, flags }: Named): string {
     const name = saidName({ argument: args.name, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
     if (name === undefined) {
       throw new ZkdError('usage', 'No ensemble is named: give --cluster or ZKD_CLUSTER', {
         suggestions: ['--cluster NAME'],
       });
     }
-    this.nameTarget(`ensemble "${name}"`);
+    this.setTargetName(`ensemble "${name}"`);
     return name;
   }
 
@@ -63,11 +63,11 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   }
 
   /** The command after `--`. A zkd that it runs uses the same engine as this one. */
-  protected child(flags: EngineFlagValues): Pick<ChildStart, 'command' | 'env'> | undefined {
-    if (!this.isChildTyped) return undefined;
+  protected childCommand(flags: EngineFlagValues): Pick<ChildOptions, 'command' | 'env'> | undefined {
+    if (!this.hasChildSeparator) return undefined;
     const [file, ...rest] = this.childArgv;
     if (!file) throw new ZkdError('usage', 'No command given: put it after "--"');
-    refuseOnWindows(this.context.platform, `"zkd ${this.words}" with a command after "--"`, 'process-tree');
+    rejectOnWindows(this.context.platform, `"zkd ${this.commandName}" with a command after "--"`, 'process-tree');
     // A list that is drawn again would erase the command's output.
     this.terminal = { ...this.terminal, animated: false };
     const { dockerHost, context } = engineChoice(flags, this.argv);

@@ -59,13 +59,13 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   /** Reads the keys below a prefix. Reports unreadable keys, and ends the command with `partial` if there are any. */
   protected async read(session: ZooKeeperSession, { root, prefix }: KeyRange): Promise<Configuration> {
     const configuration = await readConfiguration(session, { root, prefix, signal: this.interruption() });
-    this.tellDenied(configuration.denied);
+    this.reportDenied(configuration.denied);
     return configuration;
   }
 
-  protected tellDenied(denied: readonly string[]): void {
+  protected reportDenied(denied: readonly string[]): void {
     for (const path of denied) this.printWarning(`"${path}" cannot be read and is left out`);
-    if (denied.length > 0) this.endWith('partial');
+    if (denied.length > 0) this.setExitCode('partial');
   }
 
   /** Shows, confirms and applies all changes or none. With `--dry-run` it returns what would change. */
@@ -86,7 +86,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
 
   /** Reads the given file, or stdin for `-`. With `app` all its keys belong to this application. */
   protected async readFile(file: string, options: FileOptions): Promise<Readings> {
-    const bytes = await readInput(file, this.context.stdin, { what: 'The file', kilobytes: 16 * 1024 });
+    const bytes = await readInput(file, this.context.stdin, { label: 'Thefile', maxKilobytes: 16 * 1024 });
     return parseFile(bytes, file === '-' ? 'standard input' : file, options);
   }
 

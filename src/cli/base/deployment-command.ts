@@ -22,7 +22,7 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
   ];
   static override flags = { ...rootFlag, ...timeoutFlag({ default: '60s' }), ...verboseFlag };
 
-  protected async deploying(
+  protected async deploymentContext(
     flags: SessionFlagValues & EngineFlagValues & { readonly root: string; readonly timeout: number },
   ): Promise<DeploymentContext> {
     const signal = this.interruption();
@@ -32,7 +32,7 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
       this.observer(),
     ]);
     const cluster = await this.identifyCluster(flags);
-    const connect = (await this.clusterMeant(flags)) === undefined ? flags.connect : undefined;
+    const connect = (await this.selectedCluster(flags)) === undefined ? flags.connect : undefined;
     // A change is planned before it gets the lease and again after that, with the same warnings.
     return {
       engine,

@@ -4,7 +4,7 @@
 import type { ExecTarget } from '../../cluster/index.js';
 import type { AttachedExec } from '../../engine/index.js';
 import { childFlags } from '../flags/child.js';
-import { attachment, runAttached, terminalSize } from '../terminal/attach.js';
+import { chooseAttachment, runAttached, terminalSize } from '../terminal/attach.js';
 import type { ChildResult } from '../child-report.js';
 import { ClusterCommand } from './cluster-command.js';
 
@@ -30,8 +30,11 @@ export abstract class ExecCommand extends ClusterCommand<ExecResult> {
   static override baseFlags = { ...ClusterCommand.baseFlags, ...childFlags };
 
   /** Runs the command to its end, and ends with its exit code. */
-  protected async runIn(target: ExecTarget, { cluster, command, user, tty, input }: ExecRequest): Promise<ExecResult> {
-    const how = attachment({ tty, input }, this.context);
+  protected async runInMember(
+    target: ExecTarget,
+    { cluster, command, user, tty, input }: ExecRequest,
+  ): Promise<ExecResult> {
+    const how = chooseAttachment({ tty, input }, this.context);
     const startedAt = performance.now();
     const term = this.context.env['TERM'];
     const start = async (): Promise<AttachedExec> => {
@@ -44,14 +47,14 @@ export abstract class ExecCommand extends ClusterCommand<ExecResult> {
           ...(term !== undefined && { env: { TERM: term } }),
         }),
       });
-      this.report.isStarted = true;
+      this.childReport.isStarted = true;
       return exec;
     };
     const { exitCode, startError } = await runAttached(start, this.context, how);
     if (startError !== null) {
       this.printError(`Cannot run ${JSON.stringify(command[0])} in member ${target.member}: ${startError}`);
     }
-    return this.report.endAsChild({
+    return this.childReport.exitAsChild({
       source: 'child',
       code: exitCode,
       cluster,

@@ -11,14 +11,14 @@ import {
   type LockGrant,
   type RunOutcome,
 } from '../../recipes/index.js';
-import { findTableError } from '../../runtime/process/process-table.js';
+import { findProcessTableError } from '../../runtime/process/process-table.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import { type ChildResult } from '../child-report.js';
 import type { Failure } from '../failure.js';
 import type { EngineFlagValues } from '../flags/engine.js';
 import { waitMsOf, type HoldFlagValues } from '../flags/hold.js';
 import type { SessionFlagValues } from '../flags/session.js';
-import { refuseOnWindows } from '../native-windows.js';
+import { rejectOnWindows } from '../native-windows.js';
 import { SessionCommand } from './session-command.js';
 
 /** The document of `--result`. */
@@ -42,10 +42,10 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
     return {
       env: this.context.env,
       sessions: this.sessions,
-      report: this.report,
+      report: this.childReport,
       connect: () => this.connect(flags),
       interruption: () => this.interruption(),
-      leaveSignals: () => this.leaveSignals(),
+      handOverSignals: () => this.handOverSignals(),
       startWatchdog: async () => {
         const watchdog = await this.context.startWatchdog();
         this.#watchdogs.push(watchdog);
@@ -66,8 +66,8 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
 
   /** Throws `refused` if zkd could not stop the processes of its work after a lost lock. */
   protected checkCanStopWork(what: string, { runsCommand }: { readonly runsCommand: boolean }): void {
-    refuseOnWindows(this.context.platform, what, 'process-tree');
-    const error = runsCommand ? findTableError() : null;
+    rejectOnWindows(this.context.platform, what, 'process-tree');
+    const error = runsCommand ? findProcessTableError() : null;
     if (error === null) return;
     const cause = `zkd cannot list processes (there is no /proc, and ${error})`;
     // Only a command that does not read from a terminal has its own process group.
@@ -85,11 +85,11 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   }
 
   /** Ends with the exit code of the work. Rejects with `lost` if the work was ended because the lock was lost. */
-  protected async endAsRun(topic: 'lock' | 'leader', { acquired }: LockGrant, end: RunOutcome): Promise<HoldResult> {
+  protected async finishRun(topic: 'lock' | 'leader', { acquired }: LockGrant, end: RunOutcome): Promise<HoldResult> {
     // Without a token, no work was started.
     if (end.loss !== null) throw lockLostError(topic, acquired, end.loss, end.token === null ? undefined : end);
     const reason = end.wasRevoked ? 'revoked' : 'ended';
-    return this.report.endAsChild({
+    return this.childReport.exitAsChild({
       ...lockReportFields(acquired),
       heldMs: end.heldMs,
       token: end.token,
@@ -100,7 +100,7 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   }
 
   protected override reportFailure(failure: Failure): Promise<void> {
-    this.report.facts = { ...this.report.facts, reason: failure.code };
+    this.childReport.failureFields = { ...this.childReport.failureFields, reason: failure.code };
     return super.reportFailure(failure);
   }
 

@@ -6,15 +6,15 @@ import { setImmediate } from 'node:timers/promises';
 import { Command } from '@oclif/core/command';
 import { formatJson } from '../../runtime/text/encode-text.js';
 import { listenForInterruption, unlessAborted, type Interruption } from '../../runtime/process/interruption.js';
-import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/yes-or-no.js';
 import type { OutputFormat } from '../flags/output.js';
 import { isExplicit } from '../flags/explicit.js';
-import { written } from '../terminal/flow.js';
+import { writeAndWait } from '../terminal/flow.js';
 import type { CommandContext } from '../command-context.js';
 import { createLineProgress, createLiveProgress, SILENT_PROGRESS, type Progress } from '../terminal/progress.js';
 import { summaryLines, VERBOSE_LINES } from '../terminal/progress-lines.js';
 import type { ListView } from '../render/list.js';
-import { asLine, asTalk, loadStyle, PLAIN_STYLE, type Style } from '../terminal/style.js';
+import { asLine, asMessage, loadStyle, PLAIN_STYLE, type Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';
 import { describeTerminal, widthOf, type Terminal } from '../terminal/terminal.js';
 import { wrapLine, wrapMessage } from '../terminal/wrap.js';
@@ -47,7 +47,7 @@ export abstract class OutputCommand extends Command {
   protected async openOutput(): Promise<void> {
     const { env, stdin, stdout, stderr } = this.context;
     this.#quiet =
-      this.argv.some((arg) => arg === '--quiet' || arg === '-q') || booleanOf(env['ZKD_QUIET'] ?? '') === true;
+      this.argv.some((arg) => arg === '--quiet' || arg === '-q') || parseBoolean(env['ZKD_QUIET'] ?? '') === true;
     const noColor = this.argv.includes('--no-color');
     this.terminal = describeTerminal({
       env,
@@ -187,7 +187,7 @@ export abstract class OutputCommand extends Command {
 
   /** If the reader has stopped reading, a signal ends the wait: this rejects with the signal's reason. */
   async #write(data: string | Uint8Array): Promise<boolean> {
-    const writing = written(this.context.stdout, data);
+    const writing = writeAndWait(this.context.stdout, data);
     const isRead = await (this.#interruption ? unlessAborted(writing, this.#interruption.signal) : writing);
     if (!isRead) this.#readerGone.abort();
     return isRead;
@@ -197,14 +197,14 @@ export abstract class OutputCommand extends Command {
   protected printInfo(text: string): void {
     if (this.#quiet) return;
     const message = wrapMessage(text, widthOf(this.context.stderr));
-    if (this.#progress) this.#progress.say(message);
-    else this.context.stderr.write(`${asTalk(message)}\n`);
+    if (this.#progress) this.#progress.printLine(message);
+    else this.context.stderr.write(`${asMessage(message)}\n`);
   }
 
   /** Writes an error message on stderr, even with `--quiet`. */
   protected printError(text: string): void {
     const message = wrapMessage(`Error: ${text}`, widthOf(this.context.stderr));
-    this.context.stderr.write(`${asTalk(message)}\n`);
+    this.context.stderr.write(`${asMessage(message)}\n`);
   }
 
   /** Aborts at the first SIGINT, SIGTERM or SIGHUP. A second one ends the process at once. */
@@ -214,13 +214,13 @@ export abstract class OutputCommand extends Command {
   }
 
   /** Leaves SIGINT to a program in the foreground of the terminal while `work` runs. */
-  protected inFront<T>(work: () => Promise<T>): Promise<T> {
+  protected withForegroundProgram<T>(work: () => Promise<T>): Promise<T> {
     this.#interruption ??= listenForInterruption();
-    return this.#interruption.leaveTo(work);
+    return this.#interruption.ignoreTerminalSignals(work);
   }
 
   /** Stops handling signals in this command, because the caller handles them from now on. */
-  protected leaveSignals(): void {
+  protected handOverSignals(): void {
     this.#interruption?.signal.throwIfAborted();
     this.#interruption?.release();
     this.#interruption = undefined;
@@ -232,7 +232,7 @@ export abstract class OutputCommand extends Command {
     const lines = isSummary ? summaryLines() : VERBOSE_LINES;
     this.#progress ??= this.terminal.animated
       ? await createLiveProgress(this.context.stderr, this.style.stderr)
-      : createLineProgress((line) => void this.context.stderr.write(`${asTalk(line)}\n`), lines);
+      : createLineProgress((line) => void this.context.stderr.write(`${asMessage(line)}\n`), lines);
     return this.#progress;
   }
 
@@ -242,7 +242,7 @@ export abstract class OutputCommand extends Command {
   }
 
   /** Whether the error is the signal that normally ends this command. */
-  protected isNormalEnd(error: unknown): boolean {
+  protected isNormalInterruption(error: unknown): boolean {
     return this.runsUntilInterrupted && error === this.#interruption?.signal.reason;
   }
 

@@ -6,7 +6,7 @@ import { SessionCommand } from './session-command.js';
 
 export abstract class ProbeCommand<Result extends object> extends SessionCommand<Result> {
   /** Returns the flags with the NAME argument in the place of `--cluster`. Like that flag, it overrides variables. */
-  protected async withName<Values extends Flags>(flags: Values, argument: string | undefined): Promise<Values> {
+  protected async withNameArgument<Values extends Flags>(flags: Values, argument: string | undefined): Promise<Values> {
     if (argument === undefined) return flags;
     if (this.isExplicit('connect'))
       throw new ZkdError('usage', 'Two ensembles are named: use --connect or a name, not both');
@@ -16,8 +16,8 @@ export abstract class ProbeCommand<Result extends object> extends SessionCommand
   }
 
   /** Finds the servers that the flags select. Each call finds them again. */
-  protected async ensemble(flags: Flags): Promise<Ensemble> {
-    const name = this.isExplicit('connect') ? undefined : await this.ownCluster(flags);
+  protected async findEnsemble(flags: Flags): Promise<Ensemble> {
+    const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     if (name === undefined) return { connection: await this.connection(flags), own: undefined };
     const connection = await this.connection({ ...flags, cluster: name, connect: undefined });
     return { connection, own: { name, engine: await this.engine(flags) } };

@@ -22,12 +22,12 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     const found = await listRegistrations(session, query, view);
     for (const warning of found.warnings) this.printWarning(warning);
     for (const path of found.denied) this.printWarning(`"${path}" is not shown: access control denies it`);
-    if (found.denied.length > 0) this.endWith('partial');
+    if (found.denied.length > 0) this.setExitCode('partial');
     return found;
   }
 
   /** Reads the containers of the engine; undefined if no engine answers, which is reported once. */
   protected engineView(flags: EngineFlagValues): Promise<EngineView | undefined> {
-    return this.askEngine(flags, 'the state of the containers is unknown', viewEngine);
+    return this.queryEngine(flags, 'the state of the containers is unknown', viewEngine);
   }
 }

@@ -5,23 +5,27 @@
 import type { AddressOwner } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { formatServer, sharesServer, type ConnectTarget } from '../../zookeeper/index.js';
-import { findOwners, variableConflict } from '../ensemble-variables.js';
+import { findOwners, variableConflictError } from '../ensemble-variables.js';
 import { ZkdCommand } from './base-command.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
 import { sessionFlags, type SessionFlagValues } from '../flags/session.js';
-import { askChoice } from '../terminal/prompt.js';
+import { promptChoice } from '../terminal/prompt.js';
 
 export type Flags = SessionFlagValues &
   EngineFlagValues & { readonly 'read-only'?: boolean; readonly 'super-user'?: boolean };
 
-export interface Named {
+export interface TargetSelection {
   readonly connect: ConnectTarget | undefined;
   readonly cluster: string | undefined;
   /** Names of the two flags, without dashes. */
   readonly names: readonly [connect: string, cluster: string];
 }
 
-export const firstSide = ({ connect, cluster }: Flags): Named => ({ connect, cluster, names: ['connect', 'cluster'] });
+export const firstSide = ({ connect, cluster }: Flags): TargetSelection => ({
+  connect,
+  cluster,
+  names: ['connect', 'cluster'],
+});
 
 export abstract class SelectingCommand<Result extends object> extends ZkdCommand<Result> {
   static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
@@ -33,27 +37,27 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   readonly #chosen = new Map<string, string>();
 
   /** Selects and names one side. Returns the name of its ensemble, or undefined for a connection string. */
-  protected async selectTarget(flags: Flags, named: Named): Promise<string | undefined> {
+  protected async selectTarget(flags: Flags, named: TargetSelection): Promise<string | undefined> {
     const name = await this.#clusterOf(flags, named);
     this.#nameSide(named, name === undefined ? await this.#describeServers(named) : `ensemble "${name}"`);
     return name;
   }
 
   /** Returns the ensemble that was selected for one side by its name. */
-  protected chosenCluster({ names }: Named): string | undefined {
+  protected chosenCluster({ names }: TargetSelection): string | undefined {
     return this.#chosen.get(names[1]);
   }
 
-  async #describeServers({ connect, cluster, names }: Named): Promise<string> {
+  async #describeServers({ connect, cluster, names }: TargetSelection): Promise<string> {
     const { servers, chroot } = connect as ConnectTarget;
     const isOwn = chroot === null && (await this.#comparisons.get(names[0])) === true;
     return isOwn ? `ensemble "${cluster}"` : `${servers.map(formatServer).join()}${chroot ?? ''}`;
   }
 
   /** A command between two ensembles changes the second one. */
-  #nameSide({ names }: Named, name: string): void {
+  #nameSide({ names }: TargetSelection, name: string): void {
     this.hasOtherSide ||= names[0] === 'to-connect';
-    if (names[0] === 'to-connect' || !this.hasOtherSide) this.nameTarget(name);
+    if (names[0] === 'to-connect' || !this.hasOtherSide) this.setTargetName(name);
   }
 
   /** Checks that two variables agree about the ensemble. Returns whether the addresses are known to belong to it. */
@@ -61,12 +65,12 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     flags: Flags,
     { servers, chroot }: ConnectTarget,
     cluster: string,
-    { names }: Named,
+    { names }: TargetSelection,
   ): Promise<boolean> {
     const owners = await this.ownersOf(flags, servers);
     const other = owners.find(({ name }) => name !== cluster);
     if (!other) return owners.length > 0;
-    const conflict = variableConflict({ owner: other.name, cluster, chroot, flags: names });
+    const conflict = variableConflictError({ owner: other.name, cluster, chroot, flags: names });
     if (this.isChanging) throw conflict;
     this.printWarning(`${conflict.message}. This command reads "${other.name}"`);
     return false;
@@ -80,7 +84,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
    * For commands that need the network of an ensemble. `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER, but only
    * ZKD_CLUSTER identifies the network.
    */
-  protected async onNetwork<Values extends Flags & { readonly network?: string | undefined }>(
+  protected async preferClusterForNetwork<Values extends Flags & { readonly network?: string | undefined }>(
     flags: Values,
   ): Promise<Values> {
     const { cluster, connect, network } = flags;
@@ -94,10 +98,10 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return { ...flags, connect: undefined };
   }
 
-  /** The same as {@link clusterMeant}, but also after `cluster env`, whose connection string is the ensemble's. */
-  protected async ownCluster(flags: Flags): Promise<string | undefined> {
+  /** The same as {@link selectedCluster}, but also after `cluster env`, whose connection string is the ensemble's. */
+  protected async findOwnCluster(flags: Flags): Promise<string | undefined> {
     const { cluster, connect } = flags;
-    const meant = await this.clusterMeant(flags);
+    const meant = await this.selectedCluster(flags);
     if (meant !== undefined || cluster === undefined || connect?.chroot !== null) return meant;
     const { readAccess } = await import('../../cluster/index.js');
     const own = await this.engine(flags)
@@ -108,7 +112,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
 
   /** Returns the name of the ensemble that a name or addresses select; undefined if it is not on this engine. */
   protected async identifyCluster(flags: Flags): Promise<string | undefined> {
-    const named = await this.clusterMeant(flags);
+    const named = await this.selectedCluster(flags);
     if (named !== undefined || !flags.connect) return named;
     const { findAddressOwners } = await import('../../cluster/index.js');
     const owners = await findAddressOwners(await this.engine(flags), flags.connect.servers);
@@ -116,7 +120,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   }
 
   /** The name of the ensemble that the flags select, or undefined if they give a connection string. */
-  protected async clusterMeant(flags: Flags): Promise<string | undefined> {
+  protected async selectedCluster(flags: Flags): Promise<string | undefined> {
     return this.#clusterOf(flags, firstSide(flags));
   }
 
@@ -124,7 +128,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
    * A flag overrides a variable. If both variables are set, the connection string wins, because it also works without
    * an engine: then this returns undefined.
    */
-  async #clusterOf(flags: Flags, named: Named): Promise<string | undefined> {
+  async #clusterOf(flags: Flags, named: TargetSelection): Promise<string | undefined> {
     const { connect, cluster, names } = named;
     const isConnectTyped = this.isExplicit(names[0]);
     const isClusterTyped = this.isExplicit(names[1]);
@@ -145,7 +149,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
         argument: undefined,
         flag: cluster,
         isFlagTyped: isClusterTyped,
-        prompt: this.terminal.interactive ? (all) => askChoice('Which ensemble?', all) : undefined,
+        prompt: this.terminal.interactive ? (all) => promptChoice('Which ensemble?', all) : undefined,
         mustBeSaid: false,
       }).catch((error: unknown) => {
         if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
@@ -153,7 +157,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
         throw error.suggesting([...error.suggestions, `--${names[0]} HOST:PORT`]);
       }));
     this.#chosen.set(names[1], name);
-    this.implyTarget(names[1], name);
+    this.setImpliedTarget(names[1], name);
     return name;
   }
 }

@@ -17,13 +17,13 @@ import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { Inquiry } from '../../sessions/index.js';
 import { requiresTls, withManagedFipsAdvice, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { ambiguousEphemeral } from '../ensemble-variables.js';
+import { ambiguousEphemeralError } from '../ensemble-variables.js';
 import { explainDenial, findDenial, USE_SUPER_USER } from '../explain-denial.js';
 import { OTHER_SIDE_FLAGS } from '../flags/target.js';
 import type { EngineFlagValues } from '../flags/engine.js';
-import { adminUrlsOf, ofOtherSide, type OtherSideFlagValues } from '../flags/session.js';
+import { adminUrlsOf, rewordForOtherSide, type OtherSideFlagValues } from '../flags/session.js';
 import { AccessingCommand } from './accessing-command.js';
-import { firstSide, type Flags, type Named } from './selecting-command.js';
+import { firstSide, type Flags, type TargetSelection } from './selecting-command.js';
 
 export abstract class SessionCommand<Result extends object> extends AccessingCommand<Result> {
   protected readonly sessions = new OpenSessions();
@@ -33,7 +33,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   /**
    * Leaves sessions and their ephemeral nodes to expire at the servers, and ends the process together with the command.
    */
-  protected leavesSessions = false;
+  protected keepsSessionsOpen = false;
 
   /**
    * Calls `work` with a session of the ensemble that the flags select. SIGINT and SIGTERM end the wait for it and close
@@ -60,10 +60,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
 
   protected inquiry(flags: Flags, connected: Connected): Inquiry {
     const insight = this.insight(flags, 'cannot tell which containers they are');
-    return { ...connected, ...insight, signal: this.interruption(), onPartial: () => this.endWith('partial') };
+    return { ...connected, ...insight, signal: this.interruption(), onPartial: () => this.setExitCode('partial') };
   }
 
-  /** Each of its warnings is printed once. `missing`: see {@link askEngine}. */
+  /** Each of its warnings is printed once. `missing`: see {@link queryEngine}. */
   protected insight(flags: Flags, missing: string): InsightOptions {
     const said = new Set<string>();
     return {
@@ -72,12 +72,12 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
         if (!said.has(text)) this.printWarning(text);
         said.add(text);
       },
-      askEngine: (ask) => this.askEngine(flags, missing, ask),
+      queryEngine: (ask) => this.queryEngine(flags, missing, ask),
     };
   }
 
   /** For what only adds to a result. Undefined if no engine answers: the user then learns once what is `missing`. */
-  protected async askEngine<T>(
+  protected async queryEngine<T>(
     flags: EngineFlagValues,
     missing: string,
     ask: (engine: Engine) => Promise<T>,
@@ -118,7 +118,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   /** Opens sessions for work that outlasts outages. Once it has begun, each new cause of a failure is named. */
-  protected sessionsThroughOutages(flags: Flags): () => Promise<ZooKeeperSession> {
+  protected sessionOpener(flags: Flags): () => Promise<ZooKeeperSession> {
     let hasBegun = false;
     let reported: string | undefined;
     return async () => {
@@ -151,7 +151,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     try {
       return await this.#open(flags, { connect, cluster, names: ['to-connect', 'to-cluster'] }, auth);
     } catch (error) {
-      throw error instanceof ZkdError ? ofOtherSide(error) : error;
+      throw error instanceof ZkdError ? rewordForOtherSide(error) : error;
     }
   }
 
@@ -159,12 +159,12 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   async #rejectEnsembleVariable(flags: Flags): Promise<void> {
     const { servers } = await this.connection(flags);
     const ephemeral = (await this.ownersOf(flags, servers)).find(({ isEphemeral }) => isEphemeral);
-    if (ephemeral) throw ambiguousEphemeral(ephemeral.name);
+    if (ephemeral) throw ambiguousEphemeralError(ephemeral.name);
   }
 
   /** Finds the servers again each time: an ensemble may have got other members or ports. */
-  async #connection(flags: Flags, named: Named, auth: Credentials, needsTls: boolean): Promise<Connection> {
-    const found = await this.access(flags, named, needsTls);
+  async #connection(flags: Flags, named: TargetSelection, auth: Credentials, needsTls: boolean): Promise<Connection> {
+    const found = await this.resolveAccess(flags, named, needsTls);
     const access: Access = {
       ...found,
       ...(auth.length > 0 && { auth: [...auth, ...(found.auth ?? [])] }),
@@ -175,7 +175,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return new Connection(access, this.context);
   }
 
-  async #open(flags: Flags, named: Named, auth: Credentials, needsTls = false): Promise<Connected> {
+  async #open(flags: Flags, named: TargetSelection, auth: Credentials, needsTls = false): Promise<Connected> {
     const connection = await this.#connection(flags, named, auth, needsTls);
     try {
       const connected = await this.sessions.open(connection, {
@@ -193,14 +193,14 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   /** For a result that is incomplete because of ACLs. */
-  protected async endAsDenied(): Promise<void> {
-    this.endWith('partial');
+  protected async reportPartialAccess(): Promise<void> {
+    this.setExitCode('partial');
     const first = this.#first;
-    if (first && !first.session.isSuperUser && (await this.#isOwn(first.flags))) this.next(USE_SUPER_USER);
+    if (first && !first.session.isSuperUser && (await this.#isOwn(first.flags))) this.suggestNext(USE_SUPER_USER);
   }
 
   async #isOwn(flags: Flags): Promise<boolean> {
-    return (await this.clusterOfSuperUser(flags)) !== undefined;
+    return (await this.findClusterForSuperUser(flags)) !== undefined;
   }
 
   override async catch(error: Error): Promise<void> {
@@ -223,7 +223,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     // After an interruption, do not wait for the end of stdin.
     this.context.stdin.unref?.();
     // Closing a session would end it, and an open client would keep the process alive, so exit explicitly.
-    if (this.leavesSessions) {
+    if (this.keepsSessionsOpen) {
       await super.finally();
       process.exit();
     }

@@ -19,7 +19,7 @@ export abstract class SessionListCommand<Result extends object> extends SessionC
     const signal = this.interruption();
     const connection = await this.connection(flags);
     const insight = this.insight(flags, 'cannot tell which containers they are');
-    const wordInquiry = { connection, ...insight, signal, onPartial: () => this.endWith('partial') };
+    const wordInquiry = { connection, ...insight, signal, onPartial: () => this.setExitCode('partial') };
     if (!(await mayLackRoom(wordInquiry))) {
       return this.inquire(flags, async (lookup) => report(lookup, await readSessionWords(lookup, withWatches)));
     }

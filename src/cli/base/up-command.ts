@@ -14,7 +14,7 @@ import { cmd, suggestsCommand, type Suggestion } from '../../runtime/text/sugges
 import { rebuildFlag } from '../flags/member.js';
 import { ClusterCommand } from './cluster-command.js';
 import { clusterArgument } from '../flags/cluster.js';
-import { givenSettings, settingFlags } from '../flags/settings.js';
+import { mergeExplicitSettings, settingFlags } from '../flags/settings.js';
 import { pullFlag } from '../flags/pull.js';
 import { timeoutFlag, waitFlag } from '../flags/wait.js';
 import { dryRunFlag, yesFlag } from '../flags/confirm.js';
@@ -97,14 +97,14 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
   }
 
   protected async bringUp(parsed: UpInput): Promise<UpResult> {
-    const request = await this.request(parsed, DEFAULT_CLUSTER);
+    const request = await this.buildRequest(parsed, DEFAULT_CLUSTER);
     const showPlan = (steps: readonly string[]): void => this.printInfo(renderPlan(request.name, steps).join('\n'));
     const result = await bringUp(request, { ...(await this.upContext(parsed.flags)), showPlan });
-    this.show(request, result);
+    this.printResult(request, result);
     return result;
   }
 
-  protected async request({ args, flags }: UpInput, usualName: string): Promise<UpRequest> {
+  protected async buildRequest({ args, flags }: UpInput, usualName: string): Promise<UpRequest> {
     for (const flag of ['replace-host', 'rebuild', 'rotate-keys'] as const)
       if (this.mode === 'run' && flags[flag])
         throw new ZkdError('usage', `--${flag} is for an ensemble that exists: give it to cluster up`);
@@ -119,9 +119,9 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       this.printWarning(
         `ZKD_CLUSTER selects ensemble "${name}", so the name "${file.name}" in ${flags.file} is ignored`,
       );
-    this.implyTarget('cluster', name);
-    this.nameTarget(`ensemble "${name}"`);
-    const explicitSettings = givenSettings(flags, file.given);
+    this.setImpliedTarget('cluster', name);
+    this.setTargetName(`ensemble "${name}"`);
+    const explicitSettings = mergeExplicitSettings(flags, file.given);
     await this.warnIfContainerName(name, flags);
     return {
       name,
@@ -141,10 +141,10 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     };
   }
 
-  protected show({ name, explicitSettings }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {
+  protected printResult({ name, explicitSettings }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {
     if (!cluster) return this.print(renderPlan(name, plan));
     this.print(renderUp({ cluster, changed, outages }, this.style.stdout));
-    this.next(
+    this.suggestNext(
       explicitSettings.secure && changed
         ? cmd`zkd cluster user add NAME --out DIR --cluster ${name}`
         : cmd`zkd cluster status ${name}`,

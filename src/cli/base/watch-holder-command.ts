@@ -15,10 +15,10 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
     path: string,
     {
       topic,
-      words,
+      labels,
     }: {
       readonly topic: 'lock' | 'election';
-      readonly words: { readonly acquired: string; readonly released: string };
+      readonly labels: { readonly acquired: string; readonly released: string };
     },
   ): Promise<Streamed> {
     const inquire = async (): Promise<Inquiry> => {
@@ -36,7 +36,7 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
         signal,
         onConnection,
       }))
-        if (!(await this.writePart({ type, time, path, holder }, () => this.#line(words[type], time, holder)))) break;
+        if (!(await this.writePart({ type, time, path, holder }, () => this.#line(labels[type], time, holder)))) break;
     });
     return {};
   }

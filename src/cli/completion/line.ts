@@ -41,7 +41,7 @@ export interface Surface {
 }
 
 /** What the words before the cursor give to a command. */
-export interface TypedLine {
+export interface ParsedLine {
   readonly args: readonly string[];
   /** Values by flag name; the list of a boolean flag is empty. */
   readonly flags: ReadonlyMap<string, readonly string[]>;
@@ -55,7 +55,7 @@ export interface TypedLine {
  * Returns the command that the first words name, and the remaining words. The longest match wins. Returns undefined if
  * there is no match.
  */
-export function commandOf(
+export function findCommand(
   surface: Surface,
   words: readonly string[],
 ): { command: SurfaceCommand; rest: readonly string[] } | undefined {
@@ -68,7 +68,7 @@ export function commandOf(
 }
 
 /** Parses the words after a command as the command would. Unknown flags count as flags without a value. */
-export function readLine(command: SurfaceCommand, words: readonly string[]): TypedLine {
+export function parseLine(command: SurfaceCommand, words: readonly string[]): ParsedLine {
   const args: string[] = [];
   const flags = new Map<string, string[]>();
   const give = (name: string, ...values: string[]): void =>
@@ -80,7 +80,7 @@ export function readLine(command: SurfaceCommand, words: readonly string[]): Typ
       args.push(word);
       continue;
     }
-    const { flag, value } = flagOf(command, word);
+    const { flag, value } = findFlag(command, word);
     if (!flag) continue;
     if (flag.type === 'boolean') give(flag.name);
     else if (value !== undefined) give(flag.name, value);
@@ -94,7 +94,7 @@ export function readLine(command: SurfaceCommand, words: readonly string[]): Typ
  * Returns the flag that a word names (`--name`, `--no-name`, `--name=value`, `-n`, `-nvalue`), and the value if the
  * word contains one.
  */
-export function flagOf(
+export function findFlag(
   command: SurfaceCommand,
   word: string,
 ): { flag: SurfaceFlag | undefined; value: string | undefined } {

@@ -13,8 +13,8 @@ import {
 } from '../../registry/index.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
 import { containerFlags, containerSettings, type ContainerFlagValues } from './container.js';
-import { factFlags, factsOf, serviceFlags, type FactFlagValues } from './registry.js';
-import { repeated } from './repeated.js';
+import { instanceDetailFlags, instanceDetailsOf, serviceFlags, type InstanceDetailFlagValues } from './registry.js';
+import { repeatedValues } from './repeated.js';
 
 const MAX_REPLICAS = 100;
 
@@ -33,7 +33,7 @@ export const instanceFlags = {
     helpValue: 'ID',
     summary: "Name of the instance. [default: the container's short id and the port]",
   }),
-  ...factFlags,
+  ...instanceDetailFlags,
   health: option({
     options: HEALTH_POLICIES,
     env: 'ZKD_HEALTH',
@@ -57,7 +57,7 @@ export const connectEnvFlag = {
   }),
 };
 
-export interface AppFlagValues extends FactFlagValues, ContainerFlagValues {
+export interface AppFlagValues extends InstanceDetailFlagValues, ContainerFlagValues {
   readonly id?: string | undefined;
   readonly weight?: number | undefined;
   readonly health?: DesiredApp['health'];
@@ -79,7 +79,15 @@ export async function appSettings(
     throw new ZkdError('usage', 'A command is missing after "--": give one, or leave out the "--"');
   const { id, weight, health, payload } = flags;
   const container = { ...(command && { command }), ...(await containerSettings(flags, env)) };
-  return { id, weight, health, payload, connectNames: repeated(flags['connect-env']), container, ...factsOf(flags) };
+  return {
+    id,
+    weight,
+    health,
+    payload,
+    connectNames: repeatedValues(flags['connect-env']),
+    container,
+    ...instanceDetailsOf(flags),
+  };
 }
 
 /** Makes flags optional, and removes their variables and defaults: what is not given stays as it is. */
@@ -132,5 +140,5 @@ export async function settingChanges(
   env: NodeJS.ProcessEnv,
 ): Promise<SettingChanges> {
   const { container, ...instance } = await appSettings(flags, command, env);
-  return { set: { ...instance, ...container, port: flags.port }, unset: repeated(flags.unset) };
+  return { set: { ...instance, ...container, port: flags.port }, unset: repeatedValues(flags.unset) };
 }

@@ -17,8 +17,8 @@ import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { durationFlag } from './duration.js';
 
-const read = async (what: string, path: string): Promise<string> =>
-  asUtf8(await readFileAtMost(path, { what, kilobytes: 1024 })).toString();
+const read = async (label: string, path: string): Promise<string> =>
+  asUtf8(await readFileAtMost(path, { label, maxKilobytes: 1024 })).toString();
 
 /** Does not repeat a private key that was given instead of its file. */
 async function parsePemPath(input: string): Promise<string> {
@@ -115,7 +115,7 @@ interface BalancerFlagValues {
 }
 
 /** Returns the settings that were given, without the certificate. */
-export function givenBalancerSettings(flags: BalancerFlagValues): Partial<LiveSettings> {
+export function explicitBalancerSettings(flags: BalancerFlagValues): Partial<LiveSettings> {
   const given = {
     mode: flags.mode,
     checkPath: flags['check-path'],

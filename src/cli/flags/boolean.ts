@@ -1,6 +1,6 @@
 /** Parses the environment variables of boolean flags. */
 import { ZkdError } from '../../errors.js';
-import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/yes-or-no.js';
 
 /** The part of a flag's definition used here. */
 interface Flag {
@@ -13,12 +13,12 @@ interface Flag {
  * `env` in place, because oclif's parser reads `process.env` itself, knows fewer words, and takes every other word for
  * false.
  */
-export function settleBooleanVariables(flags: Readonly<Record<string, Flag>>, env: NodeJS.ProcessEnv): void {
+export function normalizeBooleanVariables(flags: Readonly<Record<string, Flag>>, env: NodeJS.ProcessEnv): void {
   for (const { type, env: variable } of Object.values(flags)) {
     const text = variable === undefined ? undefined : env[variable];
     // An empty variable counts as unset, as in oclif.
     if (type !== 'boolean' || variable === undefined || !text) continue;
-    const value = booleanOf(text);
+    const value = parseBoolean(text);
     if (value === undefined)
       throw new ZkdError(
         'usage',

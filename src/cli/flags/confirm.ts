@@ -5,7 +5,7 @@ import { boolean } from '@oclif/core/flags';
 export const yesFlag = { yes: boolean({ char: 'y', summary: 'Confirm in advance, without being asked.' }) };
 
 /** For commands that remove or replace something without a question. People type it by habit. */
-export const idleYesFlag = { yes: boolean({ char: 'y', summary: 'Has no effect: this command does not ask.' }) };
+export const ignoredYesFlag = { yes: boolean({ char: 'y', summary: 'Has no effect: this command does not ask.' }) };
 
 /** Every command that removes or overwrites something has this flag. */
 export const dryRunFlag = {

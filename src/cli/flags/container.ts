@@ -5,9 +5,9 @@ import type { ContainerSpec, HealthCheck, PortBinding, VolumeMount } from '../..
 import { ZkdError } from '../../errors.js';
 import type { ContainerSettings } from '../../registry/index.js';
 import { parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { decodeLines, linesOf } from '../../runtime/text/decode-text.js';
+import { decodeLines, splitLines } from '../../runtime/text/decode-text.js';
 import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
-import { repeated } from './repeated.js';
+import { repeatedValues } from './repeated.js';
 import { GIB, MIB } from '../../runtime/bytes.js';
 import { durationFlag } from './duration.js';
 
@@ -133,7 +133,7 @@ export async function containerSettings(
 ): Promise<Omit<ContainerSettings, 'image' | 'command'>> {
   const { memory: memoryBytes, cpus, user, restart } = flags;
   const healthCheck = parseHealthCheck(flags);
-  const files = await Promise.all(repeated(flags['env-from']).map(readVariables));
+  const files = await Promise.all(repeatedValues(flags['env-from']).map(readVariables));
   return {
     env: parseVariables([...files.flat(), ...lines(flags.env)], own),
     ports: lines(flags.publish).map(parsePublish),
@@ -151,7 +151,7 @@ export async function containerSettings(
 function lines(values: readonly string[] | undefined): readonly string[] {
   return Array.isArray(values)
     ? (values as readonly string[])
-    : repeated(values).flatMap((text) => linesOf(text).filter(Boolean));
+    : repeatedValues(values).flatMap((text) => splitLines(text).filter(Boolean));
 }
 
 /**
@@ -159,7 +159,7 @@ function lines(values: readonly string[] | undefined): readonly string[] {
  * at the start of a line.
  */
 async function readVariables(path: string): Promise<string[]> {
-  const bytes = await readFileAtMost(path, { what: 'The variables', kilobytes: 1024 });
+  const bytes = await readFileAtMost(path, { label: 'Thevariables', maxKilobytes: 1024 });
   return decodeLines(bytes, `File ${JSON.stringify(path)}`)
     .map((line) => line.trimStart())
     .filter((line) => line !== '' && !line.startsWith('#'));

@@ -2,12 +2,12 @@
 import { string } from '@oclif/core/flags';
 import type { DataOrigin, NamedPlace } from '../../backup/index.js';
 import { ZkdError } from '../../errors.js';
-import { repeated } from './repeated.js';
+import { repeatedValues } from './repeated.js';
 
 const several = { multiple: true, multipleNonGreedy: true } as const;
 
 /** `variables`: those that a command has had since its release. */
-export const placeFlags = (variables: { readonly dir?: string; readonly volume?: string } = {}) => ({
+export const locationFlags = (variables: { readonly dir?: string; readonly volume?: string } = {}) => ({
   'from-dir': string({
     ...several,
     ...(variables.dir && { env: variables.dir }),
@@ -27,31 +27,31 @@ export const placeFlags = (variables: { readonly dir?: string; readonly volume?:
   }),
 });
 
-export const PLACE_FLAGS = Object.keys(placeFlags());
+export const LOCATION_FLAGS = Object.keys(locationFlags());
 
 /** For commands that read the files of their ensemble unless others are named. */
 export const filesFlags = {
   backup: string({
     helpValue: 'FILE',
     summary: "Read a backup instead of the ensemble's files.",
-    exclusive: PLACE_FLAGS,
+    exclusive: LOCATION_FLAGS,
   }),
-  ...placeFlags(),
+  ...locationFlags(),
 };
 
 type Places = { readonly [Kind in NamedPlace['kind'] as `from-${Kind}`]?: readonly string[] | undefined };
 
-export function namedFiles(flags: Places & { readonly backup?: string | undefined }): DataOrigin | undefined {
+export function dataOriginOf(flags: Places & { readonly backup?: string | undefined }): DataOrigin | undefined {
   if (flags.backup !== undefined) return { file: flags.backup };
   const places = (['dir', 'volume', 'container'] as const).flatMap((kind) =>
-    repeated(flags[`from-${kind}`]).map((name) => ({ kind, name })),
+    repeatedValues(flags[`from-${kind}`]).map((name) => ({ kind, name })),
   );
   if (places.length > 2)
     throw new ZkdError('usage', 'Give one or two places: that of the snapshots, and that of the logs');
   return places.length > 0 ? { places } : undefined;
 }
 
-export function filesOfEnsemble(cluster: string | undefined): DataOrigin {
+export function ensembleOrigin(cluster: string | undefined): DataOrigin {
   if (cluster !== undefined) return { cluster };
   throw new ZkdError('usage', "This needs a server's files, which a connection string does not lead to", {
     suggestions: ['--cluster NAME', '--backup FILE', '--from-dir DIR', '--from-container NAME'],

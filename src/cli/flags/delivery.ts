@@ -14,7 +14,7 @@ import {
 import { ZkdError } from '../../errors.js';
 import { parseSignal } from './hold.js';
 import { parseMode } from './out-file.js';
-import { repeated } from './repeated.js';
+import { repeatedValues } from './repeated.js';
 import { durationFlag } from './duration.js';
 
 /** Files in containers to deliver to. */
@@ -109,9 +109,9 @@ export interface DeliveryFlagValues {
   readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
 }
 
-export function wantedTargetsOf({ target, service, path }: DeliveryFlagValues): WantedTargets {
+export function desiredTargetsOf({ target, service, path }: DeliveryFlagValues): WantedTargets {
   if (service !== undefined && path !== undefined) return { kind: 'service', service, path };
-  const targets = repeated(target);
+  const targets = repeatedValues(target);
   if (targets.length > 0) return { kind: 'named', targets };
   throw new ZkdError('usage', 'No target is given: use --target CONTAINER:PATH, or --service NAME with --path PATH');
 }

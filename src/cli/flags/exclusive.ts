@@ -12,7 +12,7 @@ interface Flag {
  * Returns the flag definitions, without the variables of flags that a typed flag excludes. Otherwise oclif would reject
  * the combination. Pure.
  */
-export function yieldVariables<Flags extends Readonly<Record<string, Flag>>>(
+export function dropExcludedVariables<Flags extends Readonly<Record<string, Flag>>>(
   flags: Flags,
   argv: readonly string[],
 ): Flags {

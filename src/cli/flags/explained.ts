@@ -6,11 +6,11 @@ export interface Explanation {
 }
 
 /** An option of a flag's definition. */
-export type Explained<Value> = { readonly explain?: (value: Value) => Explanation | undefined };
+export type Explainable<Value> = { readonly explain?: (value: Value) => Explanation | undefined };
 
 /** Returns the explanations of the flags that have a value. */
 export function explainFlags(definitions: object, values: Readonly<Record<string, unknown>>): Explanation[] {
-  return Object.entries(definitions).flatMap(([name, { explain }]: [string, Explained<unknown>]) => {
+  return Object.entries(definitions).flatMap(([name, { explain }]: [string, Explainable<unknown>]) => {
     const explanation = values[name] === undefined ? undefined : explain?.(values[name]);
     return explanation ? [{ ...explanation, text: `--${name} ${explanation.text}` }] : [];
   });

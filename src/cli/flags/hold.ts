@@ -4,14 +4,14 @@ import { boolean, custom, option } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
 import type { ContenderKind } from '../../recipes/index.js';
-import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/yes-or-no.js';
 import { sessionTimeoutFlag } from './session.js';
 import { durationFlag } from './duration.js';
 
 /** For other commands, the variable with the same name contains yes or no, so those words are accepted, too. */
 function parseWait(input: string): number {
   if (/^0+(ms|s|m|h)$/.test(input)) return 0;
-  const word = booleanOf(input);
+  const word = parseBoolean(input);
   if (word === undefined) return parseDurationMs(input, 'Time to wait');
   return word ? Infinity : 0;
 }

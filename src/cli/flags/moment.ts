@@ -2,7 +2,7 @@
 import { custom } from '@oclif/core/flags';
 import type { OptionFlag } from '@oclif/core/interfaces';
 import { formatPoint, parseLogPoint, type LogPoint } from '../../backup/index.js';
-import type { Explained, Explanation } from './explained.js';
+import type { Explainable, Explanation } from './explained.js';
 
 const COMPACT_DATE = /^(20\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?)?$/;
 /** Seconds, or fractions down to nanoseconds, from 2001 on. Decimal zxids of an ensemble start at 4294967296. */
@@ -11,9 +11,9 @@ const UNIX_TIME = /^([12]\d{9})(?:\d{3}){0,3}$/;
 const pointFlag = custom<LogPoint>({ helpValue: 'ZXID|TIME', parse: async (input) => parseLogPoint(input) });
 
 /** Such a flag has no variable, because a moment is meant for one call. */
-export function momentFlag(options: {
+export function logPointFlag(options: {
   readonly summary: string;
-}): OptionFlag<LogPoint | undefined> & Explained<LogPoint> {
+}): OptionFlag<LogPoint | undefined> & Explainable<LogPoint> {
   return { ...pointFlag(options), explain: explainMoment };
 }
 

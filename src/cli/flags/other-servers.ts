@@ -8,12 +8,12 @@ import { hasTls, readTls, tlsFlags, type TlsFlagValues } from './tls.js';
 const WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags };
 
 /** `cluster env` sets ZKD_CONNECT, so only the typed flag counts. The variables for TLS count only together with it. */
-export const otherServersFlags = Object.fromEntries(
+export const externalServerFlags = Object.fromEntries(
   Object.entries(WITH_VARIABLES).map(([name, flag]) => [name, { ...flag, env: undefined }]),
 ) as unknown as typeof WITH_VARIABLES;
 
 /** Undefined without `--connect`. `isNamed`: whether an ensemble was typed too. */
-export async function otherServers(
+export async function externalConnection(
   flags: TlsFlagValues & Pick<SessionFlagValues, 'connect'>,
   isNamed: boolean,
   context: CommandContext,

@@ -47,7 +47,7 @@ export interface OutFileFlagValues {
  * `signal` ends the commands that run before and after the write. Rejects with `usage` if the owner does not exist, or
  * if a signal is given without a process to send it to.
  */
-export async function placementOf(
+export async function filePlacementOf(
   path: string,
   { mode, owner, check, exec, signal: name, 'pid-file': pidFile }: OutFileFlagValues,
   context: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },

@@ -5,7 +5,7 @@ export const OUTPUT_FORMATS = ['table', 'wide', 'name', 'json', 'yaml'] as const
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
 /** Whether `--json` was typed. It counts only before `--`, and has no environment variable. */
-export function asksForJson(argv: readonly string[]): boolean {
+export function hasJsonFlag(argv: readonly string[]): boolean {
   const cut = argv.indexOf('--');
   return (cut === -1 ? argv : argv.slice(0, cut)).includes('--json');
 }

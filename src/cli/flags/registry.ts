@@ -4,7 +4,7 @@ import { custom, option, string } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
 import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../registry/index.js';
 import { checkPath } from '../../zookeeper/index.js';
-import { repeated } from './repeated.js';
+import { repeatedValues } from './repeated.js';
 
 export const rootFlag = {
   root: custom({
@@ -87,7 +87,7 @@ export const serviceFlags = {
 };
 
 /** Flags for additional information about an instance. */
-export const factFlags = {
+export const instanceDetailFlags = {
   ...tagFlag,
   metadata: string({
     ...many,
@@ -103,17 +103,17 @@ export const factFlags = {
   })(),
 };
 
-/** Parsed values of {@link factFlags}. */
-export interface FactFlagValues {
+/** Parsed values of {@link instanceDetailFlags}. */
+export interface InstanceDetailFlagValues {
   readonly tag?: readonly string[] | undefined;
   readonly metadata?: readonly string[] | undefined;
 }
 
-export function factsOf({ tag, metadata }: FactFlagValues): {
+export function instanceDetailsOf({ tag, metadata }: InstanceDetailFlagValues): {
   readonly tags: readonly string[];
   readonly metadata: Record<string, string>;
 } {
-  return { tags: repeated(tag), metadata: parseMetadata(repeated(metadata)) };
+  return { tags: repeatedValues(tag), metadata: parseMetadata(repeatedValues(metadata)) };
 }
 
 function parseHost(input: string): string {

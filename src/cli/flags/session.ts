@@ -3,7 +3,7 @@ import { custom, string } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
 import { rewordSuggestion } from '../../runtime/text/suggestion.js';
 import { parseConnectString, type ConnectTarget } from '../../zookeeper/index.js';
-import { repeated } from './repeated.js';
+import { repeatedValues } from './repeated.js';
 import { otherSideTlsFlags, tlsFlags, type TlsFlagValues } from './tls.js';
 import { durationFlag } from './duration.js';
 
@@ -116,10 +116,11 @@ export const adminFlag = {
   }),
 };
 
-export const adminUrlsOf = (flags: SessionFlagValues): URL[] => repeated(flags['admin-url']).flatMap(parseAdminUrls);
+export const adminUrlsOf = (flags: SessionFlagValues): URL[] =>
+  repeatedValues(flags['admin-url']).flatMap(parseAdminUrls);
 
 /** Replaces the flags in an error of the connection by those of the second ensemble. */
-export function ofOtherSide(error: ZkdError): ZkdError {
+export function rewordForOtherSide(error: ZkdError): ZkdError {
   const { code, message, cause, details, suggestions } = error;
   if (code === 'usage') return error;
   const other = (text: string): string =>

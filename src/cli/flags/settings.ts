@@ -11,7 +11,7 @@ import {
   type GivenSettings,
   type Settings,
 } from '../../cluster/index.js';
-import { repeated } from './repeated.js';
+import { repeatedValues } from './repeated.js';
 
 function flagOf(key: keyof Settings): object {
   const { flag, help, isRepeated, hasNoVariable, parse } = SETTINGS[key];
@@ -31,7 +31,7 @@ function flagOf(key: keyof Settings): object {
   return string({ ...option, multiple: true, multipleNonGreedy: true, parse: check });
 }
 
-/** Commands read the values with {@link givenSettings}. */
+/** Commands read the values with {@link mergeExplicitSettings}. */
 export const settingFlags = (...withoutVariable: readonly (keyof Settings)[]): object =>
   Object.fromEntries(
     SETTING_KEYS.map((key) => [
@@ -41,13 +41,13 @@ export const settingFlags = (...withoutVariable: readonly (keyof Settings)[]): o
   );
 
 /** Merges the settings: flags and variables override the file. `set` is merged key by key. */
-export function givenSettings(flags: Readonly<Record<string, unknown>>, file: GivenSettings): GivenSettings {
+export function mergeExplicitSettings(flags: Readonly<Record<string, unknown>>, file: GivenSettings): GivenSettings {
   const typed = SETTING_KEYS.flatMap((key) => {
     const { flag, parse, isRepeated } = SETTINGS[key];
     const value = flags[flag];
     return value === undefined
       ? []
-      : [[key, isRepeated ? parse(repeated(value as string).join('\n')) : value] as const];
+      : [[key, isRepeated ? parse(repeatedValues(value as string).join('\n')) : value] as const];
   });
   const given: GivenSettings = Object.fromEntries(typed);
   return { ...file, ...given, ...(given.set && { set: { ...file.set, ...given.set } }) };

@@ -11,7 +11,7 @@ export type TargetFlags = Readonly<Record<string, string | undefined>>;
 export interface CommandTarget {
   /** The first word of the command. */
   readonly topic: string;
-  readonly typed: TargetFlags;
+  readonly explicit: TargetFlags;
   /** From variables, or chosen by zkd. */
   readonly implied: TargetFlags;
   /** After a dry run has failed: the words of the command, such as `cluster down`. */
@@ -33,7 +33,7 @@ export function readTarget(
     );
   return {
     topic,
-    typed: collect((name) => tokens.findLast(({ flag }) => flag === name)?.input),
+    explicit: collect((name) => tokens.findLast(({ flag }) => flag === name)?.input),
     implied: collect((name) => env[definitions[name]?.env ?? '']),
   };
 }

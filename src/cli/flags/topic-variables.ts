@@ -3,7 +3,7 @@
  * meant for an ensemble, would let `znode create` wait until Ctrl-C. So each topic has a variable of its own, such as
  * `ZKD_LOCK_MODE`, which overrides the short one.
  */
-import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/yes-or-no.js';
 
 /** The part of a flag's definition used here. */
 interface Flag {
@@ -26,7 +26,7 @@ const FORMATS = ['shell', 'dotenv', 'json', 'github', 'yaml', 'properties'];
 
 /** Whether the value is one for another command's flag of the same name. */
 function isForeign({ type, env, options }: Flag, topic: string, value: string): boolean {
-  const isYesOrNo = booleanOf(value) !== undefined;
+  const isYesOrNo = parseBoolean(value) !== undefined;
   switch (env) {
     case 'ZKD_WAIT':
       return type === 'boolean' && !isYesOrNo && isDuration(value);
@@ -66,7 +66,7 @@ export function topicVariableOf(variable: string, topic: string): string {
 }
 
 /** Returns the flag definitions with the variables that hold for this topic. Pure. */
-export function topicVariables<Flags extends Readonly<Record<string, Flag>>>(
+export function withTopicVariables<Flags extends Readonly<Record<string, Flag>>>(
   flags: Flags,
   topic: string,
   env: Readonly<Record<string, string | undefined>>,

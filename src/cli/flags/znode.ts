@@ -37,18 +37,18 @@ interface GivenData {
   readonly data: string | undefined;
   readonly file: string | undefined;
   /** Whether `--file` itself was typed: an argument overrides the environment variable, but not a typed flag. */
-  readonly isFileTyped: boolean;
+  readonly isFileExplicit: boolean;
 }
 
 /** No server accepts this much data in one request. */
-const DATA: InputLimit = { what: 'The data', kilobytes: 64 * 1024 };
+const DATA: InputLimit = { label: 'Thedata', maxKilobytes: 64 * 1024 };
 
 /** Returns the given data, byte for byte; undefined if there is none. */
 export async function readData(
-  { data, file, isFileTyped }: GivenData,
+  { data, file, isFileExplicit }: GivenData,
   stdin: CommandContext['stdin'],
 ): Promise<Buffer | undefined> {
-  if (data !== undefined && file !== undefined && isFileTyped)
+  if (data !== undefined && file !== undefined && isFileExplicit)
     throw new ZkdError('usage', 'The data is given twice: as an argument and with --file');
   if (data === '-') return readInput(data, stdin);
   if (data !== undefined) return Buffer.from(data);

@@ -6,7 +6,7 @@ import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { FailedCommand } from './table.js';
 
 /** Returns a better error if the ensemble that does not exist is a member's container, else the same one. */
-export async function pointToEnsemble(error: ZkdError, command: FailedCommand, engine: Engine): Promise<ZkdError> {
+export async function explainContainerName(error: ZkdError, command: FailedCommand, engine: Engine): Promise<ZkdError> {
   const name = String(error.details['cluster']);
   if (error.message !== noSuchEnsemble(name).message) return error;
   // The original error matters more than a failure of this lookup.

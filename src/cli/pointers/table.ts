@@ -13,7 +13,7 @@ export interface FailedCommand {
 
 type Scope = (command: FailedCommand) => boolean;
 
-export interface CommandPointer {
+export interface CommandHint {
   /** The unknown word, in any case. */
   readonly words: readonly string[];
   /** The topics after which it is recognized; '' is the top level. */
@@ -21,13 +21,13 @@ export interface CommandPointer {
   readonly suggestions: readonly string[];
 }
 
-export interface FlagPointer {
+export interface FlagHint {
   readonly flags: readonly string[];
   readonly appliesTo: Scope;
   readonly suggest: (flag: string) => string;
 }
 
-export interface ArgumentPointer {
+export interface ArgumentHint {
   readonly pattern: RegExp;
   readonly appliesTo: Scope;
   readonly suggestion: string;
@@ -36,14 +36,14 @@ export interface ArgumentPointer {
 /** Returns a function that builds the pointers of these topics. `words` are separated by spaces. */
 const after =
   (...topics: string[]) =>
-  (words: string, ...suggestions: string[]): CommandPointer => ({ words: words.split(' '), topics, suggestions });
+  (words: string, ...suggestions: string[]): CommandHint => ({ words: words.split(' '), topics, suggestions });
 
 const topLevel = after('');
 const zkCli = after('', 'znode');
 const ensemble = after('', 'cluster');
 
 /** Returns a pointer for each word: first the command that sends it, then the alternatives. */
-const fourLetterWords = (words: string, ...alternatives: string[]): CommandPointer[] =>
+const fourLetterWords = (words: string, ...alternatives: string[]): CommandHint[] =>
   words.split(' ').map((word) => ensemble(word, `zkd cluster query ${word}`, ...alternatives));
 
 const USE_AUTH = 'set ZKD_AUTH=digest:USER:PASSWORD, or use --auth-file PATH';
@@ -51,7 +51,7 @@ const SHELL = "Open ZooKeeper's own zkCli.sh in a member: zkd cluster shell";
 const STATUS = ['zkd cluster status', 'For any other ZooKeeper: zkd cluster status --connect HOST:PORT'];
 const COMPOSE = 'To give a compose project an ensemble (see docs/compose.md): zkd cluster up --alias zookeeper';
 
-export const COMMAND_POINTERS: readonly CommandPointer[] = [
+export const COMMAND_HINTS: readonly CommandHint[] = [
   topLevel('version -v -version', 'zkd --version', 'For the version of the servers: zkd cluster status'),
   topLevel('-server --server connect', 'Each command takes the servers: zkd znode ls / --connect HOST:PORT'),
   topLevel('compose docker-compose', COMPOSE),
@@ -106,23 +106,23 @@ const having =
 const creating = named('cluster up', 'cluster run');
 const isOfOwnEnsembles: Scope = ({ name, flags }) => name.startsWith('cluster ') && !flags.includes('connect');
 
-function instead(flags: string, appliesTo: Scope, advice: string): FlagPointer {
+function instead(flags: string, appliesTo: Scope, advice: string): FlagHint {
   return { flags: flags.split(' '), appliesTo, suggest: (flag) => `Instead of ${flag}, ${advice}` };
 }
 
-function omit(flags: string, appliesTo: Scope, reason: string): FlagPointer {
+function omit(flags: string, appliesTo: Scope, reason: string): FlagHint {
   return { flags: flags.split(' '), appliesTo, suggest: (flag) => `Omit ${flag}: ${reason}` };
 }
 
 /** For a flag without which the command would work on other servers or other data, so that "omit" is bad advice. */
-function reject(flags: string, appliesTo: Scope, reason: string): FlagPointer {
+function reject(flags: string, appliesTo: Scope, reason: string): FlagHint {
   return { flags: flags.split(' '), appliesTo, suggest: (flag) => `There is no ${flag}, because ${reason}` };
 }
 
 const SERVER_FLAGS = '-server --server --servers --zookeeper --host --connect';
 
 /** For each unknown flag, the first entry that applies is used. */
-export const FLAG_POINTERS: readonly FlagPointer[] = [
+export const FLAG_HINTS: readonly FlagHint[] = [
   // docker run
   omit('-d --detach', creating, 'members always run in the background'),
   omit('-d --detach', named('containers run', 'lb up'), 'containers always run in the background'),
@@ -180,7 +180,7 @@ export const FLAG_POINTERS: readonly FlagPointer[] = [
 ];
 
 /** For an argument that was rejected, the first entry that applies is used. */
-export const ARGUMENT_POINTERS: readonly ArgumentPointer[] = [
+export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
   { pattern: /^[\w.]+=/, appliesTo: creating, suggestion: 'Pass a setting of zoo.cfg with --set KEY=VALUE' },
   { pattern: /compose[^/]*\.ya?ml$/, appliesTo: creating, suggestion: COMPOSE },
   { pattern: /\.ya?ml$/, appliesTo: creating, suggestion: 'Pass a file of settings with --file zkd.yaml' },

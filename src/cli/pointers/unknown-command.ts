@@ -1,8 +1,8 @@
 /** Builds the error for an unknown command. */
 import { ZkdError } from '../../errors.js';
-import { nearestCommands } from '../../runtime/text/nearest.js';
+import { findSimilarCommands } from '../../runtime/text/nearest.js';
 import { withoutValue } from '../failure.js';
-import { COMMAND_POINTERS } from './table.js';
+import { COMMAND_HINTS } from './table.js';
 
 /** The part of oclif's configuration that lists commands and topics. */
 interface KnownCommands {
@@ -22,23 +22,23 @@ export function unknownCommand(typed: string, { commands, topics }: KnownCommand
   const [word = '', argument] = typed.slice(topic.length).trim().split(' ');
   const path = argument?.startsWith('/') ? argument : '';
   const known = commands.filter(({ hidden }) => !hidden).map(({ id }) => withSpaces(id));
-  const similar = nearestCommands(typed, known).map((command) => `zkd ${command}`);
+  const similar = findSimilarCommands(typed, known).map((command) => `zkd ${command}`);
   // In `4lw mntr`, the four-letter word is the argument.
-  const ofArgument = word === '4lw' ? findPointers(topic, argument ?? '') : [];
-  const pointers = ofArgument.length > 0 ? ofArgument : findPointers(topic, word);
+  const ofArgument = word === '4lw' ? findHints(topic, argument ?? '') : [];
+  const hints = ofArgument.length > 0 ? ofArgument : findHints(topic, word);
   // Without a path, `zkd ls` may also mean `zkd cluster ls`.
   const namesakes = similar.filter((command) => path === '' && command.endsWith(` ${word}`));
-  const others = namesakes.filter((command) => !pointers.some((pointer) => pointer.startsWith(command)));
-  const suggestions = pointers.length > 0 ? [...others, ...pointers] : similar;
+  const others = namesakes.filter((command) => !hints.some((hint) => hint.startsWith(command)));
+  const suggestions = hints.length > 0 ? [...others, ...hints] : similar;
   const shown = ['zkd', topic, withoutValue(word), path].filter(Boolean).join(' ');
   return new ZkdError('usage', `Unknown command: ${shown}`, {
     suggestions: [...suggestions, topic ? `zkd ${topic} --help` : 'zkd --help'],
   });
 }
 
-function findPointers(topic: string, typed: string): string[] {
+function findHints(topic: string, typed: string): string[] {
   const name = withoutValue(typed).toLowerCase();
-  return COMMAND_POINTERS.filter(({ topics }) => topics.includes(topic))
+  return COMMAND_HINTS.filter(({ topics }) => topics.includes(topic))
     .filter(({ words }) => words.some((word) => word.toLowerCase() === name))
     .flatMap(({ suggestions }) => suggestions);
 }

@@ -1,35 +1,35 @@
 /** Finds the pointers for the flags and arguments that a command has rejected. */
 import { InvalidClusterNameError } from '../../cluster/index.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
-import { isParseError, unknownFlagsOf, withoutValue, type Pointers } from '../failure.js';
-import { ARGUMENT_POINTERS, FLAG_POINTERS, type FailedCommand, type FlagPointer } from './table.js';
+import { isParseError, unknownFlagsOf, withoutValue, type Hints } from '../failure.js';
+import { ARGUMENT_HINTS, FLAG_HINTS, type FailedCommand, type FlagHint } from './table.js';
 
 /** The flags of `docker run` that an argument can follow. After any other unknown flag, it is the flag's value. */
 const WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
 
 /** Returns the pointers by what was typed, flags first. */
-export function findPointers(error: unknown, command: FailedCommand, argv: readonly string[]): Pointers {
-  const pointers = new Map<string, string>();
+export function findHints(error: unknown, command: FailedCommand, argv: readonly string[]): Hints {
+  const hints = new Map<string, string>();
   for (const flag of unknownFlagsOf(error).flatMap((word) => splitFlags(word, command))) {
-    const found = findFlagPointer(flag, command);
-    if (found) pointers.set(flag, found.suggest(flag));
+    const found = findFlagHint(flag, command);
+    if (found) hints.set(flag, found.suggest(flag));
   }
   for (const argument of suspectArguments(error, argv)) {
-    const found = ARGUMENT_POINTERS.find(({ pattern, appliesTo }) => pattern.test(argument) && appliesTo(command));
-    if (found) pointers.set(argument, found.suggestion);
+    const found = ARGUMENT_HINTS.find(({ pattern, appliesTo }) => pattern.test(argument) && appliesTo(command));
+    if (found) hints.set(argument, found.suggestion);
   }
-  return pointers;
+  return hints;
 }
 
-function findFlagPointer(flag: string, command: FailedCommand): FlagPointer | undefined {
-  return FLAG_POINTERS.find(({ flags, appliesTo }) => flags.includes(flag) && appliesTo(command));
+function findFlagHint(flag: string, command: FailedCommand): FlagHint | undefined {
+  return FLAG_HINTS.find(({ flags, appliesTo }) => flags.includes(flag) && appliesTo(command));
 }
 
 /** Splits combined short flags, such as `-dp`, if each of them has a pointer and the combination has none. */
 function splitFlags(word: string, command: FailedCommand): string[] {
-  if (findFlagPointer(word, command)) return [word];
+  if (findFlagHint(word, command)) return [word];
   const flags = Array.from(word.slice(1), (letter) => `-${letter}`);
-  return flags.every((flag) => findFlagPointer(flag, command)) ? flags : [word];
+  return flags.every((flag) => findFlagHint(flag, command)) ? flags : [word];
 }
 
 /** Returns the arguments that the error rejects, or that the parser has not checked because of an unknown flag. */

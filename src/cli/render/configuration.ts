@@ -2,7 +2,7 @@
 import type { ChangedKey, ConfigurationKey, KeyDifference, KeyEvent } from '../../configuration/index.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
-import { isShowable } from './znode.js';
+import { isPrintable } from './znode.js';
 import { changeLabel } from './change-colours.js';
 
 export const keyList: ListView<ConfigurationKey> = {
@@ -34,7 +34,7 @@ export function renderDifference(difference: KeyDifference, isSecret: boolean, s
   return `${name}  ${style.faint(valueWords(kind === 'missing' ? after : (before?.value ?? null)))}`;
 }
 
-export const countKeys = (count: number): string => `${count} ${count === 1 ? 'key' : 'keys'}`;
+export const formatKeyCount = (count: number): string => `${count} ${count === 1 ? 'key' : 'keys'}`;
 
 /** Formats what has happened to a key, or what would happen. */
 export const renderChangedKey = ({ key, action }: ChangedKey, isDryRun: boolean): string =>
@@ -45,14 +45,14 @@ const MOST = 60;
 /** Returns a short text completely, and otherwise its beginning and its length. */
 function valueWords(value: Buffer | null): string {
   if (value === null) return 'secret';
-  if (!isShowable(value)) return `${value.length} bytes, no text`;
+  if (!isPrintable(value)) return `${value.length} bytes, no text`;
   const text = value.toString();
   return text.length <= MOST ? JSON.stringify(text) : `${JSON.stringify(text.slice(0, MOST))}... ${value.length} bytes`;
 }
 
 /** For long texts, returns the lines around the first difference. */
 function changeWords(before: Buffer, after: Buffer): string {
-  if (!isShowable(before) || !isShowable(after)) return `${valueWords(before)} -> ${valueWords(after)}`;
+  if (!isPrintable(before) || !isPrintable(after)) return `${valueWords(before)} -> ${valueWords(after)}`;
   const old = before.toString();
   const now = after.toString();
   if (old.length <= MOST && now.length <= MOST) return `${JSON.stringify(old)} -> ${JSON.stringify(now)}`;

@@ -1,7 +1,7 @@
 /** Formats faults, drills and traces. */
 import type { DrillResult, FaultResult, ScenarioResult, TraceEvent } from '../../cluster/index.js';
 import { nameMembers } from '../../cluster/index.js';
-import { escaped, onOneLine } from '../../runtime/text/encode-text.js';
+import { escapeCharacter, escapeLine } from '../../runtime/text/encode-text.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';
@@ -54,9 +54,9 @@ export function renderDrill({ cluster, passed, scenarios }: DrillResult, layout:
 }
 
 const inXml = (text: string): string =>
-  onOneLine(text.replace(/[<>&"\n]/g, (character) => `&#${character.charCodeAt(0)};`)).replace(
+  escapeLine(text.replace(/[<>&"\n]/g, (character) => `&#${character.charCodeAt(0)};`)).replace(
     /[\ufffe\uffff]/g,
-    escaped,
+    escapeCharacter,
   );
 
 /** Why a drill has not reached its end. */
@@ -114,7 +114,7 @@ export function renderJunit(
   ].join('\n');
 }
 
-export const TRACE_HEAD = `${'TIME (UTC)'.padEnd(23)}  ${'AFTER'.padStart(8)}  MEMBER  EVENT`;
+export const TRACE_HEADER = `${'TIME (UTC)'.padEnd(23)}  ${'AFTER'.padStart(8)}  MEMBER  EVENT`;
 
 export function renderTraceEvent({ time, afterMs, member, kind, text }: TraceEvent, style: Style): string {
   const after = afterMs === null || kind === 'fault' ? '' : `${(afterMs / 1000).toFixed(2)} s`;

@@ -2,17 +2,17 @@
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 export interface EmptyList {
-  readonly why: string;
+  readonly explanation: string;
   /** The command that would add to the list. */
   readonly next: Suggestion;
 }
 
 export const NO_LOCKS: EmptyList = {
-  why: 'No lock was found. One exists only while it is held or awaited',
+  explanation: 'No lock was found. One exists only while it is held or awaited',
   next: cmd`zkd lock run /locks/demo -- sleep 60`,
 };
 
 export const NO_ELECTIONS: EmptyList = {
-  why: 'No election was found. One exists only while it has a candidate',
+  explanation: 'No election was found. One exists only while it has a candidate',
   next: cmd`zkd leader run /leaders/demo -- sleep 60`,
 };

@@ -2,7 +2,7 @@
 import { formatStamp, type Deletion, type UndoChoice, type UndoPoint } from '../../backup/index.js';
 import { advice, cmd, type Advice, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatHex } from '../../zookeeper/index.js';
-import { counted } from '../terminal/node-progress.js';
+import { formatNodeCount } from '../terminal/node-progress.js';
 
 export interface UndoAdvice {
   readonly notes: readonly Suggestion[];
@@ -30,14 +30,14 @@ export function renderUndo({ deletion, rivals, omitted }: UndoChoice, path: stri
   if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore(first)}`] };
   const newer = count - first.restores;
   const notes = [summary];
-  if (newer > 0) notes.push(`Created after that point, and so not restored: ${counted(newer)} of these.`);
+  if (newer > 0) notes.push(`Created after that point, and so not restored: ${formatNodeCount(newer)} of these.`);
   if (deletion.isFollowedByWrites)
     notes.push('The tree has been written to since. The restore lists the values that it would revert, and asks.');
   return { notes, next: restore(first) };
 }
 
 function describe({ session, count, first, lastPath, mayStartEarlier }: Deletion): string {
-  const what = count === 1 ? `${lastPath} at` : `${counted(count)}, last ${lastPath}, starting at`;
+  const what = count === 1 ? `${lastPath} at` : `${formatNodeCount(count)}, last ${lastPath}, starting at`;
   const doubt = mayStartEarlier ? ' It may have started earlier, where the logs are missing.' : '';
   return `Session ${formatHex(session)} deleted ${what} ${formatStamp(first)}.${doubt}`;
 }

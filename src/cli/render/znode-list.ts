@@ -3,7 +3,7 @@ import type { Stat } from '../../zookeeper/index.js';
 import type { ListedNode, UsageEntry } from '../../znodes/index.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
-import { kindWord } from './znode.js';
+import { formatKind } from './znode.js';
 
 const valueOf = (stat: Stat | null, tell: (stat: Stat) => string): string => (stat ? tell(stat) : '-');
 
@@ -13,7 +13,7 @@ export const nodeList = (style: Style): ListView<ListedNode> => ({
     {
       title: 'KIND',
       cell: ({ stat }) =>
-        valueOf(stat, (known) => (known.kind === 'persistent' ? kindWord(known) : style.strong(kindWord(known)))),
+        valueOf(stat, (known) => (known.kind === 'persistent' ? formatKind(known) : style.strong(formatKind(known)))),
     },
     { title: 'SIZE', cell: ({ stat }) => valueOf(stat, ({ dataLength }) => String(dataLength)) },
     { title: 'CHILDREN', dropOrder: 4, cell: ({ stat }) => valueOf(stat, ({ numChildren }) => String(numChildren)) },

@@ -18,14 +18,14 @@ export function dataDocument(data: Buffer): DataDocument {
 }
 
 /** Whether data can be shown on a terminal unchanged: text without control characters. */
-export function isShowable(data: Buffer): boolean {
+export function isPrintable(data: Buffer): boolean {
   return isUtf8(data) && data.toString().split(/\r?\n/).every(isOneLine);
 }
 
 const BYTES_A_LINE = 16;
 
 /** Formats bytes as `hexdump -C` does: 16 per line in hex, with the printable characters beside them. */
-export function hexView(data: Buffer): string[] {
+export function renderHex(data: Buffer): string[] {
   const lines: string[] = [];
   for (let at = 0; at < data.length; at += BYTES_A_LINE) {
     const bytes = [...data.subarray(at, at + BYTES_A_LINE)];
@@ -40,7 +40,7 @@ export function hexView(data: Buffer): string[] {
 
 /** Formats data for reading: JSON indented, other text unchanged, everything else in hex. */
 export function renderPretty(data: Buffer): string[] {
-  if (!isShowable(data)) return hexView(data);
+  if (!isPrintable(data)) return renderHex(data);
   const text = data.toString();
   try {
     return formatJson(JSON.parse(text) as object, 2).split('\n');
@@ -50,12 +50,12 @@ export function renderPretty(data: Buffer): string[] {
 }
 
 /** The kind of a node in one word, with its time to live if it has one. */
-export const kindWord = ({ kind, ttlMs }: Stat): string => (ttlMs === null ? kind : `${kind} ${ttlMs}ms`);
+export const formatKind = ({ kind, ttlMs }: Stat): string => (ttlMs === null ? kind : `${kind} ${ttlMs}ms`);
 
 /** Everything about a node except its data, one fact per line. */
 export function renderStat(stat: Stat, style: Style): string[] {
   const rows: (readonly [string, string | number])[] = [
-    ['kind', kindWord(stat)],
+    ['kind', formatKind(stat)],
     ...(stat.ephemeralOwner === null ? [] : [['owner', stat.ephemeralOwner] as const]),
     ['version', stat.version],
     ['data', `${stat.dataLength} bytes`],

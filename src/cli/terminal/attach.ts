@@ -4,8 +4,8 @@
  * restored.
  */
 import type { AttachedExec, ExecEnd, TerminalSize } from '../../engine/index.js';
-import { onResize, passSignals, type PassedSignal } from '../../runtime/process/passed-signals.js';
-import { written } from './flow.js';
+import { onResize, forwardSignals, type ForwardedSignal } from '../../runtime/process/passed-signals.js';
+import { writeAndWait } from './flow.js';
 import type { CommandContext } from '../command-context.js';
 
 type Streams = Pick<CommandContext, 'stdin' | 'stdout' | 'stderr'>;
@@ -21,7 +21,7 @@ export interface Attachment {
  * Returns what was requested, or else what the streams suggest: a terminal if both stdin and stdout are one; input if
  * stdin is not a terminal, or if the command gets a terminal.
  */
-export function attachment(
+export function chooseAttachment(
   asked: { readonly tty: boolean | undefined; readonly input: boolean },
   { stdin, stdout }: Streams,
 ): Attachment {
@@ -35,7 +35,7 @@ export function terminalSize({ stdout, stderr }: Streams): TerminalSize {
 }
 
 /** When a terminal closes, its programs get HUP. An interactive shell ignores TERM. */
-const signalName = (signal: PassedSignal, { isTerminal }: Attachment): string =>
+const signalName = (signal: ForwardedSignal, { isTerminal }: Attachment): string =>
   isTerminal && signal === 'SIGTERM' ? 'HUP' : signal.replace(/^SIG/, '');
 
 /** Ctrl-D: the end of input on a terminal. */
@@ -52,10 +52,10 @@ export async function runAttached(
   how: Attachment,
 ): Promise<ExecEnd> {
   const undos: (() => void)[] = [];
-  const early: PassedSignal[] = [];
+  const early: ForwardedSignal[] = [];
   let exec: AttachedExec | undefined;
-  const send = (signal: PassedSignal): void => void exec?.signal(signalName(signal, how)).catch(() => undefined);
-  const signals = passSignals((signal) => (exec ? send(signal) : early.push(signal)));
+  const send = (signal: ForwardedSignal): void => void exec?.signal(signalName(signal, how)).catch(() => undefined);
+  const signals = forwardSignals((signal) => (exec ? send(signal) : early.push(signal)));
   try {
     const run = async (): Promise<ExecEnd> => {
       exec = await start();
@@ -123,7 +123,7 @@ async function drain(exec: AttachedExec, { stdout, stderr }: Streams): Promise<v
   const gone = new Set<string>();
   for await (const { stream, data } of exec.output) {
     if (gone.has(stream)) continue;
-    if (await written(stream === 'stderr' ? stderr : stdout, data)) continue;
+    if (await writeAndWait(stream === 'stderr' ? stderr : stdout, data)) continue;
     gone.add(stream);
     // Keep reading: while a command that has ended has unread output, the engine does not report its end, even after
     // this signal.

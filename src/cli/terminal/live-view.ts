@@ -11,7 +11,7 @@ export interface LiveView {
   /** Returns how many rows the window has for the lines. */
   getHeight(): number;
   /** Calls `say`, which may write to stderr, so that it does not disturb the display on the same terminal. */
-  aside(say: () => void): void;
+  printAbove(say: () => void): void;
   /** Ends the display and leaves its content on the screen. Safe to repeat. */
   close(): void;
 }
@@ -60,7 +60,7 @@ export async function createLiveView(output: Output, style: Style): Promise<Live
       shown = time === undefined ? lines : addFooter(lines, time);
       redraw.draw(shown);
     },
-    aside(say) {
+    printAbove(say) {
       redraw.clear();
       say();
       if (shown.length > 0) redraw.draw(shown);

@@ -2,7 +2,7 @@
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Progress } from './progress.js';
 
-export const counted = (nodes: number): string => `${nodes} znode${nodes === 1 ? '' : 's'}`;
+export const formatNodeCount = (nodes: number): string => `${nodes} znode${nodes === 1 ? '' : 's'}`;
 
 /** Operations shorter than this show no progress. */
 const SILENT_MS = 1000;

@@ -23,7 +23,7 @@ function endAsFailure(): void {
 const ignore = (): void => undefined;
 
 /** Replaces the listener that oclif adds when a command is loaded, which throws all errors except EPIPE. */
-export function watchOutput(): void {
+export function handleOutputErrors(): void {
   process.stdout.removeAllListeners('error').on('error', onResultLost);
   process.stderr.off('error', ignore).on('error', ignore);
 }

@@ -7,16 +7,16 @@ import type { StepObserver, StepSummary } from '../../runtime/step-observer.js';
 import type { Output } from '../command-context.js';
 import type { LoggedStep, ProgressLines } from './progress-lines.js';
 import { createRedraw } from './redraw.js';
-import { asTalk, type Style } from './style.js';
+import { asMessage, type Style } from './style.js';
 
 export interface Progress extends Omit<StepObserver, 'warn'> {
   /** Prints a permanent line. A live list is redrawn below it. */
-  say(line: string): void;
+  printLine(line: string): void;
   /** Stops drawing and leaves the steps on the screen; unfinished ones are shown as stopped. Safe to repeat. */
   close(): void;
 }
 
-export const SILENT_PROGRESS: Progress = { start() {}, end() {}, update() {}, say() {}, close() {} };
+export const SILENT_PROGRESS: Progress = { start() {}, end() {}, update() {}, printLine() {}, close() {} };
 
 interface Step {
   readonly startedAt: number;
@@ -61,7 +61,7 @@ export function createLineProgress(write: (line: string) => void, lines: Progres
       const current = running.get(step);
       if (current) current.note = note;
     },
-    say: write,
+    printLine: write,
     close: () => clearInterval(heartbeat),
   };
 }
@@ -108,9 +108,9 @@ export async function createLiveProgress(stream: Output, style: Style): Promise<
       const current = steps.get(step);
       if (current) current.note = note;
     },
-    say(line) {
+    printLine(line) {
       if (!isClosed && steps.size > 0) redraw.clear();
-      stream.write(`${asTalk(line)}\n`);
+      stream.write(`${asMessage(line)}\n`);
       if (!isClosed) render();
     },
     close() {

@@ -3,21 +3,25 @@
  * inquirer, which is loaded at the first question.
  */
 import { ZkdError } from '../../errors.js';
-import { onOneLine } from '../../runtime/text/encode-text.js';
+import { escapeLine } from '../../runtime/text/encode-text.js';
 
 /**
  * Lets the user choose one of several values. Call this only if the terminal is interactive. Ctrl-C and Ctrl-D reject
  * with `interrupted`.
  */
-export function askChoice(message: string, choices: readonly string[]): Promise<string> {
-  return ask<string>({ type: 'select', message, choices: choices.map((value) => ({ name: onOneLine(value), value })) });
+export function promptChoice(message: string, choices: readonly string[]): Promise<string> {
+  return ask<string>({
+    type: 'select',
+    message,
+    choices: choices.map((value) => ({ name: escapeLine(value), value })),
+  });
 }
 
 /**
  * Asks the user for a confirmation; Enter means "no". Call this only if the terminal is interactive. Ctrl-C and Ctrl-D
  * reject with `interrupted`.
  */
-export function askConsent(message: string): Promise<boolean> {
+export function promptConsent(message: string): Promise<boolean> {
   return ask<boolean>({ type: 'confirm', message, default: false });
 }
 
@@ -40,7 +44,7 @@ async function ask<T>(question: Question): Promise<T> {
   try {
     const prompt = createPromptModule({ output: process.stderr, signal: refusal.signal });
     const { answer } = await prompt<{ answer: unknown }>([
-      { ...question, message: onOneLine(question.message), name: 'answer' },
+      { ...question, message: escapeLine(question.message), name: 'answer' },
     ]);
     return answer as T;
   } catch (error) {

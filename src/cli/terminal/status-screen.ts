@@ -18,7 +18,7 @@ export interface StatusScreen {
   /** Displays the result of a poll; `isNew`: something has changed. */
   show(status: StatusResult<string>, isNew: boolean): void;
   /** Calls `say`, which may write to stderr, so that it does not disturb the display on the same terminal. */
-  aside(say: () => void): void;
+  printAbove(say: () => void): void;
   /** Ends the display and leaves its content on the screen. Safe to repeat. */
   close(): void;
 }
@@ -40,7 +40,7 @@ export function createJsonScreen(output: Output): StatusScreen {
       if (isNew) stream.write(`${formatJson({ time: new Date().toISOString(), ...status })}\n`);
       else stream.idle();
     },
-    aside: inTurn,
+    printAbove: inTurn,
     close() {},
   };
 }
@@ -63,7 +63,7 @@ export function createAppendedScreen(output: Output, style: Style): StatusScreen
       stream.write(`${lines.map(asLine).join('\n')}\n`);
       isSeparated = false;
     },
-    aside: inTurn,
+    printAbove: inTurn,
     close() {},
   };
 }

@@ -3,7 +3,7 @@
  * importer of chalk, which is loaded only if colours are used, because it slows down the start.
  */
 import type { ChalkInstance } from 'chalk';
-import { onOneLine } from '../../runtime/text/encode-text.js';
+import { escapeLine } from '../../runtime/text/encode-text.js';
 
 export interface Style {
   good(text: string): string;
@@ -33,13 +33,13 @@ export const PLAIN_STYLE: Style = {
 
 /** Extracts the codes of a colour, so that chalk never processes the text itself. */
 function markedBy(paint: ChalkInstance): (text: string) => string {
-  const [on, off] = paint(' ').split(' ').map(markCodes) as [string, string];
+  const [on, off] = paint(' ').split(' ').map(markColourCodes) as [string, string];
   return (text) => (text === '' ? '' : on + text + off);
 }
 
 /**
  * Loads the style of a stream with or without colours. Its results must be written through {@link asLine} or {@link
- * asTalk}.
+ * asMessage}.
  */
 export async function loadStyle(hasColour: boolean): Promise<Style> {
   if (!hasColour) return PLAIN_STYLE;
@@ -59,16 +59,16 @@ export async function loadStyle(hasColour: boolean): Promise<Style> {
 }
 
 /** Marks the colour codes in a line as zkd's own. All other codes in it must have been escaped before. */
-export const markCodes = (line: string): string => line.replaceAll('\u001B[', OWN_CODE);
+export const markColourCodes = (line: string): string => line.replaceAll('\u001B[', OWN_CODE);
 
 /** Returns the text as exactly one line to write, whatever it contains. zkd's own colours are kept. */
-export const asLine = (text: string): string => onOneLine(text).replaceAll(OWN_CODE, '\u001B[');
+export const asLine = (text: string): string => escapeLine(text).replaceAll(OWN_CODE, '\u001B[');
 
 /**
  * Formats a message for stderr. It may have several lines. All but the first are indented, so that text from outside
  * cannot imitate a message of zkd.
  */
-export const asTalk = (text: string): string =>
+export const asMessage = (text: string): string =>
   text
     .split('\n')
     .map((line, index) => asLine(index === 0 || line === '' || line.startsWith('  ') ? line : `  ${line}`))

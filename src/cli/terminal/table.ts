@@ -1,9 +1,9 @@
 /** Formats tables without borders. This is the only importer of cli-table3. */
 import Table from 'cli-table3';
 import stringWidth from 'string-width';
-import { inOneField } from '../../runtime/text/encode-text.js';
+import { escapeField } from '../../runtime/text/encode-text.js';
 import { COLUMN_GAP, fitColumns, type FittedColumns, type Heading, type MeasuredColumn } from './fit-columns.js';
-import { asLine, markCodes, type Style } from './style.js';
+import { asLine, markColourCodes, type Style } from './style.js';
 
 const NO_BORDERS = Object.fromEntries(
   'top top-mid top-left top-right bottom bottom-mid bottom-left bottom-right left left-mid mid mid-mid right right-mid'
@@ -35,7 +35,7 @@ export function* tableParts(
 ): Generator<string[], void, undefined> {
   const widths = head.map(() => 1);
   const measure = (row: Cells): string[] => {
-    const cells = row.map((cell) => asLine(inOneField(cell)));
+    const cells = row.map((cell) => asLine(escapeField(cell)));
     // Measure as the library does, because it would cut off wider text.
     for (const [column, cell] of cells.entries()) widths[column] = Math.max(widths[column] ?? 1, stringWidth(cell));
     return cells;
@@ -59,7 +59,7 @@ export function* tableParts(
 function linesWithNotes(rows: readonly Cells[], { shown, notes }: FittedColumns): string[] {
   return linesOf(rows, shown).flatMap((line, at) => {
     const texts = cellsOf(rows[at] ?? [], notes).filter((text) => text !== '');
-    return [line, ...texts.map((text) => `  ${markCodes(text)}`)];
+    return [line, ...texts.map((text) => `  ${markColourCodes(text)}`)];
   });
 }
 
@@ -74,5 +74,5 @@ function linesOf(rows: readonly Cells[], columns: readonly MeasuredColumn[]): st
   return table
     .toString()
     .split('\n')
-    .map((line) => markCodes(line.trimEnd()));
+    .map((line) => markColourCodes(line.trimEnd()));
 }

@@ -12,7 +12,7 @@ export interface Terminal {
   readonly interactive: boolean;
 }
 
-export interface TerminalFacts {
+export interface TerminalInputs {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly stdin: { readonly isTTY?: boolean };
   readonly stdout: { readonly isTTY?: boolean };
@@ -31,7 +31,7 @@ export function widthOf({ isTTY, columns = 0 }: { readonly isTTY?: boolean; read
  * Derives the properties from the streams, the environment and the flags. `NO_COLOR` and similar variables: see
  * https://no-color.org
  */
-export function describeTerminal({ env, stdin, stdout, stderr, json, noColor, quiet }: TerminalFacts): Terminal {
+export function describeTerminal({ env, stdin, stdout, stderr, json, noColor, quiet }: TerminalInputs): Terminal {
   const dumb = env['TERM'] === 'dumb';
   const never = json || noColor || dumb || Boolean(env['NO_COLOR']);
   const force = env['FORCE_COLOR'];

@@ -3,7 +3,7 @@
  * edge. A command that is copied from the screen therefore stays one line, and cannot run without its last flags.
  */
 import stringWidth from 'string-width';
-import { asLine, asTalk, markCodes } from './style.js';
+import { asLine, asMessage, markColourCodes } from './style.js';
 
 /** A word with the spaces before it. Spaces in shell quotes belong to the word, because more would change it. */
 const WORD = /( *)((?:\\\S|(?<!\w)'[^']*'|[^ ])+)/g;
@@ -44,10 +44,10 @@ export function wrapLine(line: string, width: number): string {
 export const countRows = (lines: readonly string[], width: number): number =>
   lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(stringWidth(asLine(line)) / width)), 0);
 
-/** Wraps each line of a message, which is then written through {@link asTalk}. */
+/** Wraps each line of a message, which is then written through {@link asMessage}. */
 export function wrapMessage(text: string, width: number): string {
-  const lines = asTalk(text).split('\n');
-  return lines.map((line) => wrapLine(markCodes(line), width)).join('\n');
+  const lines = asMessage(text).split('\n');
+  return lines.map((line) => wrapLine(markColourCodes(line), width)).join('\n');
 }
 
 /** Returns where continuation rows start: below the last column of the line that starts in the left half. */

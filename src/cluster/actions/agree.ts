@@ -23,16 +23,16 @@ function textsOf(
   name: string,
   consequences: readonly string[],
   confirmed: Confirmed,
-): { meaning: string; declined: string } {
+): { meaning: string; declinedMessage: string } {
   const list = consequences.join('. It also means ');
   if (confirmed === undefined)
     return {
       meaning: `This change of ensemble "${name}" means ${list}`,
-      declined: `Ensemble "${name}" was not changed`,
+      declinedMessage: `Ensemble "${name}" was not changed`,
     };
   return {
     meaning: `This change of ensemble "${name}" has begun, and the rest of it means ${list}`,
-    declined: `Ensemble "${name}" was changed only in part`,
+    declinedMessage: `Ensemble "${name}" was changed only in part`,
   };
 }
 
@@ -44,15 +44,15 @@ export function membersQuestions(
 ): Question[] {
   const questions = unconfirmed(consequences, confirmed);
   if (questions.length === 0) return [];
-  const { meaning, declined } = textsOf(name, questions, confirmed);
+  const { meaning, declinedMessage } = textsOf(name, questions, confirmed);
   return [
     {
       text: `${meaning}. Continue?`,
-      unasked: new ZkdError('usage', `${meaning}. Confirm it with --yes`, {
+      noTerminalError: new ZkdError('usage', `${meaning}. Confirm it with --yes`, {
         suggestions,
         details: { cluster: name, questions },
       }),
-      declined: new ZkdError('refused', declined, { details: { cluster: name, override: '--yes' } }),
+      declinedError: new ZkdError('refused', declinedMessage, { details: { cluster: name, override: '--yes' } }),
     },
   ];
 }
@@ -66,7 +66,7 @@ export function resizeQuestions(resize: Resize, record: EnsembleRecord, confirme
   if (questions.length === 0) return [];
   const { cluster } = record;
   const { size, observers } = resize.result.settings;
-  const { meaning, declined } = textsOf(cluster, questions, confirmed);
+  const { meaning, declinedMessage } = textsOf(cluster, questions, confirmed);
   const details = {
     cluster,
     removed: resize.removed.map(({ id }) => id),
@@ -76,8 +76,8 @@ export function resizeQuestions(resize: Resize, record: EnsembleRecord, confirme
   return [
     {
       text: `${meaning}. Continue?`,
-      unasked: new ZkdError('refused', `${meaning}. Confirm it with --yes`, { suggestions, details }),
-      declined: new ZkdError('refused', declined, { details }),
+      noTerminalError: new ZkdError('refused', `${meaning}. Confirm it with --yes`, { suggestions, details }),
+      declinedError: new ZkdError('refused', declinedMessage, { details }),
     },
   ];
 }

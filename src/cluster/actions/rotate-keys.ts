@@ -1,5 +1,5 @@
 /** Begins the next step of a rotation of the keys by saving it in the record. A roll then brings it to the members. */
-import { withCleanup } from '../../runtime/rollback.js';
+import { runThenCleanUp } from '../../runtime/rollback.js';
 import { createContainer, anotherIsChanging } from '../apply/name-reservation.js';
 import { endStep } from '../apply/roll.js';
 import { refuseOutdated, saveRecord } from '../apply/save-record.js';
@@ -73,5 +73,5 @@ async function beginGeneration(
     await placement.storeNextKeys(record, keys, containers);
     await saveRecord(engine, next);
   };
-  await withCleanup(store, endStep(reservation, { engine, record }));
+  await runThenCleanUp(store, endStep(reservation, { engine, record }));
 }

@@ -2,7 +2,7 @@
 import type { Access } from '../../connection/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { SessionAccess } from '../../zookeeper/index.js';
 import { networkName } from '../model/names.js';
@@ -22,7 +22,7 @@ export async function readSuperUserAccess(engine: Engine, name: string): Promise
   const read = async (): Promise<SessionAccess> => readCurrent(engine, await observe(engine, name), cache);
   // Another server may take the port of a member that stops. So without the engine's answer, no server is contacted.
   const refresh = async (): Promise<SessionAccess> =>
-    (await within(REFRESH_MS, read()).catch(() => undefined)) ?? { servers: [] };
+    (await waitAtMost(REFRESH_MS, read()).catch(() => undefined)) ?? { servers: [] };
   return { ...(await read()), isSuperUser: true, refresh };
 }
 

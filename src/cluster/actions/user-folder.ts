@@ -105,8 +105,8 @@ export class UserFolder {
 
   #write(name: string, text: string, mode: number): Promise<void> {
     const how = {
-      partOf: (target: string) => `${target}.part`,
-      unwritable: (error: unknown) => this.#unwritable(error),
+      temporaryPathOf: (target: string) => `${target}.part`,
+      toWriteError: (error: unknown) => this.#unwritable(error),
     };
     return replaceFile(join(this.path, name), how, (write, handle) => write(text).then(() => handle.chmod(mode)));
   }

@@ -7,7 +7,7 @@
 import type { ContainerSpec, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { withCleanup, withRollback, type Rollback } from '../../runtime/rollback.js';
+import { runThenCleanUp, withRollback, type Rollback } from '../../runtime/rollback.js';
 import type { AwaitResult } from '../health/await-ready.js';
 import type { EnsembleView } from '../health/view.js';
 import type { Placement } from '../placement/placement.js';
@@ -116,7 +116,7 @@ export async function restartMember(request: RollRequest, context: RollContext):
       outage: await startAndWait(id, { configured: request.configure(id), stoppedAt, isCareful }, request, context),
     };
   };
-  return withCleanup(restart, endStep(step, context));
+  return runThenCleanUp(restart, endStep(step, context));
 }
 
 /** The engine ends the old container and starts the new one, also if zkd has gone meanwhile. */
@@ -133,7 +133,7 @@ export async function changeInPlace(
     const configured = change(id, spec, context.signal);
     return { containerId: id, outage: await startAndWait(id, { configured, stoppedAt, isCareful }, request, context) };
   };
-  return withCleanup(update, endStep(step, context));
+  return runThenCleanUp(update, endStep(step, context));
 }
 
 /** Removes the container that reserves the step. */

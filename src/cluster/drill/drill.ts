@@ -1,7 +1,7 @@
 /** `drill`: runs scenarios one after the other, and leaves the ensemble healed and without its znodes. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
-import { withCleanUp, type Later } from '../../runtime/async/clean-up.js';
+import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import type { Address, OpenSession } from '../../zookeeper/index.js';
 import { heal } from '../actions/heal.js';
 import { demandPerl } from '../faults/cut-members.js';
@@ -59,8 +59,8 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
   const harm = `A drill takes members of ensemble "${name}" away, and its clients may lose their sessions`;
   const question = {
     text: `${harm}. Begin?`,
-    unasked: new ZkdError('usage', `${harm}: confirm that with --yes`, { suggestions: ['--yes'] }),
-    declined: new ZkdError('refused', 'The drill was not confirmed'),
+    noTerminalError: new ZkdError('usage', `${harm}: confirm that with --yes`, { suggestions: ['--yes'] }),
+    declinedError: new ZkdError('refused', 'The drill was not confirmed'),
   };
   return {
     questions: [question],
@@ -72,7 +72,7 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
 async function drill(request: DrillRequest, context: DrillContext): Promise<DrillResult> {
   const startedAt = performance.now();
   const { name } = request;
-  const scenarios = await withCleanUp((later) => runAll(request, context, later));
+  const scenarios = await withCleanUp((defer) => runAll(request, context, defer));
   const has = (wanted: ScenarioResult['status']): boolean => scenarios.some(({ status }) => status === wanted);
   return {
     cluster: name,
@@ -83,15 +83,15 @@ async function drill(request: DrillRequest, context: DrillContext): Promise<Dril
   };
 }
 
-async function runAll(request: DrillRequest, context: DrillContext, later: Later): Promise<ScenarioResult[]> {
+async function runAll(request: DrillRequest, context: DrillContext, defer: Defer): Promise<ScenarioResult[]> {
   const { engine, observer } = context;
   const warn = (error: unknown): void => observer.warn(messageOf(error));
   await claim(engine, request.name);
-  later(() => engine.removeVolume(drillName(request.name)).catch(warn));
+  defer(() => engine.removeVolume(drillName(request.name)).catch(warn));
   await heal(request, context);
   const ground = await prepare(request, context);
   await ground.writers.clear();
-  later(() => ground.writers.clear().catch(warn));
+  defer(() => ground.writers.clear().catch(warn));
   const inner = { ...context, ownSessions: ground.writers.sessions };
   const results: ScenarioResult[] = [];
   try {

@@ -1,6 +1,6 @@
 /** One scenario of a drill: fault, hold, heal, and check. */
 import { hasCode, hasReason, messageOf } from '../../errors.js';
-import { withCleanUp, type Later } from '../../runtime/async/clean-up.js';
+import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import { retryUntil, systemClock } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { heal } from '../actions/heal.js';
@@ -37,12 +37,12 @@ export const runScenario = (
   ground: Ground,
   context: FaultContext,
 ): Promise<Omit<ScenarioResult, 'warnings'>> =>
-  withCleanUp(async (later) => {
+  withCleanUp(async (defer) => {
     const startedAt = performance.now();
     const { observed, writers, tested } = ground;
     const readLeader = async () => (await readStatus(context.engine, observed.name, context.probe)).cluster.leader;
     const leaderBefore = await readLeader();
-    const test = tested && (await startTest(tested, scenario, ground, context, later));
+    const test = tested && (await startTest(tested, scenario, ground, context, defer));
     const failure = await test?.waitForStart();
     if (failure) {
       const { causes, exitCode: commandExitCode } = failure;
@@ -85,13 +85,13 @@ async function startTest(
   scenario: Scenario,
   { observed, writers, timeoutMs, waitsForReady }: Ground,
   context: FaultContext,
-  later: Later,
+  defer: Defer,
 ): Promise<CommandTest> {
   const query: MemberQuery = (word, { skipped, signal = context.signal } = {}) =>
     askMembers(observed, word, { ...context, signal }, skipped);
   const application = new Application(query, writers);
   await application.recordOldSessions();
-  const command = await startTested(tested, scenario.name, context, later);
+  const command = await startTested(tested, scenario.name, context, defer);
   const options = { scenario, program: tested.command[0], timeoutMs, waitsForReady };
   return new CommandTest(command, application, options, context);
 }

@@ -3,18 +3,18 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Later } from '../../runtime/async/clean-up.js';
-import { within } from '../../runtime/async/within.js';
+import type { Defer } from '../../runtime/async/clean-up.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
-import { startChild, type ChildEnd, type ChildStart } from '../../runtime/process/run-child.js';
+import { startChild, type ChildExit, type ChildOptions } from '../../runtime/process/run-child.js';
 import type { FaultContext } from '../faults/targets.js';
 
-export type TestedCommand = Pick<ChildStart, 'command' | 'env'>;
+export type TestedCommand = Pick<ChildOptions, 'command' | 'env'>;
 
 export interface RunningCommand {
   /** Returns undefined while the command runs. */
-  readonly getEnd: () => ChildEnd | undefined;
+  readonly getEnd: () => ChildExit | undefined;
   /** Returns whether the command has created the file `$ZKD_DRILL_READY`. */
   readonly isReady: () => boolean;
   /** Creates the file `$ZKD_DRILL_HEALED`. Resolves with the exit code, or null if the command does not end in time. */
@@ -23,15 +23,15 @@ export interface RunningCommand {
 
 const GRACE_MS = 5000;
 
-/** Starts the command. `later` stops it if it is still running. */
+/** Starts the command. `defer` stops it if it is still running. */
 export async function startTested(
   { command, env }: TestedCommand,
   scenario: string,
   { signal, observer }: Pick<FaultContext, 'signal' | 'observer'>,
-  later: Later,
+  defer: Defer,
 ): Promise<RunningCommand> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-drill-'));
-  later(() => rm(folder, { recursive: true, force: true }));
+  defer(() => rm(folder, { recursive: true, force: true }));
   const ready = join(folder, 'ready');
   const healed = join(folder, 'healed');
   const tree = new ProcessTree();
@@ -41,15 +41,15 @@ export async function startTested(
     ZKD_DRILL_READY: ready,
     ZKD_DRILL_HEALED: healed,
   });
-  const { process: child, end } = startChild({ command, env: variables, isAside: true, hasOwnGroup: true });
-  const state: { end?: ChildEnd } = {};
+  const { process: child, end } = startChild({ command, env: variables, isOutputOnStderr: true, hasOwnGroup: true });
+  const state: { end?: ChildExit } = {};
   void end.then((ended) => (state.end = ended));
-  later(async () => {
+  defer(async () => {
     const { pid } = child;
     if (state.end || pid === undefined) return;
     tree.setCommand({ pid, hasOwnGroup: true });
     tree.terminate();
-    await within(GRACE_MS, end);
+    await waitAtMost(GRACE_MS, end);
     tree.kill();
     if (tree.uncertainty !== null)
       observer.warn(`${scenario}: processes that the command has started may still be running: ${tree.uncertainty}`);
@@ -59,7 +59,7 @@ export async function startTested(
     isReady: () => existsSync(ready),
     finish: async (timeoutMs) => {
       await writeFile(healed, '');
-      return (await within(timeoutMs, unlessAborted(end, signal)))?.exitCode ?? null;
+      return (await waitAtMost(timeoutMs, unlessAborted(end, signal)))?.exitCode ?? null;
     },
   };
 }

@@ -1,7 +1,7 @@
 /** One writer that is bound to each member. A writer that roams would measure its own library. */
 import { messageOf, ZkdError } from '../../errors.js';
 import { pause } from '../../runtime/async/pause.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import { removeTree } from '../../znodes/index.js';
 import {
   nodeName,
@@ -147,7 +147,7 @@ export class Writers {
       () => false,
     );
     let isAcknowledged: boolean | undefined;
-    do isAcknowledged = await within(EVERY_MS / 2, answer);
+    do isAcknowledged = await waitAtMost(EVERY_MS / 2, answer);
     while (isAcknowledged === undefined && session.state === 'connected');
     if (isAcknowledged) {
       round.moments.push(performance.now());

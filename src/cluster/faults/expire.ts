@@ -11,7 +11,7 @@ import { askMembers, readClients, type Client } from './clients.js';
 import type { FaultResult } from './hit-members.js';
 import { chooseTargets, type FaultContext } from './targets.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { withCleanup } from '../../runtime/rollback.js';
+import { runThenCleanUp } from '../../runtime/rollback.js';
 import { parseDump } from '../../zookeeper/index.js';
 
 interface ExpireRequest {
@@ -43,7 +43,7 @@ export async function expireSessions({ name, container }: ExpireRequest, context
     ...new Set(clients.map((one) => hostOf(one.address))),
   ]);
   const areOver = async () => (await areLogged(observed, sessions, Math.floor(nowMs / 1000), context)) || undefined;
-  await withCleanup(
+  await runThenCleanUp(
     () => retryUntil(areOver, { timeoutMs, intervalMs: 250, signal }),
     endOfCuts(engine, name, started),
   );

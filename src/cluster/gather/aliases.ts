@@ -33,6 +33,6 @@ async function listNeighbours(engine: Engine, cluster: string, network: string):
     ({ labels, networks }) => labels[LABEL.cluster] !== cluster && networks.some(({ name }) => name === network),
   );
   const pool = new WorkPool(MAX_CONCURRENT_INSPECTIONS);
-  const inspected = await Promise.all(others.map(({ id }) => pool.take(() => engine.findContainer(id))));
+  const inspected = await Promise.all(others.map(({ id }) => pool.run(() => engine.findContainer(id))));
   return inspected.filter((container) => container !== undefined);
 }

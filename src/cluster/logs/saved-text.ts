@@ -3,7 +3,7 @@ import { messageOf, ZkdError } from '../../errors.js';
 import { gunzip } from '../../runtime/streams/compress.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
-import { linesOf, utf16Of } from '../../runtime/text/decode-text.js';
+import { splitLines, detectUtf16 } from '../../runtime/text/decode-text.js';
 
 /** The rest of a longer line is dropped. */
 const MAX_LINE_LENGTH = 16 * 1024;
@@ -31,7 +31,7 @@ export async function* readTextLines(input: InputChunks, what: string): AsyncGen
     decoder ??= createDecoder(chunk, what);
     // Log rotation and power losses leave runs of zero bytes, and joined files have several byte-order marks.
     const text = decoder.decode(chunk, { stream: true }).replace(/[\0\ufeff]+/g, '');
-    const lines = linesOf(rest + text).map((line) => line.slice(0, MAX_LINE_LENGTH));
+    const lines = splitLines(rest + text).map((line) => line.slice(0, MAX_LINE_LENGTH));
     rest = lines.pop() ?? '';
     yield lines;
   }
@@ -69,7 +69,7 @@ function createDecoder(firstChunk: Uint8Array, what: string): InstanceType<typeo
   const head = Buffer.from(firstChunk.subarray(0, HEAD_BYTES));
   const [, format] = OTHER_FORMATS.find(([signature]) => signature.test(head.toString('latin1'))) ?? [];
   if (format !== undefined) throw new ZkdError('usage', `${what} is ${format}`);
-  const encoding = utf16Of(head) ?? 'utf-8';
+  const encoding = detectUtf16(head) ?? 'utf-8';
   const sample = new TextDecoder(encoding).decode(head).replace(/^\0+/, '').replace(/\0+/g, '\0');
   const others = sample.match(NOT_ASCII_TEXT)?.length ?? 0;
   if (others > sample.length * MAX_SHARE_NOT_ASCII) throw new ZkdError('usage', `${what} is not a text file`);

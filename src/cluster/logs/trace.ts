@@ -1,5 +1,5 @@
 /** `trace`: one timeline of what the members' logs and the engine's events show of elections and Zab. */
-import { outlastUntilAborted } from '../../runtime/async/outlast.js';
+import { retryUntilAborted } from '../../runtime/async/outlast.js';
 import { compare } from '../../runtime/compare.js';
 import { engineTime, readEngineLines, type EngineLine } from './engine-lines.js';
 import { parseLogEntry } from './log-entry.js';
@@ -127,7 +127,7 @@ async function followEngine(
   { engine, signal }: LogsContext,
 ): Promise<void> {
   let since = from;
-  await outlastUntilAborted({ signal }, async () => {
+  await retryUntilAborted({ signal }, async () => {
     for await (const event of readEngineLines(engine, name, { since, signal })) {
       if (event.time === since) continue;
       since = event.time;

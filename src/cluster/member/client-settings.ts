@@ -1,5 +1,5 @@
 /** The settings with which clients connect to a secure ensemble. Pure. */
-import { asShellWord, escaped } from '../../runtime/text/encode-text.js';
+import { asShellWord, escapeCharacter } from '../../runtime/text/encode-text.js';
 import { TLS_FILE } from '../model/keys.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { speaksTls } from '../model/security.js';
@@ -18,7 +18,7 @@ const SOCKET = 'org.apache.zookeeper.ClientCnxnSocketNetty';
 /** Java reads such files as Latin-1. */
 const asProperties = (entries: Readonly<Record<string, string>>): string =>
   Object.entries(entries)
-    .map(([key, value]) => `zookeeper.${key}=${value.replace(/[^ -[\]-~]/g, escaped)}\n`)
+    .map(([key, value]) => `zookeeper.${key}=${value.replace(/[^ -[\]-~]/g, escapeCharacter)}\n`)
     .join('');
 
 /** For ZooKeeper's Java client, Curator and `zkCli.sh`. */

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { FileEntry } from '../../engine/index.js';
-import { storedFields } from '../../runtime/stored-format.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
 import { TLS_FILE } from '../model/keys.js';
 import { volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -43,7 +43,8 @@ function isManaged(path: string, { security }: EnsembleRecord): boolean {
 const replacesJavaOptions = (path: string, content: Buffer): boolean =>
   START_SCRIPTS.includes(path) && /^[^#\n]*\bSERVER_JVMFLAGS=(?!.*\$\{?SERVER_JVMFLAGS)/m.test(content.toString());
 
-const readList = (present: ConfContents): Partial<CopiedList> => storedFields(present.get(COPIED_LIST) ?? '') ?? {};
+const readList = (present: ConfContents): Partial<CopiedList> =>
+  parseStoredObject(present.get(COPIED_LIST) ?? '') ?? {};
 
 /** Returns whether a member has the files of this image already. A list of a newer zkd is left alone. */
 export function hasImageConf(present: ConfContents, { image }: EnsembleRecord): boolean {

@@ -1,5 +1,5 @@
 /** The keys that all members of a secure ensemble have, and the files in which they have them. Pure. */
-import { pemBlocks } from '../../runtime/text/pem.js';
+import { findPemBlocks } from '../../runtime/text/pem.js';
 import type { EnsembleRecord } from './record.js';
 import { FIRST_GENERATION, keyStateOf } from './rotation.js';
 import type { Security } from './security.js';
@@ -52,8 +52,8 @@ export function formatKeys({ generation, authority, client, former }: Keys): str
 /** Undefined unless they are complete. */
 export function parseKeys(text = ''): Keys | undefined {
   if (text.startsWith('{')) return text.endsWith('}\n') ? (JSON.parse(text) as Keys) : undefined;
-  const certificates = pemBlocks(text, 'CERTIFICATE');
-  const [authority, client] = pemBlocks(text, 'PRIVATE KEY').map((key, index) => ({
+  const certificates = findPemBlocks(text, 'CERTIFICATE');
+  const [authority, client] = findPemBlocks(text, 'PRIVATE KEY').map((key, index) => ({
     key,
     certificate: certificates[index] ?? '',
   }));

@@ -2,7 +2,7 @@
  * The record of how far an ensemble is known to have got (docs/adr/0005). Each member has a copy that describes all
  * members, so it outlives the loss of single volumes. Pure.
  */
-import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { epochOf } from '../../zookeeper/index.js';
 import { memberIds } from './members.js';
 import type { EnsembleRecord } from './record.js';
@@ -60,7 +60,7 @@ export const formatProgress = (progress: Progress): string => `${JSON.stringify(
 
 /** Whether a copy was written by a newer zkd, and so must not be overwritten. */
 export const isNewerProgress = (copy: Uint8Array | string): boolean =>
-  newerFormat(PROGRESS_FILE, { version: storedFields(copy)?.['version'], known: VERSION }) !== undefined;
+  newerFormatError(PROGRESS_FILE, { version: parseStoredObject(copy)?.['version'], known: VERSION }) !== undefined;
 
 /**
  * Returns the valid record, without former members. Ignores copies that are damaged or of another ensemble. Undefined
@@ -69,7 +69,7 @@ export const isNewerProgress = (copy: Uint8Array | string): boolean =>
 export function latestProgress(copies: readonly (Uint8Array | string)[], record: EnsembleRecord): Progress | undefined {
   if (copies.some(isNewerProgress)) return undefined;
   const [latest] = copies
-    .map((copy): unknown => storedFields(copy))
+    .map((copy): unknown => parseStoredObject(copy))
     .filter(isProgress)
     .filter(({ ensemble }) => ensemble === record.ensemble)
     .sort((a, b) => b.revision - a.revision);

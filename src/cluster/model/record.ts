@@ -5,7 +5,7 @@
 import type { Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
-import { newerFormat, unknownLabels } from '../../runtime/stored-format.js';
+import { newerFormatError, unknownLabels } from '../../runtime/stored-format.js';
 import { hasAlias } from './alias.js';
 import type { Hosts, Membership, Ports, WantedMember } from './members.js';
 import {
@@ -139,7 +139,7 @@ export function checkSchema(labels: Labels): void {
   if (isKnownSchema(labels)) return;
   const what = `Ensemble "${labels[LABEL.cluster]}" has labels of format ${schema ?? 'unknown'}, and this version of zkd reads format ${SECURE_V2_SCHEMA}`;
   const details = { schema: schema ?? null, known: SECURE_V2_SCHEMA };
-  const newer = newerFormat(`${what}: it`, { version: schema, known: SECURE_V2_SCHEMA }, details);
+  const newer = newerFormatError(`${what}: it`, { version: schema, known: SECURE_V2_SCHEMA }, details);
   throw (
     newer ??
     new ZkdError('refused', what, { suggestions: ['Use the version of zkd that created the ensemble'], details })

@@ -3,7 +3,7 @@
  * the sources of 3.5.10, 3.6.4, 3.7.2, 3.8.6 and 3.9.6. Pure.
  */
 import { getHashes } from 'node:crypto';
-import { nearest } from '../../runtime/text/nearest.js';
+import { findSimilarWords } from '../../runtime/text/nearest.js';
 import { compareVersions } from './image-version.js';
 
 /** Keys of zoo.cfg by the release that introduced them. Without those that zkd sets itself. */
@@ -156,7 +156,7 @@ export function settingWarning(key: string, version: string | null): string | un
   const described = GUIDE_NAMES.get(name);
   if (described !== undefined)
     return `setting "${key}" has no effect, although ZooKeeper's guide lists it; use "${described}"`;
-  const [closest] = nearest(name, [...RELEASES.keys(), ...JAVA_PROPERTIES]);
+  const [closest] = findSimilarWords(name, [...RELEASES.keys(), ...JAVA_PROPERTIES]);
   const hint = closest === undefined ? '' : `; did you mean "${closest}"?`;
   return `ZooKeeper 3.5 to 3.9 has no setting "${key}"${hint}`;
 }

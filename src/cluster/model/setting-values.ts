@@ -1,9 +1,9 @@
 /** The kinds of values that settings have: what is allowed, and how it is read. Pure. */
 import { isIP, isIPv4 } from 'node:net';
 import { invalidValue } from '../../errors.js';
-import { linesOf } from '../../runtime/text/decode-text.js';
+import { splitLines } from '../../runtime/text/decode-text.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/yes-or-no.js';
 import { parseZooSetting } from './further-settings.js';
 
 export interface ValueKind<T> {
@@ -28,7 +28,7 @@ export const kindOf = <T>(what: string, allowed: string, read: (input: string) =
 export const word = (what: string, allowed: string, pattern: RegExp): ValueKind<string> =>
   kindOf(what, allowed, (input) => pattern.exec(input)?.[0]);
 
-export const trueOrFalse = (what: string): ValueKind<boolean> => kindOf(what, 'true or false', booleanOf);
+export const trueOrFalse = (what: string): ValueKind<boolean> => kindOf(what, 'true or false', parseBoolean);
 
 export const wholeNumber = (what: string, least: number, most: number): ValueKind<number> => ({
   allowed: `a whole number from ${least} to ${most}`,
@@ -63,7 +63,7 @@ export const NETWORK: ValueKind<string> = kindOf('Network', 'the name of an exis
 /** One on each line. */
 export const ZOO_SETTINGS: ValueKind<Readonly<Record<string, string>>> = {
   allowed: 'key=value pairs as in zoo.cfg',
-  parse: (input) => Object.fromEntries(linesOf(input).filter(Boolean).map(parseZooSetting)),
+  parse: (input) => Object.fromEntries(splitLines(input).filter(Boolean).map(parseZooSetting)),
   format: (value) =>
     Object.entries(value)
       .map(([key, entry]) => `${key}=${entry}`)

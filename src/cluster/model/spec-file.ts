@@ -4,9 +4,14 @@
  */
 import type * as Yaml from 'yaml';
 import { InvalidValueError, messageOf, type ZkdError } from '../../errors.js';
-import { decodeText, linesOf, NOT_UTF8 } from '../../runtime/text/decode-text.js';
+import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../runtime/text/decode-text.js';
 import { readAtMost, readFileAtMost } from '../../runtime/streams/read-at-most.js';
-import { checkStructure, otherFormatOf, syntaxErrorIn, wrongFile } from '../../runtime/text/yaml-problems.js';
+import {
+  checkStructure,
+  detectOtherFormat,
+  findSyntaxError,
+  invalidFileError,
+} from '../../runtime/text/yaml-problems.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { parseZooSetting } from './further-settings.js';
 import { parseClusterName } from './names.js';
@@ -27,11 +32,11 @@ export async function readSpecFile(
   path: string,
   stdin: AsyncIterable<Uint8Array | string> = process.stdin,
 ): Promise<SpecFile> {
-  const limit = { what: path === '-' ? 'Standard input' : `File ${JSON.stringify(path)}`, kilobytes: 64 };
+  const limit = { label: path === '-' ? 'Standard input' : `File ${JSON.stringify(path)}`, maxKilobytes: 64 };
   const bytes = await (path === '-' ? readAtMost(stdin, limit) : readFileAtMost(path, limit));
   const source = path === '-' ? 'standard input' : path;
   const text = decodeText(bytes);
-  if (text === undefined) throw wrongFile(source, [NOT_UTF8]);
+  if (text === undefined) throw invalidFileError(source, [NOT_UTF8_MESSAGE]);
   return parseSpecFile(text, source);
 }
 
@@ -40,9 +45,10 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
   const yaml = await import('yaml');
   const { LineCounter, isMap, parseDocument, visit } = yaml;
   const lines = new LineCounter();
-  const content = linesOf(text).join('\n');
-  const otherFormat = otherFormatOf(content);
-  if (otherFormat !== undefined) throw wrongFile(source, [`it is a ${otherFormat} file: give the settings as YAML`]);
+  const content = splitLines(text).join('\n');
+  const otherFormat = detectOtherFormat(content);
+  if (otherFormat !== undefined)
+    throw invalidFileError(source, [`it is a ${otherFormat} file: give the settings as YAML`]);
   const document = parseDocument(content, {
     lineCounter: lines,
     uniqueKeys: false,
@@ -51,12 +57,12 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
   if (isComposeFile(yaml, document)) throw composeFileError(source);
   const structure: string[] = [];
   const complain = (at: number, what: string): void => void structure.push(`line ${lines.linePos(at).line}: ${what}`);
-  if (!checkStructure(yaml, document, complain)) throw wrongFile(source, structure.slice(-1));
-  const syntaxError = syntaxErrorIn(yaml, document);
+  if (!checkStructure(yaml, document, complain)) throw invalidFileError(source, structure.slice(-1));
+  const syntaxError = findSyntaxError(yaml, document);
   if (syntaxError) {
     structure.length = 0;
     complain(...syntaxError);
-    throw wrongFile(source, structure, content);
+    throw invalidFileError(source, structure, content);
   }
   visit(document, {
     // Use the original text of values: parsed as YAML numbers, `007` would become 7 and `3.10` would become 3.1.
@@ -67,10 +73,10 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
       if (scalar.value !== null && scalar.source !== undefined) scalar.value = scalar.source;
     },
   });
-  if (structure.length > 0) throw wrongFile(source, structure, content);
+  if (structure.length > 0) throw invalidFileError(source, structure, content);
   const fields = contentOf(document, source);
   if (fields === null || fields === undefined)
-    throw wrongFile(source, ['line 1: the file has no settings; {} stands for the defaults']);
+    throw invalidFileError(source, ['line 1: the file has no settings; {} stands for the defaults']);
 
   const lineOf = (path: readonly string[]): number => {
     for (let depth = path.length; depth > 0; depth -= 1) {
@@ -88,7 +94,7 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
   const read = readFields(fields, (path, words) => void found.push({ line: lineOf(path), words }));
   if (found.length === 0) return read;
   const sorted = found.sort((a, b) => a.line - b.line).map(({ line, words }) => `line ${line}: ${words}`);
-  throw wrongFile(source, sorted, content);
+  throw invalidFileError(source, sorted, content);
 }
 
 /** Recognizes a compose file by its services, which the old format has at the top level. */
@@ -102,7 +108,7 @@ function isComposeFile({ isMap }: typeof Yaml, { contents }: Yaml.Document): boo
 }
 
 function composeFileError(source: string): ZkdError {
-  return wrongFile(source, [
+  return invalidFileError(source, [
     'it is a compose file; --file takes the settings of one ensemble, such as "size: 3"',
   ]).suggesting([
     advice`To give a compose project an ensemble (see docs/compose.md): ${cmd`zkd cluster up --alias zookeeper`}`,
@@ -177,7 +183,7 @@ function contentOf(document: { toJS(): unknown }, source: string): unknown {
   try {
     return document.toJS();
   } catch (error) {
-    throw wrongFile(source, [
+    throw invalidFileError(source, [
       `line 1: ${/excessive/i.test(messageOf(error)) ? 'its aliases stand for too much: write it out' : messageOf(error)}`,
     ]);
   }

@@ -3,7 +3,7 @@
  * always lists everybody who may have a connection to that server. Pure.
  */
 import { X509Certificate } from 'node:crypto';
-import { pemBlocks } from '../../runtime/text/pem.js';
+import { findPemBlocks } from '../../runtime/text/pem.js';
 import type { UserCertificate } from './security.js';
 
 /** zkd has not seen yet that the server has loaded the certificates after this line. */
@@ -27,7 +27,7 @@ const before = (line: string, text: string): string => text.split(line)[0] ?? ''
 
 /** Returns the lasting certificates of a trust store, each with a final newline. */
 const certificatesIn = (text: string): string[] =>
-  pemBlocks(before(PROBE, text), 'CERTIFICATE').map((block) => `${block.trim()}\n`);
+  findPemBlocks(before(PROBE, text), 'CERTIFICATE').map((block) => `${block.trim()}\n`);
 
 function subjectOf(certificate: string): string | undefined {
   try {

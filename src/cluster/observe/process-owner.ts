@@ -2,7 +2,7 @@
 import { readFile, readlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { isUp, type Engine } from '../../engine/index.js';
-import { isRunning, readOwnStart } from '../../runtime/process/process-end.js';
+import { isRunning, readOwnStartTime } from '../../runtime/process/process-end.js';
 
 export interface ProcessOwner {
   readonly version: number;
@@ -33,7 +33,7 @@ export async function describeSelf(engine: Engine): Promise<ProcessOwner> {
     boot: boot.trim(),
     namespace,
     pid: process.pid,
-    startedAt: readOwnStart(),
+    startedAt: readOwnStartTime(),
     container: own?.id ?? null,
   };
 }

@@ -1,7 +1,7 @@
 /** Copies the files of a stopped member on one engine into a new volume. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { withCleanup } from '../../runtime/rollback.js';
+import { runThenCleanUp } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { filesName, OLD_FILES_LABEL, TEMPORARY_LABEL } from '../model/names.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
@@ -44,7 +44,7 @@ export async function copyData(
       details: { cluster: name, member: id },
     });
   };
-  await withCleanup(copy, {
+  await runThenCleanUp(copy, {
     description: `remove container ${filesName(name)}`,
     run: () => engine.removeContainer(container, { force: true, anonymousVolumes: true }),
     suggestions: [cmd`docker rm --force --volumes ${filesName(name)}`],

@@ -1,6 +1,6 @@
 /** A temporary container of this engine through which zkd reaches the data of a member that does not run. */
 import type { Engine, VolumeMount } from '../../engine/index.js';
-import { withCleanup } from '../../runtime/rollback.js';
+import { runThenCleanUp } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ZOOKEEPER_UID } from '../member/files.js';
 import { DATA_KINDS, filesName, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
@@ -41,7 +41,7 @@ export async function withFilesContainer<T>(
     await engine.startContainer(containerId);
     return work(containerId);
   };
-  return withCleanup(run, {
+  return runThenCleanUp(run, {
     description: `remove container ${name}`,
     run: () => engine.removeContainer(containerId, { force: true, anonymousVolumes: true }),
     suggestions: [cmd`docker rm --force --volumes ${name}`],

@@ -1,14 +1,14 @@
 /** Resolves host names on this machine, with a timeout. */
 import { isIP } from 'node:net';
 import { resolveHost } from '../../runtime/resolve-host.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 
 /** A name server that does not answer must not hold up a command. */
 const LONGEST_LOOKUP_MS = 2000;
 
 /** Empty if no name server answers in time. */
 const addressesOf = async (host: string): Promise<string[]> =>
-  (await within(LONGEST_LOOKUP_MS, resolveHost(host))) ?? [];
+  (await waitAtMost(LONGEST_LOOKUP_MS, resolveHost(host))) ?? [];
 
 /** Whether this machine knows a host by its name. */
 export const resolvesTo = async (name: string, address: string): Promise<boolean> =>

@@ -3,7 +3,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
 import { planBackup, type BackupOutcome } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { probeTimeoutFlag } from '../../cli/flags/wait.js';
 import { warnIfUnprotected } from '../../cli/native-windows.js';
@@ -56,7 +56,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     })(),
     ...probeTimeoutFlag,
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...verboseFlag,
   };
 
@@ -111,6 +111,6 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     warnIfUnprotected(this.context.platform, file, (text) => this.printWarning(text));
     this.summarize(`${file}: ${facts}`);
     this.print(removed.map((old) => `removed ${old}`));
-    this.next(cmd`zkd cluster backup inspect ${file}`);
+    this.suggestNext(cmd`zkd cluster backup inspect ${file}`);
   }
 }

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
@@ -25,7 +25,7 @@ If other containers use the network, nothing is removed (exit 12); --force disco
       summary: 'Disconnect other containers from the network, and give up data that is only in memory.',
     }),
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...verboseFlag,
   };
 
@@ -45,11 +45,11 @@ If other containers use the network, nothing is removed (exit 12); --force disco
       this.printInfo(
         `Nothing to do: ensemble "${name}" ${isKept ? 'is already down, and its data volumes are kept' : 'does not exist'}`,
       );
-    else if (isKept) this.next(cmd`zkd cluster up ${name}`);
+    else if (isKept) this.suggestNext(cmd`zkd cluster up ${name}`);
     const member = result.changed || isKept ? undefined : await findMemberByContainer(context.engine, name);
     if (member) {
       this.printInfo(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
-      this.next(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);
+      this.suggestNext(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);
     }
     this.print(result.changed ? `${name}: down` : '');
     return result;

@@ -1,9 +1,9 @@
 import { boolean, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { checkReportFile, withReport } from '../../cli/drill-report.js';
+import { checkReportFile, withJunitReport } from '../../cli/drill-report.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderDrill } from '../../cli/render/drill.js';
@@ -68,13 +68,13 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
   async run(): Promise<DrillResult> {
     const parsed = await this.parse(ClusterDrill);
     const { flags } = parsed;
-    const name = this.namedCluster(parsed);
-    const tested = this.child(flags);
+    const name = this.requireClusterName(parsed);
+    const tested = this.childCommand(flags);
     const waitsForReady = flags['wait-ready'];
     if (waitsForReady && tested === undefined)
       throw new ZkdError('usage', '--wait-ready requires a command after "--"');
     const scenarios = chooseScenarios(
-      repeated(flags.scenario).flatMap((names) => names.split(',')),
+      repeatedValues(flags.scenario).flatMap((names) => names.split(',')),
       tested !== undefined,
     );
     const limits = { holdMs: flags.hold, maxOutageMs: flags['max-outage'], timeoutMs: flags.timeout };
@@ -88,15 +88,15 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
       this.printReport(renderDrill(finished, this.layout));
       return finished;
     };
-    const apply = () => (junit === undefined ? drill() : withReport(junit, { cluster: name, names }, drill));
+    const apply = () => (junit === undefined ? drill() : withJunitReport(junit, { cluster: name, names }, drill));
     const result = await this.execute({ ...plan, apply });
     if (result.dryRun) {
       this.summarize(`Would run: ${names.join(', ')}`);
       if (junit !== undefined) this.print(`${junit}: would be written`);
       return result;
     }
-    if (!result.passed) this.endWith('negative');
-    this.next(cmd`zkd cluster trace ${name}`);
+    if (!result.passed) this.setExitCode('negative');
+    this.suggestNext(cmd`zkd cluster trace ${name}`);
     return result;
   }
 }

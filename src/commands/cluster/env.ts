@@ -58,7 +58,7 @@ Apache Curator by default connects to the members by their container names. For 
     if (format === 'shell' && this.context.stdout.isTTY) {
       if (environment.HOSTS_ENTRY !== '')
         this.printInfo(`Java clients on this machine: add HOSTS_ENTRY to /etc/hosts, or use ensembleTracker(false)`);
-      this.next(advice`eval "$(${cmd`zkd cluster env ${name}`})"`);
+      this.suggestNext(advice`eval "$(${cmd`zkd cluster env ${name}`})"`);
     }
     return environment;
   }

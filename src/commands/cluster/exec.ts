@@ -47,7 +47,7 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the process
   async run(): Promise<ExecResult> {
     const parsed = await this.parse(ClusterExec);
     const { flags } = parsed;
-    await this.report.open(flags.result);
+    await this.childReport.open(flags.result);
     const command = this.childArgv;
     const named = parsed.args.name === undefined ? [] : [parsed.args.name];
     if (command.length === 0) {
@@ -57,6 +57,12 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the process
     }
     const name = await this.clusterName(parsed);
     const target = await execTarget(await this.engine(flags), name, flags.member);
-    return this.runIn(target, { cluster: name, command, user: flags.user, tty: flags.tty, input: flags.interactive });
+    return this.runInMember(target, {
+      cluster: name,
+      command,
+      user: flags.user,
+      tty: flags.tty,
+      input: flags.interactive,
+    });
   }
 }

@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderFault } from '../../cli/render/drill.js';
 import {
@@ -56,7 +56,7 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
     cluster: string({ env: 'ZKD_CLUSTER', helpValue: 'NAME', summary: 'Name of the ensemble.' }),
     for: durationFlag({ summary: 'With isolate: when the partition ends by itself. [default: 5m]' }),
     container: string({ helpValue: 'NAME', summary: 'With expire: only the sessions of this container.' }),
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...verboseFlag,
   };
 
@@ -71,13 +71,13 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
         suggestions: ['--container NAME'],
       });
     const request = kind && { kind, target: parseTarget(args.target), forMs: forMs ?? FOR_MS };
-    const name = this.namedCluster({ args: {}, flags });
+    const name = this.requireClusterName({ args: {}, flags });
     const context = await this.upContext(flags);
     const result = await (request
       ? hitMembers({ name, ...request }, context)
       : expireSessions({ name, container }, context));
     this.print(renderFault(result));
-    if (kind) this.next(cmd`zkd cluster heal ${name}`);
+    if (kind) this.suggestNext(cmd`zkd cluster heal ${name}`);
     return result;
   }
 }

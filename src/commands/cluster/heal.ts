@@ -20,7 +20,7 @@ A member that is still looking for its leader after 8 seconds is restarted, beca
 
   async run(): Promise<HealResult> {
     const parsed = await this.parse(ClusterHeal);
-    const name = this.namedCluster(parsed);
+    const name = this.requireClusterName(parsed);
     const result = await heal({ name, timeoutMs: parsed.flags.timeout }, await this.upContext(parsed.flags));
     this.print(`${name}: ready; ${result.changed ? result.steps.join('; ') : 'there was no fault'}`);
     return result;

@@ -1,10 +1,10 @@
 import { boolean, custom, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import type { EngineFlagValues } from '../../cli/flags/engine.js';
 import { membersFlag } from '../../cli/flags/member.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { lineDocuments, renderLines } from '../../cli/render/logs.js';
 import {
   exportEnsemble,
@@ -16,7 +16,7 @@ import {
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
-import { parseMoment, parseWholeNumber } from '../../runtime/text/quantities.js';
+import { parsePointInTime, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Streamed } from '../../cli/base/output-command.js';
 
@@ -49,7 +49,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     since: custom({
       env: 'ZKD_SINCE',
       helpValue: 'DURATION|TIME',
-      parse: async (input) => parseMoment(input, 'Time', Date.now()),
+      parse: async (input) => parsePointInTime(input, 'Time', Date.now()),
       summary: 'Only lines of the last period, such as 10m, or since an ISO 8601 time.',
     })(),
     timestamps: boolean({ env: 'ZKD_TIMESTAMPS', summary: 'Show the time at which the engine received each line.' }),
@@ -59,7 +59,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
       summary: 'Write logs, configuration and status into a folder.',
     }),
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
   };
 
   async run(): Promise<ExportResult | Streamed> {
@@ -70,7 +70,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     if (directory !== undefined && flags.follow)
       throw new ZkdError('usage', '--export and --follow cannot be used together');
     const name = await this.clusterName(parsed);
-    const about = { name, members: repeated(flags.member), tail: flags.tail, since: flags.since };
+    const about = { name, members: repeatedValues(flags.member), tail: flags.tail, since: flags.since };
     if (directory !== undefined) return this.#export({ ...about, directory, dryRun: this.isDryRun }, parsed.flags);
     await this.#stream({ ...about, follow: flags.follow }, parsed.flags);
     return {};
@@ -95,7 +95,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     }
     for (const { file, error } of result.missing) this.printWarning(`${file} is missing: ${error}`);
     this.print(`${request.name}: ${result.files.length} files in ${result.dir}`);
-    this.next(cmd`cat ${request.directory}/export.json`);
+    this.suggestNext(cmd`cat ${request.directory}/export.json`);
     return result;
   }
 

@@ -29,8 +29,9 @@ export default class ClusterLs extends ZkdCommand<LsResult> {
       );
     });
     await this.printList(clusters, { clusters }, clusterList(this.style.stdout), flags.output);
-    this.ifEmpty(clusters, {
-      why: 'This engine has no ensemble of zkd. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"',
+    this.explainIfEmpty(clusters, {
+      explanation:
+        'This engine has no ensemble of zkd. For another ZooKeeper, use "zkd cluster status --connect HOST:PORT"',
       next: cmd`zkd cluster up`,
     });
     return { clusters };

@@ -30,8 +30,8 @@ export default class ClusterPs extends ClusterCommand<PsResult> {
     const name = await this.clusterName(parsed);
     const members = await listMembers(await this.engine(parsed.flags), name);
     await this.printList(members, { members }, memberList(this.style.stdout, members), parsed.flags.output);
-    this.ifEmpty(members, {
-      why: `Ensemble "${name}" has no containers; its data volumes are kept`,
+    this.explainIfEmpty(members, {
+      explanation: `Ensemble "${name}" has no containers; its data volumes are kept`,
       next: cmd`zkd cluster up ${name}`,
     });
     return { members };

@@ -62,9 +62,9 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
     const parsed = await this.parse(ClusterQuery);
     const { word, name } = parsed.args;
     checkWord(word, name);
-    const flags = await this.withName(parsed.flags, name);
+    const flags = await this.withNameArgument(parsed.flags, name);
     const signal = this.interruption();
-    const ensemble = await unlessAborted(this.ensemble(flags), signal);
+    const ensemble = await unlessAborted(this.findEnsemble(flags), signal);
     const { probe } = ensemble.connection;
     const ids = flags.member ?? [];
     let found = await unlessAborted(findTargets(ensemble, probe, signal), signal);
@@ -98,9 +98,9 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
   async #reportFailures(result: QueryResult, ensemble: Ensemble): Promise<void> {
     const failed = result.members.filter(({ answer }) => answer === null);
     if (failed.length === 0) return;
-    this.endWith('partial');
+    this.setExitCode('partial');
     for (const member of failed) this.printError(describeFailure(member));
-    for (const suggestion of await suggestFixes(result, ensemble)) this.next(suggestion);
+    for (const suggestion of await suggestFixes(result, ensemble)) this.suggestNext(suggestion);
   }
 }
 

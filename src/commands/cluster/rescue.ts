@@ -34,7 +34,7 @@ Refused while a quorum can still return (exit 12): then "cluster up" repairs the
     const { yes, timeout, 'dry-run': dryRun } = parsed.flags;
     const result = await rescue({ name, timeoutMs: timeout, yes, dryRun }, await this.upContext(parsed.flags));
     this.printReport(renderRescue(name, result, this.layout));
-    this.next(dryRun ? cmd`zkd cluster rescue ${name}` : cmd`zkd cluster status ${name}`);
+    this.suggestNext(dryRun ? cmd`zkd cluster rescue ${name}` : cmd`zkd cluster status ${name}`);
     return result;
   }
 }

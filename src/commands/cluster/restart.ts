@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { membersFlag } from '../../cli/flags/member.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
@@ -27,7 +27,7 @@ If members chosen with --member are needed for a healthy quorum, the command ref
     ...membersFlag,
     force: boolean({ summary: 'Restart members even if the quorum is lost, without waiting for the others first.' }),
     ...timeoutFlag({ default: '60s' }),
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...verboseFlag,
   };
 
@@ -36,9 +36,9 @@ If members chosen with --member are needed for a healthy quorum, the command ref
     const name = await this.clusterName(parsed, { mustBeSaid: true });
     const context = await this.actionContext(parsed.flags);
     const { member, force, timeout } = parsed.flags;
-    const result = await restartMembers({ name, members: repeated(member), force, timeoutMs: timeout }, context);
+    const result = await restartMembers({ name, members: repeatedValues(member), force, timeoutMs: timeout }, context);
     this.print([renderActions(result, 'restart', this.style.stdout), ...renderOutages(result.outages)]);
-    this.next(cmd`zkd cluster status ${name}`);
+    this.suggestNext(cmd`zkd cluster status ${name}`);
     return result;
   }
 }

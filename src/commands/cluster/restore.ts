@@ -3,10 +3,10 @@ import { boolean, string } from '@oclif/core/flags';
 import { restore, type DataOrigin, type RestoreResult } from '../../backup/index.js';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { namedFiles, PLACE_FLAGS, placeFlags } from '../../cli/flags/data-origin.js';
-import { momentFlag } from '../../cli/flags/moment.js';
+import { dataOriginOf, LOCATION_FLAGS, locationFlags } from '../../cli/flags/data-origin.js';
+import { logPointFlag } from '../../cli/flags/moment.js';
 import { pullFlag } from '../../cli/flags/pull.js';
-import { givenSettings, settingFlags } from '../../cli/flags/settings.js';
+import { mergeExplicitSettings, settingFlags } from '../../cli/flags/settings.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderUp } from '../../cli/render/cluster.js';
@@ -51,13 +51,13 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     name: stringArg({ description: 'Name of the ensemble.', ignoreStdin: true }),
   };
   static override flags = {
-    ...placeFlags({ dir: 'ZKD_FROM_DIR', volume: 'ZKD_FROM_VOLUME' }),
+    ...locationFlags({ dir: 'ZKD_FROM_DIR', volume: 'ZKD_FROM_VOLUME' }),
     'from-cluster': string({
       helpValue: 'NAME',
       summary: 'Take the files of a running ensemble.',
-      exclusive: PLACE_FLAGS,
+      exclusive: LOCATION_FLAGS,
     }),
-    before: momentFlag({
+    before: logPointFlag({
       summary: 'Restore the state just before this change or time, or as it was so long ago, such as 10m.',
     }),
     ...dryRunFlag,
@@ -93,7 +93,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
         replace: flags.replace,
         acceptDataLoss: flags['accept-data-loss'],
         folder: process.cwd(),
-        settings: (fromBackup) => givenSettings(flags, fromBackup),
+        settings: (fromBackup) => mergeExplicitSettings(flags, fromBackup),
         pull: flags.pull,
         wait: flags.wait,
         timeoutMs: flags.timeout,
@@ -102,7 +102,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
       await this.upContext(flags),
     );
     const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
-    this.nameTarget(`ensemble "${target}"`);
+    this.setTargetName(`ensemble "${target}"`);
     this.#show(target, result);
     return result;
   }
@@ -110,12 +110,13 @@ If the command was killed, run it again: it finishes the work. Until then, the e
   /** Without FILE, the first argument is the name. */
   #source(
     { file, name }: { readonly file?: string | undefined; readonly name?: string | undefined },
-    flags: Parameters<typeof namedFiles>[0] & { readonly 'from-cluster'?: string | undefined },
+    flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string | undefined },
   ): { readonly from: DataOrigin; readonly argument: string | undefined } {
     // A typed place overrides the variables of all.
-    const typed = Object.entries(flags).filter(([flag]) => PLACE_FLAGS.includes(flag) && this.isExplicit(flag));
+    const typed = Object.entries(flags).filter(([flag]) => LOCATION_FLAGS.includes(flag) && this.isExplicit(flag));
     const cluster = flags['from-cluster'];
-    const from = cluster === undefined ? namedFiles(typed.length > 0 ? Object.fromEntries(typed) : flags) : { cluster };
+    const from =
+      cluster === undefined ? dataOriginOf(typed.length > 0 ? Object.fromEntries(typed) : flags) : { cluster };
     if (from && name !== undefined)
       throw new ZkdError('usage', 'Give either a FILE, or flags that say where the data is');
     if (from) return { from, argument: file };
@@ -132,6 +133,6 @@ If the command was killed, run it again: it finishes the work. Until then, the e
       data,
       ...(saved === null ? [] : [`the data before: ${saved}`]),
     ]);
-    this.next(cmd`zkd cluster status ${cluster.name}`);
+    this.suggestNext(cmd`zkd cluster status ${cluster.name}`);
   }
 }

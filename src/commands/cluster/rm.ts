@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { membersFlag } from '../../cli/flags/member.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { removeContainers, type RemovalResult } from '../../cluster/index.js';
@@ -28,7 +28,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
     force: boolean({ summary: 'Also remove running containers.' }),
     volumes: boolean({ summary: 'Also remove the data volumes.' }),
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...verboseFlag,
   };
 
@@ -38,7 +38,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
     const context = await this.actionContext(parsed.flags);
     const { member, force, volumes, 'dry-run': dryRun } = parsed.flags;
     const result = await removeContainers(
-      { name, members: repeated(member), force, volumes, dryRun },
+      { name, members: repeatedValues(member), force, volumes, dryRun },
       { ...context, show: this.changeOptions.show },
     );
     this.print(renderRemoval(result));

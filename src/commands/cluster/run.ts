@@ -3,8 +3,8 @@ import { UpCommand } from '../../cli/base/up-command.js';
 import { nameForRun, withEnsemble, type UpResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import type { ChildStart } from '../../runtime/process/run-child.js';
-import { runInFront } from '../../runtime/process/run-in-front.js';
+import type { ChildOptions } from '../../runtime/process/run-child.js';
+import { runInForeground } from '../../runtime/process/run-in-front.js';
 
 const replaceHost = { ...UpCommand.flags['replace-host'], hidden: true };
 
@@ -44,34 +44,37 @@ With --secure, the command also gets the files of a user: the variables of zkd.e
   };
   protected readonly mode = 'run';
 
-  protected override get endsAsChild(): boolean {
-    return this.isChildTyped;
+  protected override get exitsAsChild(): boolean {
+    return this.hasChildSeparator;
   }
 
   async run(): Promise<UpResult> {
     const { args, flags } = await this.parse(ClusterRun);
-    const child = this.child(flags);
+    const child = this.childCommand(flags);
     if (this.isExplicit('logs') && !(child && flags.logs))
       throw new ZkdError('usage', '--logs needs a folder, and a command after "--"');
     if (!child) return this.bringUp({ args, flags });
     const cluster = this.isExplicit('cluster') ? flags.cluster : undefined;
-    const request = await this.request({ args, flags: { ...flags, cluster } }, nameForRun());
+    const request = await this.buildRequest({ args, flags: { ...flags, cluster } }, nameForRun());
     const result = await withEnsemble({ ...request, logs: flags.logs }, await this.upContext(flags), (environment) =>
       this.#runChild({ ...child, env: { ...child.env, ...environment } }),
     );
-    if (request.dryRun) this.show(request, result);
+    if (request.dryRun) this.printResult(request, result);
     return result;
   }
 
-  async #runChild(child: ChildStart): Promise<boolean> {
-    this.leaveSignals();
+  async #runChild(child: ChildOptions): Promise<boolean> {
+    this.handOverSignals();
 
-    this.report.isStarted = true;
-    const { exitCode, startError } = await runInFront({ ...child, hasOwnGroup: this.context.stdin.isTTY !== true });
+    this.childReport.isStarted = true;
+    const { exitCode, startError } = await runInForeground({
+      ...child,
+      hasOwnGroup: this.context.stdin.isTTY !== true,
+    });
     // One further signal does not keep the ensemble from being removed.
     this.interruption();
     if (startError !== null) this.printError(`Cannot run ${JSON.stringify(child.command[0])}: ${startError}`);
-    await this.report.endAsChild({ source: 'child', code: exitCode });
+    await this.childReport.exitAsChild({ source: 'child', code: exitCode });
     return exitCode === 0;
   }
 }

@@ -23,13 +23,19 @@ At a terminal it is interactive; otherwise it reads commands from stdin, one per
   async run(): Promise<ExecResult> {
     const parsed = await this.parse(ClusterShell);
     const { flags } = parsed;
-    await this.report.open(flags.result);
+    await this.childReport.open(flags.result);
     const name = await this.clusterName(parsed);
     const engine = await this.engine(flags);
     const target =
       flags.member === undefined
         ? await servingTarget(engine, name, this.context.queryServer)
         : await execTarget(engine, name, flags.member);
-    return this.runIn(target, { cluster: name, command: target.shell, user: undefined, tty: undefined, input: false });
+    return this.runInMember(target, {
+      cluster: name,
+      command: target.shell,
+      user: undefined,
+      tty: undefined,
+      input: false,
+    });
   }
 }

@@ -1,7 +1,7 @@
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { membersFlag } from '../../cli/flags/member.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
@@ -32,9 +32,9 @@ Safe to repeat. For containers that are gone or were never started, use "cluster
     const name = await this.clusterName(parsed);
     const context = await this.actionContext(parsed.flags);
     const { member, wait, timeout } = parsed.flags;
-    const result = await startMembers({ name, members: repeated(member), wait, timeoutMs: timeout }, context);
+    const result = await startMembers({ name, members: repeatedValues(member), wait, timeoutMs: timeout }, context);
     this.print(renderActions(result, 'start', this.style.stdout));
-    this.next(cmd`zkd cluster status ${name}`);
+    this.suggestNext(cmd`zkd cluster status ${name}`);
     return result;
   }
 }

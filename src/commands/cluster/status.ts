@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { otherServers, otherServersFlags } from '../../cli/flags/other-servers.js';
+import { externalConnection, externalServerFlags } from '../../cli/flags/other-servers.js';
 import { intervalFlag, probeTimeoutFlag } from '../../cli/flags/wait.js';
 import { renderStatus } from '../../cli/render/cluster.js';
 import {
@@ -47,7 +47,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     watch: boolean({ char: 'w', summary: 'Keep watching until Ctrl-C.' }),
     ...intervalFlag({ default: '2s' }),
     ...probeTimeoutFlag,
-    ...otherServersFlags,
+    ...externalServerFlags,
   };
 
   override async init(): Promise<void> {
@@ -59,7 +59,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
   async run(): Promise<StatusResult<string>> {
     const parsed = await this.parse(ClusterStatus);
     const { watch, interval } = parsed.flags;
-    const servers = await otherServers(
+    const servers = await externalConnection(
       parsed.flags,
       parsed.args.name !== undefined || this.isExplicit('cluster'),
       this.context,
@@ -74,15 +74,15 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     const { status: result, view } = await check();
     this.printReport(renderStatus(this.#shown(result), this.layout));
     if (!result.healthy) {
-      this.endWith('negative');
-      if (parsed.flags.timeout === undefined && view.members.some(hasTimedOut)) this.next(WAIT_LONGER);
-      for (const suggestion of result.suggestions) this.next(suggestion);
+      this.setExitCode('negative');
+      if (parsed.flags.timeout === undefined && view.members.some(hasTimedOut)) this.suggestNext(WAIT_LONGER);
+      for (const suggestion of result.suggestions) this.suggestNext(suggestion);
     }
     return this.#shown(result);
   }
 
   #shown(status: StatusResult): StatusResult<string> {
-    return withRenderedSuggestions(status, (suggestions) => this.onTarget(suggestions));
+    return withRenderedSuggestions(status, (suggestions) => this.renderSuggestions(suggestions));
   }
 
   /** Runs until there is an error or the reader has gone. Returns the last status. */
@@ -97,7 +97,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
         until: screen.closed,
       })) {
         if (update.kind === 'status') screen.show((last = this.#shown(update.status)), update.isNew);
-        else screen.aside(() => this.#tell(update));
+        else screen.printAbove(() => this.#tell(update));
       }
     } finally {
       screen.close();

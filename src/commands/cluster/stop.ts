@@ -1,9 +1,9 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { membersFlag } from '../../cli/flags/member.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderActions } from '../../cli/render/actions.js';
 import { stopMembers, type ActionResult } from '../../cluster/index.js';
@@ -28,7 +28,7 @@ Safe to repeat: if the members are already stopped, the command succeeds.`;
   static override flags = {
     ...membersFlag,
     force: boolean({ summary: 'Stop members even if the quorum, or data that is only in their memory, is lost.' }),
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...verboseFlag,
   };
 
@@ -37,9 +37,9 @@ Safe to repeat: if the members are already stopped, the command succeeds.`;
     const name = await this.clusterName(parsed, { mustBeSaid: true });
     const context = await this.actionContext(parsed.flags);
     const { member, force } = parsed.flags;
-    const result = await stopMembers({ name, members: repeated(member), force }, context);
+    const result = await stopMembers({ name, members: repeatedValues(member), force }, context);
     this.print(renderActions(result, 'stop', this.style.stdout));
-    if (result.changed) this.next(cmd`zkd cluster start ${name}`);
+    if (result.changed) this.suggestNext(cmd`zkd cluster start ${name}`);
     return result;
   }
 }

@@ -43,13 +43,13 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
 
   async run(): Promise<Load> {
     const parsed = await this.parse(ClusterTop);
-    const flags = await this.withName(parsed.flags, parsed.args.name);
+    const flags = await this.withNameArgument(parsed.flags, parsed.args.name);
     let last: Load | undefined;
     const ended = new AbortController();
     const watch = async (signal: AbortSignal): Promise<void> => {
       const loads = await watchLoad({
         ...this.insight(flags, 'the containers of sessions are unknown'),
-        findEnsemble: () => this.ensemble(flags),
+        findEnsemble: () => this.findEnsemble(flags),
         intervalMs: flags.interval,
         count: flags.count ?? Infinity,
         limit: flags.limit,
@@ -72,7 +72,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
   }
 
   protected override printWarning(warning: Suggestion): void {
-    if (this.#view) this.#view.aside(() => super.printWarning(warning));
+    if (this.#view) this.#view.printAbove(() => super.printWarning(warning));
     else super.printWarning(warning);
   }
 

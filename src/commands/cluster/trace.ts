@@ -1,12 +1,12 @@
 import { boolean, custom, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { repeated } from '../../cli/flags/repeated.js';
-import { renderTraceEvent, TRACE_HEAD } from '../../cli/render/drill.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
+import { renderTraceEvent, TRACE_HEADER } from '../../cli/render/drill.js';
 import { traceEnsemble, traceFolder, traceSavedLogs, type TraceEvent } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { parseMoment } from '../../runtime/text/quantities.js';
+import { parsePointInTime } from '../../runtime/text/quantities.js';
 import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class ClusterTrace extends ClusterCommand<Streamed> {
@@ -24,7 +24,7 @@ Kills, pauses and partitions come from the engine, which remembers only its last
   static override flags = {
     since: custom({
       helpValue: 'DURATION|TIME',
-      parse: async (input) => parseMoment(input, 'Time', Date.now()),
+      parse: async (input) => parsePointInTime(input, 'Time', Date.now()),
       summary: 'Only the last period, such as 10m, or since an ISO 8601 time.',
     })(),
     follow: boolean({ char: 'f', summary: 'Keep printing new events.' }),
@@ -51,7 +51,7 @@ Kills, pauses and partitions come from the engine, which remembers only its last
       show: (events: readonly TraceEvent[]) => this.#show(events),
       warn: (text: string) => this.printWarning(text),
     };
-    const files = repeated(parsed.flags.log);
+    const files = repeatedValues(parsed.flags.log);
     if (folder === undefined && files.length === 0) {
       const request = { name: await this.clusterName(parsed), since, follow };
       const trace = async (signal: AbortSignal) =>
@@ -67,7 +67,7 @@ Kills, pauses and partitions come from the engine, which remembers only its last
 
   async #show(events: readonly TraceEvent[]): Promise<void> {
     if (events.length === 0) return;
-    if (!this.#hasEvents) this.print(this.style.stdout.strong(TRACE_HEAD));
+    if (!this.#hasEvents) this.print(this.style.stdout.strong(TRACE_HEADER));
     this.#hasEvents = true;
     await this.writeParts(events, (event) => this.wrap(renderTraceEvent(event, this.style.stdout)));
   }

@@ -1,7 +1,7 @@
 import { option } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { otherServers, otherServersFlags } from '../../cli/flags/other-servers.js';
+import { externalConnection, externalServerFlags } from '../../cli/flags/other-servers.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { WAIT_STATES, waitFor, waitForServers, type WaitResult } from '../../cluster/index.js';
@@ -31,14 +31,14 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
   static override flags = {
     for: option({ options: WAIT_STATES, env: 'ZKD_FOR', default: 'ready', summary: 'State to wait for.' })(),
     ...timeoutFlag({ default: '60s' }),
-    ...otherServersFlags,
+    ...externalServerFlags,
     ...verboseFlag,
   };
 
   async run(): Promise<WaitResult> {
     const parsed = await this.parse(ClusterWait);
     const { for: state, timeout: timeoutMs } = parsed.flags;
-    const servers = await otherServers(
+    const servers = await externalConnection(
       parsed.flags,
       parsed.args.name !== undefined || this.isExplicit('cluster'),
       this.context,
@@ -59,7 +59,7 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
           await this.upContext(parsed.flags),
         );
     this.print(`${this.style.stdout.strong(result.cluster)}: ${state} after ${formatDurationMs(result.tookMs)}`);
-    if (state === 'ready') this.next(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
+    if (state === 'ready') this.suggestNext(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
     return result;
   }
 }

@@ -1,8 +1,8 @@
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import { expectedAt, type Candidate, type Expected } from '../../cli/completion/expected.js';
+import { expectationAt, type Candidate, type Expectation } from '../../cli/completion/expected.js';
 import { engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
 import { clusterFlag } from '../../cli/flags/cluster.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 
 /** Users do not wait longer than this for a completion. */
 const PATIENCE_MS = 1000;
@@ -33,29 +33,29 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
 
   async run(): Promise<CandidatesResult> {
     const { flags } = await this.parse(CompletionCandidates);
-    const expected = expectedAt(this.config, this.childArgv);
-    const { what, before, typed } = expected;
-    const complete = what === 'file' ? 'files' : what === 'folder' ? 'folders' : 'words';
+    const expected = expectationAt(this.config, this.childArgv);
+    const { type, prefix, partial } = expected;
+    const complete = type === 'file' ? 'files' : type === 'folder' ? 'folders' : 'words';
     const all = await this.#candidates(expected, flags);
     const candidates = all
-      .filter(({ value }) => value.startsWith(typed))
-      .map(({ value, description }) => ({ value: `${before}${value}`, description: description.replace(/\s+/g, ' ') }))
+      .filter(({ value }) => value.startsWith(partial))
+      .map(({ value, description }) => ({ value: `${prefix}${value}`, description: description.replace(/\s+/g, ' ') }))
       .filter(isPlain);
     this.print([complete, ...candidates.map(({ value, description }) => `${value}\t${description}`)]);
     return { complete, candidates };
   }
 
-  async #candidates(expected: Expected, flags: Asked): Promise<readonly Candidate[]> {
-    if (expected.what === 'words') return expected.words;
-    if (expected.what === 'file' || expected.what === 'folder') return [];
-    return (await within(PATIENCE_MS, this.#askEngine(expected, flags)).catch(() => undefined)) ?? [];
+  async #candidates(expected: Expectation, flags: Asked): Promise<readonly Candidate[]> {
+    if (expected.type === 'words') return expected.words;
+    if (expected.type === 'file' || expected.type === 'folder') return [];
+    return (await waitAtMost(PATIENCE_MS, this.#askEngine(expected, flags)).catch(() => undefined)) ?? [];
   }
 
   /** Options on the typed line override the environment variables, which are in the flags of this command. */
-  async #askEngine({ what, line }: Expected, flags: Asked): Promise<readonly Candidate[]> {
-    const typed = (name: string): string | undefined => line.flags.get(name)?.at(-1);
-    const dockerHost = typed('docker-host');
-    const context = typed('context');
+  async #askEngine({ type, line }: Expectation, flags: Asked): Promise<readonly Candidate[]> {
+    const partial = (name: string): string | undefined => line.flags.get(name)?.at(-1);
+    const dockerHost = partial('docker-host');
+    const context = partial('context');
     const named = { 'docker-host': dockerHost, context };
     // Load this only here: most completions need no engine, and each loaded module delays them.
     const { listClusters, listMemberStates } = await import('../../cluster/index.js');
@@ -63,13 +63,13 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
       ? this.engine(flags)
       : this.engine(named, this.childArgv));
     const clusters = async () => listClusters(engine);
-    if (what === 'ensemble') {
+    if (type === 'ensemble') {
       return (await clusters()).map(({ name, state, size }) => ({
         value: name,
         description: `${state}, size ${size}`,
       }));
     }
-    const said = line.args[0] ?? typed('cluster') ?? flags.cluster;
+    const said = line.args[0] ?? partial('cluster') ?? flags.cluster;
     const names = said === undefined ? (await clusters()).map(({ name }) => name) : [said];
     // With several ensembles and none selected, a member id is ambiguous.
     if (names[0] === undefined || names.length > 1) return [];

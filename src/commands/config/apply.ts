@@ -3,7 +3,7 @@ import { ConfigurationCommand, type ChangeDocument } from '../../cli/base/config
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
 import { appFlag, fileArgument, fileFormatFlag, showSecretsFlag } from '../../cli/flags/keys.js';
-import { countKeys } from '../../cli/render/configuration.js';
+import { formatKeyCount } from '../../cli/render/configuration.js';
 import { changesOf, conditionsOf, isExtra, withLineOfKey } from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
@@ -47,15 +47,15 @@ Keys that are not in the file stay. With --prune they are removed from the appli
     return this.inSession(flags, async (session) => {
       const comparison = await this.compare(session, root, readings);
       const changes = changesOf(comparison, { prune });
-      if (prune) this.tellDenied(comparison.denied);
+      if (prune) this.reportDenied(comparison.denied);
       const { differences, ephemeral } = comparison;
       if (prune && ephemeral.length > 0)
         this.printWarning(
-          `--prune keeps ${countKeys(ephemeral.length)}, such as "${ephemeral[0]}": it never removes ephemeral znodes or their parents`,
+          `--prune keeps ${formatKeyCount(ephemeral.length)}, such as "${ephemeral[0]}": it never removes ephemeral znodes or their parents`,
         );
       const applied = differences.filter((each) => prune || !isExtra(each));
       const keptCount = differences.length - applied.length;
-      if (keptCount > 0) this.printInfo(`${countKeys(keptCount)} not in the file; --prune removes such keys`);
+      if (keptCount > 0) this.printInfo(`${formatKeyCount(keptCount)} not in the file; --prune removes such keys`);
       // So many values are not useful to read, and finding the secret ones takes as long as writing them all.
       const isBrief = changes.length > MOST_VALUES;
       // Make this call even without changes: an interrupted call may have committed changes that are not written to all
@@ -64,7 +64,7 @@ Keys that are not in the file stay. With --prune they are removed from the appli
         root,
         changes: [...changes, ...conditionsOf(comparison)],
         steps: await this.describeDifferences(session, applied, { ...flags, isBrief }),
-        questions: changes.length > 0 ? [{ text: `Change ${countKeys(changes.length)}?` }] : [],
+        questions: changes.length > 0 ? [{ text: `Change ${formatKeyCount(changes.length)}?` }] : [],
         isConfirmed: prune,
       }).catch((error: unknown) => {
         throw withLineOfKey(error, comparison.file);
@@ -79,6 +79,6 @@ const MOST_VALUES = 1000;
 
 function summaryOf({ changed, version, dryRun }: ChangeDocument): string {
   if (changed.length === 0) return 'Nothing to do';
-  const keys = countKeys(changed.length);
+  const keys = formatKeyCount(changed.length);
   return dryRun ? `${keys} would be changed` : `${keys} changed, revision ${version}`;
 }

@@ -43,14 +43,14 @@ A key is secret if it is below a znode that not everybody may read. Secret value
     const readings = await this.readFile(args.file, flags);
     const different = await this.inSession(flags, async (session) => {
       const comparison = await this.compare(session, flags.root, readings);
-      this.tellDenied(comparison.denied);
+      this.reportDenied(comparison.denied);
       const differences = comparison.differences.filter((each) => !flags['ignore-extra'] || !isExtra(each));
       this.print(await this.describeDifferences(session, differences, flags));
       if (differences.length > 0 && differences.every(isExtra))
         this.printInfo('Only keys that are not in the file differ; --ignore-extra ignores such keys');
       return differences;
     });
-    if (different.length > 0) this.endWith('negative');
+    if (different.length > 0) this.setExitCode('negative');
     return { different: different.map(({ key, kind }) => ({ key, kind })) };
   }
 }

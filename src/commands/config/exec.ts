@@ -14,10 +14,10 @@ import {
   type Configuration,
   type OnChange,
 } from '../../configuration/index.js';
-import { refuseOnWindows } from '../../cli/native-windows.js';
+import { rejectOnWindows } from '../../cli/native-windows.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { describeForeign } from '../../runtime/process/foreign-processes.js';
+import { describeOtherUserProcesses } from '../../runtime/process/foreign-processes.js';
 import { durationFlag } from '../../cli/flags/duration.js';
 
 /** The document of `--result`. */
@@ -99,9 +99,9 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
         suggestions: ['The same command with -- COMMAND'],
       });
     }
-    await this.report.open(flags.result);
-    refuseOnWindows(this.context.platform, '"zkd config exec"', 'process-tree');
-    this.report.facts = { prefix };
+    await this.childReport.open(flags.result);
+    rejectOnWindows(this.context.platform, '"zkd config exec"', 'process-tree');
+    this.childReport.failureFields = { prefix };
     const over = new AbortController();
     const signal = AbortSignal.any([this.interruption(), over.signal]);
     const onConnection = (isThere: boolean): void =>
@@ -109,10 +109,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     const followed =
       onChange === 'ignore'
         ? this.#once(flags, prefix)
-        : followConfiguration(
-            { open: this.sessionsThroughOutages(flags), signal, onConnection },
-            { root, prefix, settleMs },
-          );
+        : followConfiguration({ open: this.sessionOpener(flags), signal, onConnection }, { root, prefix, settleMs });
     const { context } = this;
     try {
       const end = await runWithKeys(
@@ -128,13 +125,13 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
         followed,
         {
           onStart: () => {
-            this.leaveSignals();
+            this.handOverSignals();
             this.#running = over;
-            this.report.isStarted = true;
+            this.childReport.isStarted = true;
           },
           onForeign: (processes) =>
             this.printWarning(
-              `zkd has no permission to signal ${describeForeign(processes)}, and cannot stop or restart it: start zkd as ${processes[0]?.user}`,
+              `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop or restart it: start zkd as ${processes[0]?.user}`,
             ),
           onChange: () =>
             this.printInfo(
@@ -146,7 +143,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
       if (end.startError !== null)
         context.stderr.write(`Error: Cannot run ${JSON.stringify(file)}: ${end.startError}\n`);
       const { exitCode: code, revision, restarts } = end;
-      return await this.report.endAsChild({ prefix, revision, restarts, source: 'child', code });
+      return await this.childReport.exitAsChild({ prefix, revision, restarts, source: 'child', code });
     } finally {
       over.abort();
     }

@@ -1,6 +1,6 @@
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
 import { keyArgument } from '../../cli/flags/keys.js';
-import { dataDocument, hexView, isShowable } from '../../cli/render/znode.js';
+import { dataDocument, renderHex, isPrintable } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { getKey } from '../../configuration/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -43,8 +43,8 @@ While a large "config apply" is being written, this command already prints the n
 
   async #show(value: Buffer): Promise<void> {
     const { stdout } = this.context;
-    if (stdout.isTTY === true && !isShowable(value)) {
-      this.print(hexView(value));
+    if (stdout.isTTY === true && !isPrintable(value)) {
+      this.print(renderHex(value));
       return;
     }
     await this.writeFile(value);

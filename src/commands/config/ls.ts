@@ -29,8 +29,8 @@ export default class ConfigLs extends ConfigurationCommand<LsResult> {
     const rows = [...keys.values()];
     const result = { keys: rows.map(({ key, version, value }) => ({ key, version, dataLength: value.length })) };
     await this.printList(rows, result, keyList, flags.output);
-    this.ifEmpty(rows, {
-      why: 'No key was found. They may be below another prefix or --root',
+    this.explainIfEmpty(rows, {
+      explanation: 'No key was found. They may be below another prefix or --root',
       next: cmd`zkd config set APP/KEY VALUE`,
     });
     return result;

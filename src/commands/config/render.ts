@@ -1,8 +1,8 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
-import { outFileFlags, placementOf } from '../../cli/flags/out-file.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { outFileFlags, filePlacementOf } from '../../cli/flags/out-file.js';
 import { registryFlag } from '../../cli/flags/registry.js';
 import { settleFlag } from '../../cli/flags/settle.js';
 import { readInput } from '../../cli/flags/znode.js';
@@ -19,7 +19,7 @@ import {
   type Placement,
   type Sources,
 } from '../../configuration/index.js';
-import { refuseOnWindows, warnIfUnprotected } from '../../cli/native-windows.js';
+import { rejectOnWindows, warnIfUnprotected } from '../../cli/native-windows.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
@@ -74,7 +74,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     ...configurationRootFlag,
     ...registryFlag,
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
   };
 
   async run(): Promise<Rendered> {
@@ -88,7 +88,7 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     const { env } = this.context;
     const signal = this.interruption();
     const request = { templates: [template], root, registry, env };
-    const placement = out === undefined ? undefined : await placementOf(out, flags, { env, signal });
+    const placement = out === undefined ? undefined : await filePlacementOf(out, flags, { env, signal });
     const write: Write = async (sources) => {
       const { revision } = sources.configuration;
       const content = await renderTemplate(template, sources, { signal, timeoutMs: flags.timeout });
@@ -105,18 +105,15 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
       this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the file stays as it is');
     const isUnfinished = placement && (() => isReloadDue(placement));
     const following = { ...request, settleMs, isUnfinished };
-    return this.#watch(
-      followSources({ open: this.sessionsThroughOutages(flags), signal, onConnection }, following),
-      write,
-    );
+    return this.#watch(followSources({ open: this.sessionOpener(flags), signal, onConnection }, following), write);
   }
 
   #checkPlatform(out: string, flags: Partial<Record<'check' | 'exec' | 'signal', unknown>>): void {
     const { platform } = this.context;
-    if (flags.check !== undefined) refuseOnWindows(platform, '--check', 'shell');
-    if (flags.exec !== undefined) refuseOnWindows(platform, '--exec', 'shell');
+    if (flags.check !== undefined) rejectOnWindows(platform, '--check', 'shell');
+    if (flags.exec !== undefined) rejectOnWindows(platform, '--exec', 'shell');
     // Node would end the process instead.
-    if (flags.signal !== undefined) refuseOnWindows(platform, '--signal', 'signals');
+    if (flags.signal !== undefined) rejectOnWindows(platform, '--signal', 'signals');
     warnIfUnprotected(platform, out, (text) => this.printWarning(text));
   }
 

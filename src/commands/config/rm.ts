@@ -4,7 +4,7 @@ import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
 import { keyArgument } from '../../cli/flags/keys.js';
 import { versionFlag } from '../../cli/flags/znode.js';
-import { countKeys, renderChangedKey } from '../../cli/render/configuration.js';
+import { formatKeyCount, renderChangedKey } from '../../cli/render/configuration.js';
 import { getKey, readConfiguration, type ConfigurationKey, type KeyChange } from '../../configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -71,7 +71,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
   async #removeBelow(session: ZooKeeperSession, root: string, prefix: string): Promise<RmResult> {
     const keys = await this.#below(session, root, prefix);
     const ephemeral = keys.filter(({ isEphemeral }) => isEphemeral);
-    const counted = `${countKeys(keys.length)} below "${prefix}"`;
+    const counted = `${formatKeyCount(keys.length)} below "${prefix}"`;
     const subject = ephemeral.length === 0 ? counted : `${counted} (${ephemeral.length} ephemeral)`;
     const result = await this.change(session, {
       root,
@@ -89,7 +89,9 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     const { keys } = await readConfiguration(session, { root, prefix, signal: this.interruption() });
     if (keys.size === 0) return;
     const [first] = keys.keys();
-    this.printWarning(`zkd did not remove ${countKeys(keys.size)} that appeared in the meantime, such as "${first}"`);
+    this.printWarning(
+      `zkd did not remove ${formatKeyCount(keys.size)} that appeared in the meantime, such as "${first}"`,
+    );
   }
 
   async #below(session: ZooKeeperSession, root: string, prefix: string): Promise<ConfigurationKey[]> {

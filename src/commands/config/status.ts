@@ -1,8 +1,8 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { targetFlag } from '../../cli/flags/delivery.js';
 import { outputFlag } from '../../cli/flags/output.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { RegistryCommand } from '../../cli/base/registry-command.js';
 import {
   findGoneTargets,
@@ -54,14 +54,14 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
     }),
     ...outputFlag,
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
   };
 
   async run(): Promise<StatusResult> {
     const { flags } = await this.parse(ConfigStatus);
     const { targets, denied, newer, forgotten } = await this.inSession(flags, async (session, signal) => {
       const view = await this.engineView(flags);
-      const named = repeated(flags.forget);
+      const named = repeatedValues(flags.forget);
       const planned = named.length > 0 ? await findNamedTargets(session, named, view) : [];
       if (flags.prune && view) planned.push(...(await findGoneTargets(session, view)));
       await this.execute({ preview: () => undefined, apply: () => forgetTargets(session, planned) });
@@ -74,15 +74,15 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
     });
     for (const target of denied) this.printWarning(`no permission to read the record of "${target}": it is not shown`);
     for (const why of newer) this.printWarning(why);
-    if (denied.length + newer.length > 0) this.endWith('partial');
-    if (targets.some(({ inStep }) => !inStep)) this.endWith('negative');
+    if (denied.length + newer.length > 0) this.setExitCode('partial');
+    if (targets.some(({ inStep }) => !inStep)) this.setExitCode('negative');
     const result = { targets, forgotten, dryRun: this.isDryRun };
     if (this.jsonEnabled()) return result;
     const { targetList } = await import('../../cli/render/delivery.js');
     const style = this.style.stdout;
     await this.printList(targets, result, targetList(style, new Date()), flags.output);
-    this.ifEmpty(targets, {
-      why: 'No delivery into a container is recorded',
+    this.explainIfEmpty(targets, {
+      explanation: 'No delivery into a container is recorded',
       next: cmd`zkd config sync app --target CONTAINER:/etc/app.env`,
     });
     return result;

@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { configurationRootFlag } from '../../cli/flags/configuration.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
-import { deliveryFlags, deliveryRulesOf, wantedTargetsOf } from '../../cli/flags/delivery.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { deliveryFlags, deliveryRulesOf, desiredTargetsOf } from '../../cli/flags/delivery.js';
 import { prefixArgument } from '../../cli/flags/keys.js';
 import { registryFlag } from '../../cli/flags/registry.js';
 import { settleFlag } from '../../cli/flags/settle.js';
@@ -84,7 +84,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
     ...configurationRootFlag,
     ...registryFlag,
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
   };
 
   #delivering: Promise<unknown> | undefined;
@@ -92,7 +92,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(ConfigSync);
-    const wanted = wantedTargetsOf(flags);
+    const wanted = desiredTargetsOf(flags);
     const source = await this.#source(args.prefix, flags);
     const by = readDeclaration(declareSelf(this.context.env));
     const roots = { root: flags.root, registry: flags.registry };
@@ -106,7 +106,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
           { ...request, settleMs: flags.settle },
           {
             engine,
-            open: this.sessionsThroughOutages(flags),
+            open: this.sessionOpener(flags),
             signal,
             // After an interruption the command ends anyway, so ignore the rejection.
             onContainer: (outcome) => void this.#tell(outcome).catch(() => undefined),
@@ -139,7 +139,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
     if (dryRun) this.print(outcomes.map((outcome) => renderPlannedDelivery(outcome, request.after, this.style.stdout)));
     const count = outcomes.filter(({ outcome }) => outcome === 'delivered').length;
     this.summarize(`${dryRun ? 'Would update' : 'Updated'} ${count} of ${outcomes.length} containers`);
-    if (!dryRun) this.next(cmd`zkd config status`);
+    if (!dryRun) this.suggestNext(cmd`zkd config status`);
     return { version, containers: outcomes.map(documentOf), dryRun };
   }
 

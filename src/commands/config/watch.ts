@@ -28,7 +28,7 @@ Changes of one "config apply" are reported together. After a lost connection the
     const signal = this.interruption();
     const events = watchKeys(
       {
-        open: this.sessionsThroughOutages(flags),
+        open: this.sessionOpener(flags),
         signal,
         onConnection: (isThere) =>
           this.printInfo(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),

@@ -1,7 +1,7 @@
 import { boolean, option, string } from '@oclif/core/flags';
 import { findRegistryBalancers, runAgentWithBalancers } from '../../balancer/index.js';
 import { advertiseFlags, rootFlag } from '../../cli/flags/registry.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { renderAgentEntry, renderRecordChanges } from '../../cli/render/agent.js';
 import { renderSynced } from '../../cli/render/balancer.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
@@ -96,7 +96,7 @@ With --json, each line of the log is a document.`;
       resyncMs,
       onExit,
       hostAddress,
-      tags: repeated(flags.tag),
+      tags: repeatedValues(flags.tag),
     };
     if (advertise === 'host' && hostAddress === undefined)
       throw new ZkdError('usage', '--advertise host requires --host-address');
@@ -106,7 +106,7 @@ With --json, each line of the log is a document.`;
     if (flags.once) return this.#runOnce(flags, rules);
     if (this.isDryRun) return this.#preview(flags, rules);
     this.isStream = true;
-    this.leavesSessions = onExit === 'keep';
+    this.keepsSessionsOpen = onExit === 'keep';
     const context = { engine, open: () => this.session(flags), log: (entry: AgentLogEntry) => this.#printEntry(entry) };
     await this.stream((signal) =>
       runAgentWithBalancers(rules, { ...context, signal }, (name, synced) => renderSynced(name, synced, PLAIN_STYLE)),
@@ -118,7 +118,7 @@ With --json, each line of the log is a document.`;
     const result = await this.inSession(flags, async (session) =>
       this.execute(await planRegisterOnce(rules, await this.engine(flags), session)),
     );
-    if (result.problems.length > 0) this.endWith('partial');
+    if (result.problems.length > 0) this.setExitCode('partial');
     return this.#printResult(result);
   }
 

@@ -55,8 +55,8 @@ Records of other engines are compared only with each other.`;
     const { drift, problems, denied } = await this.inSession(flags, (session) => readDrift(session, engine, rules));
     for (const { container, problem } of problems) this.printWarning(`${container}: ${problem}`);
     for (const path of denied) this.printWarning(`"${path}" is not compared: access control denies reading it`);
-    if (denied.length > 0) this.endWith('partial');
-    if (drift.length > 0) this.endWith('negative');
+    if (denied.length > 0) this.setExitCode('partial');
+    if (drift.length > 0) this.setExitCode('negative');
     this.printReport(drift.length === 0 ? ['no drift'] : drift.map((one) => this.#formatLine(one)));
     return { drift };
   }

@@ -23,13 +23,13 @@ If connections are still open after --timeout, the exit code is 7.`;
 
   async run(): Promise<ContainersDrainResult> {
     const { args, flags } = await this.parse(ContainersDrain);
-    const result = await this.execute(await planDrain(args.container, await this.deploying(flags)));
+    const result = await this.execute(await planDrain(args.container, await this.deploymentContext(flags)));
     if (this.isDryRun) {
       this.summarize(`${result.container}: ${result.changed ? 'would be drained' : 'already drained'}`);
       return { ...result, dryRun: true };
     }
     this.summarize(`${result.container}: drained`);
-    this.next(cmd`zkd containers undrain ${result.container}`);
+    this.suggestNext(cmd`zkd containers undrain ${result.container}`);
     return { ...result, dryRun: false };
   }
 }

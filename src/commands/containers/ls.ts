@@ -37,8 +37,8 @@ The exit code is 9 if you may not read some of the records.`;
     const { registrationList } = await import('../../cli/render/registration.js');
     const style = this.style.stdout;
     await this.printList(registrations, result, registrationList(style, new Date()), flags.output);
-    this.ifEmpty(registrations, {
-      why: 'Nothing is registered here. No agent may be running, or it has another --root',
+    this.explainIfEmpty(registrations, {
+      explanation: 'Nothing is registered here. No agent may be running, or it has another --root',
       next: cmd`zkd containers agent`,
     });
     return result;

@@ -1,6 +1,12 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
-import { advertiseFlags, factFlags, factsOf, rootFlag, serviceFlags } from '../../cli/flags/registry.js';
+import {
+  advertiseFlags,
+  instanceDetailFlags,
+  instanceDetailsOf,
+  rootFlag,
+  serviceFlags,
+} from '../../cli/flags/registry.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag } from '../../cli/flags/confirm.js';
 import type { Engine } from '../../engine/index.js';
@@ -56,7 +62,7 @@ An existing record of the same container is replaced. If the record belongs to a
       helpValue: 'NAME',
       summary: "Network whose address is registered. [default: the container's only one]",
     }),
-    ...factFlags,
+    ...instanceDetailFlags,
     persistent: boolean({ env: 'ZKD_PERSISTENT', summary: 'Keep the record when the command ends.' }),
     ...rootFlag,
     ...dryRunFlag,
@@ -78,7 +84,7 @@ An existing record of the same container is replaced. If the record belongs to a
       weight,
       payload,
       isPersistent,
-      ...factsOf(flags),
+      ...instanceDetailsOf(flags),
     };
     if (payload === 'spring') this.printWarning(springPayloadWarning(service));
     return this.inSession(flags, async (session, signal) => {

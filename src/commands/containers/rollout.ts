@@ -2,7 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { DeploymentCommand } from '../../cli/base/deployment-command.js';
 import { changeFlags, settingChanges } from '../../cli/flags/app.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { replaceFlags } from '../../cli/flags/replace.js';
 import { withoutVariable } from '../../cli/flags/without-variable.js';
@@ -54,7 +54,7 @@ After an interruption, run the command again. A second rollout of the service wa
     ...dryRunFlag,
     pull: withoutVariable(pullFlag.pull),
     ...DeploymentCommand.flags,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
   };
 
   async run(): Promise<ContainersRolloutResult> {
@@ -62,7 +62,7 @@ After an interruption, run the command again. A second rollout of the service wa
     const { service } = args;
     const { name, replicas, undo, pull, order, 'stop-timeout': stopTimeoutMs } = flags;
     const image = flags.image === undefined ? undefined : SETTINGS.image.parse(flags.image);
-    const changes = await settingChanges(flags, this.isChildTyped ? this.childArgv : undefined, this.context.env);
+    const changes = await settingChanges(flags, this.hasChildSeparator ? this.childArgv : undefined, this.context.env);
     const isUpdate = image !== undefined || replicas !== undefined || changedSettings(changes).length > 0;
     if (undo && (isUpdate || name !== undefined))
       throw new ZkdError('usage', '--undo cannot be combined with --image, --name or a setting');
@@ -78,7 +78,7 @@ After an interruption, run the command again. A second rollout of the service wa
     if (flags.payload === 'spring') this.printWarning(springPayloadWarning(service));
 
     const request = { service, name, image, replicas, changes, undo, pull, order, stopTimeoutMs };
-    const result = await this.execute(await planRollout(request, await this.deploying(flags)));
+    const result = await this.execute(await planRollout(request, await this.deploymentContext(flags)));
     const subject = undo ? 'the previous settings' : (image ?? 'the new settings');
     const outcome = `${this.isDryRun ? 'would roll out' : 'rolled out'} ${subject}`;
     this.summarize(`${service}: ${result.changed ? outcome : 'nothing to do'}`);

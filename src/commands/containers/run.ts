@@ -127,7 +127,7 @@ With --connect, you have to give --network, too.`;
 
   async run(): Promise<ContainersRunResult | ContainersRunDryRun> {
     const { args, flags: given } = await this.parse(ContainersRun);
-    const flags = await this.onNetwork(given);
+    const flags = await this.preferClusterForNetwork(given);
     const desired = await this.#desiredApp(args.image, flags);
     checkRun(desired);
     // A reserved name would otherwise be rejected only by the wait, after the containers have started.
@@ -152,7 +152,7 @@ With --connect, you have to give --network, too.`;
     }
     if (session) await this.#waitForRegistrations(session, engine, result, flags);
     for (const { name, action } of result.containers) this.summarize(`${this.style.stdout.strong(name)}: ${action}`);
-    this.next(cmd`zkd containers ls ${desired.service}`);
+    this.suggestNext(cmd`zkd containers ls ${desired.service}`);
     return { ...result, dryRun: false };
   }
 
@@ -179,7 +179,7 @@ With --connect, you have to give --network, too.`;
 
   async #desiredApp(image: string, flags: AppFlags): Promise<DesiredApp> {
     const { service, port, replicas = 1, name } = flags;
-    const app = await appSettings(flags, this.isChildTyped ? this.childArgv : undefined, this.context.env);
+    const app = await appSettings(flags, this.hasChildSeparator ? this.childArgv : undefined, this.context.env);
     return {
       ...app,
       service,
@@ -195,7 +195,7 @@ With --connect, you have to give --network, too.`;
     flags: TargetFlags,
   ): Promise<Pick<RunRequest, 'network' | 'connect' | 'ensemble' | 'owner'>> {
     const given = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
-    const cluster = await this.clusterMeant(flags);
+    const cluster = await this.selectedCluster(flags);
     if (cluster === undefined) {
       const connect = flags.connect ? formatConnectString(flags.connect) : '';
       if (given === undefined) {
@@ -205,10 +205,10 @@ With --connect, you have to give --network, too.`;
       }
       if (flags.connect?.servers.some(({ host }) => isLoopback(host)))
         this.printWarning(`inside a container, ${connect} is that container itself`);
-      this.nameTarget(connect);
+      this.setTargetName(connect);
       return { network: given, connect, ensemble: connect, owner: { root: flags.root } };
     }
-    this.nameTarget(`ensemble "${cluster}"`);
+    this.setTargetName(`ensemble "${cluster}"`);
     const { id: ensembleId, ...inside } = await readInside(engine, cluster);
     const owner = { cluster, ensembleId, root: flags.root };
     if (given === undefined || given === inside.network) return { ...inside, ensemble: cluster, owner };

@@ -21,7 +21,7 @@ export default class ContainersUndrain extends DeploymentCommand<ContainersUndra
 
   async run(): Promise<ContainersUndrainResult> {
     const { args, flags } = await this.parse(ContainersUndrain);
-    const result = await this.execute(await planUndrain(args.container, await this.deploying(flags)));
+    const result = await this.execute(await planUndrain(args.container, await this.deploymentContext(flags)));
     const prediction = result.changed ? 'would be put into service' : 'not drained';
     this.summarize(`${result.container}: ${this.isDryRun ? prediction : 'in service'}`);
     return { ...result, dryRun: this.isDryRun };

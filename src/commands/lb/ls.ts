@@ -23,8 +23,8 @@ export default class LbLs extends ZkdCommand<LsResult> {
     const balancers = await listBalancers(await this.engine(flags), ({ message }) => this.printWarning(message));
     const style = this.style.stdout;
     await this.printList(balancers, { balancers }, balancerList(style), flags.output);
-    this.ifEmpty(balancers, {
-      why: 'This engine has no load balancer of zkd',
+    this.explainIfEmpty(balancers, {
+      explanation: 'This engine has no load balancer of zkd',
       next: cmd`zkd lb up SERVICE --publish 127.0.0.1:8080`,
     });
     return { balancers };

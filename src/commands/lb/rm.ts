@@ -2,7 +2,7 @@ import { string as stringArg } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { getBalancer, describeRegistry, planRemoval } from '../../balancer/index.js';
 import { ZkdCommand } from '../../cli/base/base-command.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { engineFlags } from '../../cli/flags/engine.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
@@ -29,7 +29,7 @@ export default class LbRm extends ZkdCommand<RmResult> {
     force: boolean({ summary: 'Remove the load balancer even if it is running.' }),
     ...dryRunFlag,
     ...engineFlags,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
   };
 
   async run(): Promise<RmResult> {
@@ -37,7 +37,7 @@ export default class LbRm extends ZkdCommand<RmResult> {
     const engine = await this.engine(flags);
     const balancer = await getBalancer(engine, args.name);
     const { name, creation } = balancer;
-    this.nameTarget(describeRegistry(creation.registry));
+    this.setTargetName(describeRegistry(creation.registry));
     await this.execute(await planRemoval(engine, balancer, { force: flags.force }));
     this.summarize(`${this.style.stdout.strong(name)}: ${this.isDryRun ? 'would be removed' : 'removed'}`);
     return { balancer: name, service: creation.service, changed: true, dryRun: this.isDryRun };

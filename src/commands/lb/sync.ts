@@ -67,7 +67,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
       else this.printWarning(`${name}: ${error}`);
     }
     if (balancers.length === 0) this.printInfo(this.withTarget('No balancer on this engine follows this registry'));
-    if (!flags.watch && balancers.some(({ error }) => error !== null)) this.endWith('partial');
+    if (!flags.watch && balancers.some(({ error }) => error !== null)) this.setExitCode('partial');
     return { balancers, dryRun: this.isDryRun };
   }
 

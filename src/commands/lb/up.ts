@@ -11,8 +11,8 @@ import {
   type UpPreview,
   type UpResult,
 } from '../../balancer/index.js';
-import { balancerFlags, givenBalancerSettings, readCertificate } from '../../cli/flags/balancer.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { balancerFlags, explicitBalancerSettings, readCertificate } from '../../cli/flags/balancer.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { rootFlag } from '../../cli/flags/registry.js';
 import type { SessionFlagValues } from '../../cli/flags/session.js';
 import { pullFlag } from '../../cli/flags/pull.js';
@@ -107,20 +107,20 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     ...rootFlag,
     ...timeoutFlag({ default: '30s' }),
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...verboseFlag,
   };
 
   async run(): Promise<LbUpResult | LbUpDryRun> {
     const { args, flags: given } = await this.parse(LbUp);
-    const flags = await this.onNetwork(given);
+    const flags = await this.preferClusterForNetwork(given);
     const startedAt = performance.now();
     const signal = this.interruption();
     const { publish, network, image } = flags;
     const certificate = await readCertificate(flags);
     this.#warnAboutExpiry(certificate?.summary);
     const engine = await this.engine(flags);
-    const cluster = await this.clusterMeant(flags);
+    const cluster = await this.selectedCluster(flags);
     const session = await this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_TIMEOUT_MS) });
     const options: UpOptions = {
       service: args.service,
@@ -132,7 +132,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
       },
       settings: {
         ...(publish && { publish }),
-        ...givenBalancerSettings(flags),
+        ...explicitBalancerSettings(flags),
         ...(network !== undefined && { network }),
         ...(image !== undefined && { image }),
       },
@@ -200,6 +200,6 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     const what = changed ? plan.join(', ') : 'nothing to do';
     this.summarize(`${style.strong(name)}: ${what}`);
     this.print(`${style.strong(name)}: ${publish ?? 'not published'}, ${up ?? '-'} of ${total ?? '-'} servers up`);
-    this.next(cmd`zkd lb ls`);
+    this.suggestNext(cmd`zkd lb ls`);
   }
 }

@@ -44,7 +44,7 @@ Without a path, all elections are shown; the JSON document and exit code 9 are t
     const { renderElection } = await import('../../cli/render/contender.js');
     const states = 'elections' in result ? result.elections : [result.election, ...(result.others ?? [])];
     for (const state of states) this.printReport(renderElection(state, this.style.stdout));
-    this.ifEmpty(states, NO_ELECTIONS);
+    this.explainIfEmpty(states, NO_ELECTIONS);
     return result;
   }
 }

@@ -34,7 +34,7 @@ export default class LeaderLs extends SessionCommand<LsResult> {
     const { electionList } = await import('../../cli/render/lock-list.js');
     const style = this.style.stdout;
     await this.printList(elections, result, electionList(style), flags.output);
-    this.ifEmpty(elections, NO_ELECTIONS);
+    this.explainIfEmpty(elections, NO_ELECTIONS);
     return result;
   }
 }

@@ -1,6 +1,6 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
-import { booleanOf } from '../../runtime/text/yes-or-no.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
+import { parseBoolean } from '../../runtime/text/yes-or-no.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import { hasReason, ZkdError } from '../../errors.js';
@@ -46,11 +46,11 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
       env: 'ZKD_WAIT',
       default: DEFAULT_WAIT,
       // For other commands, the variable with the same name contains yes or no. Such a value means the default here.
-      parse: (input) => parseDurationMs(booleanOf(input) === undefined ? input : DEFAULT_WAIT, 'Time to wait'),
+      parse: (input) => parseDurationMs(parseBoolean(input) === undefined ? input : DEFAULT_WAIT, 'Time to wait'),
       summary: 'Longest time to wait for the leader to resign.',
     }),
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
   };
 
   async run(): Promise<ResignResult> {
@@ -94,7 +94,7 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
       return { path, resigned: own(leader), leader: next && own(next), dryRun: this.isDryRun };
     });
     this.summarize(summaryOf(result));
-    this.next(cmd`zkd leader inspect ${path}`);
+    this.suggestNext(cmd`zkd leader inspect ${path}`);
     return result;
   }
 }

@@ -74,7 +74,7 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
         },
       );
     }
-    await this.report.open(flags.result);
+    await this.childReport.open(flags.result);
     const runsCommand = file !== undefined || flags['on-elected'] !== undefined;
     this.checkCanStopWork('"zkd leader run"', { runsCommand });
     const command = file === undefined ? undefined : ([file, ...rest] as const);
@@ -94,6 +94,6 @@ Programs that use Curator's LeaderLatch can take part in the same election.`;
       onElected: flags['on-elected'],
       onLost: flags['on-lost'],
     });
-    return this.endAsRun('leader', grant, end);
+    return this.finishRun('leader', grant, end);
   }
 }

@@ -19,7 +19,7 @@ export default class LeaderWatch extends WatchHolderCommand {
     const { args, flags } = await this.parse(LeaderWatch);
     return this.watch(flags, args.path, {
       topic: 'election',
-      words: { acquired: 'led by        ', released: 'not led by    ' },
+      labels: { acquired: 'led by        ', released: 'not led by    ' },
     });
   }
 }

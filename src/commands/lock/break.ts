@@ -1,6 +1,6 @@
 import { boolean } from '@oclif/core/flags';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -47,7 +47,7 @@ If nobody holds the lock, the command succeeds. A znode that has changed in the 
   static override flags = {
     force: boolean({ summary: 'Release the lock even if its holder may still be alive.' }),
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
   };
 
   async run(): Promise<BreakResult> {
@@ -73,7 +73,7 @@ If nobody holds the lock, the command succeeds. A znode that has changed in the 
       this.printWarning(
         'the old holder may still be alive, and continue to work as if it held the lock: a zkd that is cut off for up to its session timeout, other programs for any time',
       );
-    this.next(cmd`zkd lock inspect ${path}`);
+    this.suggestNext(cmd`zkd lock inspect ${path}`);
     return {
       path,
       broken: holders.length > 0 || minimumHold !== undefined,

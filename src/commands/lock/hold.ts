@@ -7,7 +7,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { fencingToken, keepLock, lockLostError } from '../../recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
-import { isAlive, processEnds } from '../../runtime/process/process-end.js';
+import { isAlive, waitForProcessExit } from '../../runtime/process/process-end.js';
 import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class LockHold extends HoldCommand<Streamed> {
@@ -56,7 +56,7 @@ If the lock may soon be lost, the command ends with exit code 8, --grace before 
     const signal = this.interruption();
     const { pid } = flags;
     if (pid !== undefined && !isAlive(pid)) throw new ZkdError('usage', `There is no process ${pid}`);
-    const over = pid === undefined ? [] : [processEnds(pid, signal).then(() => null)];
+    const over = pid === undefined ? [] : [waitForProcessExit(pid, signal).then(() => null)];
     const grant = await Promise.race([this.acquireLock(flags, args.path, contenderOf(flags)), ...over]);
     signal.throwIfAborted();
     // The process of `--pid` has ended, so the lock is no longer needed.

@@ -52,11 +52,11 @@ The exit code is 0 whether the lock is held or not. With --check it is 10 if the
       return args.path === undefined ? { locks: await reportLocks(inquiry, '/') } : reportLock(inquiry, args.path);
     });
     const [asked, others = []] = 'locks' in result ? [result.locks] : [[result.lock], result.others];
-    if (flags.check && asked.some(({ held }) => held)) this.endWith('negative');
+    if (flags.check && asked.some(({ held }) => held)) this.setExitCode('negative');
     if (this.jsonEnabled()) return result;
     const { renderLock } = await import('../../cli/render/contender.js');
     for (const state of [...asked, ...others]) this.printReport(renderLock(state, this.style.stdout));
-    this.ifEmpty(asked, NO_LOCKS);
+    this.explainIfEmpty(asked, NO_LOCKS);
     return result;
   }
 }

@@ -31,7 +31,7 @@ export default class LockLs extends SessionCommand<LsResult> {
     const { lockList } = await import('../../cli/render/lock-list.js');
     const style = this.style.stdout;
     await this.printList(locks, result, lockList(style), flags.output);
-    this.ifEmpty(locks, NO_LOCKS);
+    this.explainIfEmpty(locks, NO_LOCKS);
     return result;
   }
 }

@@ -70,7 +70,7 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
         suggestions: ['The same command with -- COMMAND'],
       });
     }
-    await this.report.open(flags.result);
+    await this.childReport.open(flags.result);
     this.checkCanStopWork('"zkd lock run"', { runsCommand: true });
     const grant = await this.acquireLock(flags, args.path, contenderOf(flags));
     const command = [file, ...rest] as const;
@@ -83,6 +83,6 @@ Programs that use Apache Curator can share these locks: InterProcessMutex, Inter
       atLeastMs: flags['at-least'],
       suspendSignal: flags['on-suspend'],
     });
-    return this.endAsRun('lock', grant, end);
+    return this.finishRun('lock', grant, end);
   }
 }

@@ -14,6 +14,9 @@ export default class LockWatch extends WatchHolderCommand {
 
   async run(): Promise<Record<string, never>> {
     const { args, flags } = await this.parse(LockWatch);
-    return this.watch(flags, args.path, { topic: 'lock', words: { acquired: 'held by    ', released: 'released by' } });
+    return this.watch(flags, args.path, {
+      topic: 'lock',
+      labels: { acquired: 'held by    ', released: 'released by' },
+    });
   }
 }

@@ -1,6 +1,6 @@
 import { custom as customArg } from '@oclif/core/args';
 import { SessionListCommand } from '../../cli/base/session-list-command.js';
-import { readingsOfSession } from '../../cli/flags/session-id.js';
+import { sessionIdCandidates } from '../../cli/flags/session-id.js';
 import { adminFlag } from '../../cli/flags/session.js';
 import { watchesFlag } from '../../cli/flags/watches.js';
 import { describeOwner } from '../../cli/render/owner.js';
@@ -19,7 +19,7 @@ interface InspectResult {
 }
 
 function parseSession(input: string): string[] {
-  const readings = readingsOfSession(input);
+  const readings = sessionIdCandidates(input);
   if (readings.length > 0) return readings;
   throw new ZkdError(
     'usage',

@@ -1,4 +1,4 @@
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/write-tree.js';
 import { otherSideFlags } from '../../cli/flags/session.js';
@@ -34,7 +34,7 @@ The copy is not atomic. After an interruption, run the same command again: it co
     from: znodePath({ description: 'Tree to copy.', required: true, ignoreStdin: true }),
     to: znodePath({ description: 'Where to write the copy.', required: true, ignoreStdin: true }),
   };
-  static override flags = { ...writeTreeFlags, ...otherSideFlags, ...idleYesFlag, ...superUserFlag };
+  static override flags = { ...writeTreeFlags, ...otherSideFlags, ...ignoredYesFlag, ...superUserFlag };
 
   async run(): Promise<WriteTreeCommandResult> {
     const { args, flags } = await this.parse(ZnodeCp);

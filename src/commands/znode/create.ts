@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { aclFlag, aclOf, dataArgument, dataFlag, pathArgument, readData } from '../../cli/flags/znode.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
-import { repeated } from '../../cli/flags/repeated.js';
+import { repeatedValues } from '../../cli/flags/repeated.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -99,9 +99,9 @@ The servers remove a node with --ttl when it has had no changes and no children 
   async run(): Promise<CreateResult> {
     const { args, flags } = await this.parse(ZnodeCreate);
     const mode = modeOf(flags);
-    const acl = aclOf(repeated(flags.acl));
+    const acl = aclOf(repeatedValues(flags.acl));
     const data = await readData(
-      { data: args.data, file: flags.file, isFileTyped: this.isExplicit('file', 'f') },
+      { data: args.data, file: flags.file, isFileExplicit: this.isExplicit('file', 'f') },
       this.context.stdin,
     );
     const request = {

@@ -65,7 +65,7 @@ B is in the same ensemble as A, unless --to-connect or --to-cluster names anothe
       const first = await read(a, session);
       const second = await read(b, other);
       for await (const difference of diffTrees(first, second)) {
-        this.endWith('negative');
+        this.setExitCode('negative');
         // A JSON document must be complete, but lines can be printed one by one.
         if (this.jsonEnabled()) different.push(difference);
         // The reader has gone.

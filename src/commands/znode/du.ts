@@ -41,7 +41,7 @@ If you may not list the children of a node, these are not counted, and a warning
     await this.printList([...usage.entries, usage.root], result, usageList, output);
     for (const path of usage.denied)
       this.printWarning(`nodes below "${path}" are not counted: access control denies listing them`);
-    if (usage.denied.length > 0) await this.endAsDenied();
+    if (usage.denied.length > 0) await this.reportPartialAccess();
     return result;
   }
 }

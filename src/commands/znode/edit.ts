@@ -1,8 +1,8 @@
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { refuseOnWindows } from '../../cli/native-windows.js';
+import { rejectOnWindows } from '../../cli/native-windows.js';
 import { renderTextChange } from '../../cli/render/znode.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { runChild } from '../../runtime/process/run-child.js';
@@ -37,25 +37,25 @@ With --dry-run, the command shows the difference after the editor ends, and keep
     },
   ];
   static override args = pathArgument;
-  static override flags = { ...dryRunFlag, ...idleYesFlag, ...superUserFlag };
+  static override flags = { ...dryRunFlag, ...ignoredYesFlag, ...superUserFlag };
 
   async run(): Promise<Edited> {
     const { args, flags } = await this.parse(ZnodeEdit);
     const { env, platform } = this.context;
-    refuseOnWindows(platform, '"zkd znode edit"', 'shell');
+    rejectOnWindows(platform, '"zkd znode edit"', 'shell');
     // An empty variable counts as unset. As in other programs, the value may contain arguments.
     const editor = env['VISUAL'] || env['EDITOR'] || 'vi';
     const result = await editNode(args.path, {
       ...this.changeOptions,
       open: () => this.session(flags),
       runEditor: (file) =>
-        this.inFront(() => runChild({ command: ['/bin/sh', '-c', `${editor} "$1"`, 'sh', file], env })),
+        this.withForegroundProgram(() => runChild({ command: ['/bin/sh', '-c', `${editor} "$1"`, 'sh', file], env })),
     });
     const { path, changed, stat, unsaved } = result;
     if (unsaved) {
       this.print(renderTextChange(unsaved.before, unsaved.after, this.style.stdout));
       this.summarize(`${path}: would be written; the new data is in ${unsaved.file}`);
-      this.next(cmd`zkd znode set ${path} --file ${unsaved.file} --version ${stat.version}`);
+      this.suggestNext(cmd`zkd znode set ${path} --file ${unsaved.file} --version ${stat.version}`);
     } else if (changed) {
       this.summarize(`${path}: written, version ${stat.version}, ${stat.dataLength} bytes`);
     } else {

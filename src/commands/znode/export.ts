@@ -1,12 +1,12 @@
 import { string as stringArg } from '@oclif/core/args';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { ephemeralsFlag, pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
-import { counted, trackNodes } from '../../cli/terminal/node-progress.js';
+import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { checkReplaceable, isFolderError, replaceFile, type Replacement } from '../../runtime/replace-file.js';
+import { checkReplaceable, isFolderError, replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';
 import { exportTree, type ExportResult } from '../../znodes/index.js';
 
 interface Written extends ExportResult {
@@ -37,7 +37,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     ...ephemeralsFlag('Export ephemeral nodes, too.'),
     ...readOnlyFlag,
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...superUserFlag,
   };
 
@@ -86,14 +86,14 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     }
     const result = await this.#exportToFile(file, exportTo);
     const verb = this.isDryRun ? 'would be written to' : 'in';
-    this.summarize(`${path}: ${counted(result.nodes)}, ${result.bytes} bytes of data ${verb} ${file}`);
+    this.summarize(`${path}: ${formatNodeCount(result.nodes)}, ${result.bytes} bytes of data ${verb} ${file}`);
     return { ...result, file, dryRun: this.isDryRun };
   }
 
   #exportToFile(file: string, exportTo: ExportTo): Promise<ExportResult> {
-    const replacement: Replacement = {
-      partOf: (target) => `${target}.part`,
-      unwritable: (...failed) => unwritable(file, ...failed),
+    const replacement: ReplaceOptions = {
+      temporaryPathOf: (target) => `${target}.part`,
+      toWriteError: (...failed) => unwritable(file, ...failed),
     };
     return this.execute({
       preview: async () => {

@@ -1,8 +1,8 @@
 import { boolean, custom, option, string } from '@oclif/core/flags';
-import { readingsOfSession } from '../../cli/flags/session-id.js';
+import { sessionIdCandidates } from '../../cli/flags/session-id.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { limitFlag, readOnlyFlag, rootArgument } from '../../cli/flags/znode.js';
-import { kindWord } from '../../cli/render/znode.js';
+import { formatKind } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -79,7 +79,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ZnodeFind);
     const { name, data, kind, owner, depth, long } = flags;
-    const id = owner !== undefined && /^(0x.*|-?\d{10,})$/i.test(owner) ? readingsOfSession(owner).at(-1) : undefined;
+    const id = owner !== undefined && /^(0x.*|-?\d{10,})$/i.test(owner) ? sessionIdCandidates(owner).at(-1) : undefined;
     if (owner !== undefined && id === undefined) {
       throw new ZkdError(
         'usage',
@@ -109,7 +109,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     if (!isLong) return path;
     const words = [
       `${stat.dataLength} bytes`,
-      kindWord(stat),
+      formatKind(stat),
       ...(stat.ephemeralOwner === null ? [] : [stat.ephemeralOwner]),
     ];
     return `${path}  ${this.style.stdout.faint(words.join(', '))}`;

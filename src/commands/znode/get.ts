@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { pathArgument, readOnlyFlag } from '../../cli/flags/znode.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
-import { dataDocument, hexView, isShowable, renderPretty, type DataDocument } from '../../cli/render/znode.js';
+import { dataDocument, renderHex, isPrintable, renderPretty, type DataDocument } from '../../cli/render/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -52,8 +52,8 @@ With --json, text is in the field "data" and binary data in "base64"; "stat" has
 
   async #show(data: Buffer, pretty: boolean): Promise<void> {
     const { stdout } = this.context;
-    if (pretty || (stdout.isTTY === true && !isShowable(data))) {
-      this.print(pretty ? renderPretty(data) : hexView(data));
+    if (pretty || (stdout.isTTY === true && !isPrintable(data))) {
+      this.print(pretty ? renderPretty(data) : renderHex(data));
       return;
     }
     await this.writeFile(data);

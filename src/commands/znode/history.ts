@@ -10,8 +10,8 @@ import {
   type LogFault,
 } from '../../backup/index.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
-import { filesFlags, filesOfEnsemble, namedFiles } from '../../cli/flags/data-origin.js';
-import { momentFlag } from '../../cli/flags/moment.js';
+import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/data-origin.js';
+import { logPointFlag } from '../../cli/flags/moment.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
 import { renderUndo } from '../../cli/render/undo.js';
@@ -44,8 +44,8 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
   static override args = pathArgument;
   static override flags = {
     recursive: boolean({ char: 'r', summary: 'Also list the changes of all znodes below it.' }),
-    since: momentFlag({ summary: 'Only changes from this moment on.' }),
-    until: momentFlag({ summary: 'Only changes up to this moment.' }),
+    since: logPointFlag({ summary: 'Only changes from this moment on.' }),
+    until: logPointFlag({ summary: 'Only changes up to this moment.' }),
     data: boolean({ summary: 'Show the values and ACLs. In JSON, "isNull" tells null data from empty data.' }),
     ...filesFlags,
   };
@@ -53,7 +53,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
 
   async run(): Promise<Streamed> {
     const { args, flags } = await this.parse(ZnodeHistory);
-    const from = namedFiles(flags) ?? filesOfEnsemble(await this.ownCluster(flags));
+    const from = dataOriginOf(flags) ?? ensembleOrigin(await this.findOwnCluster(flags));
     const history = new History({ ...flags, path: args.path });
     const signal = this.interruption();
     const context = {
@@ -62,13 +62,13 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
       probe: this.context.queryServer,
       openEngine: () => this.engine(flags),
     };
-    await withCleanUp(async (later) => {
+    await withCleanUp(async (defer) => {
       // The history is of use without them.
       const asking =
         'cluster' in from
           ? this.inquire(flags, (inquiry) => readOwners(inquiry, [])).catch(() => undefined)
           : undefined;
-      const [{ source }, owners] = await Promise.all([openData(from, ['datalog'], { ...context, later }), asking]);
+      const [{ source }, owners] = await Promise.all([openData(from, ['datalog'], { ...context, defer }), asking]);
       (await this.progress()).close();
       const isComplete = await this.#list(history, watchedSource(source, signal, this.#onProgress()), (entry) =>
         historyDocument(entry, flags.data, owners),
@@ -88,7 +88,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     const onFault = ({ kind, message }: LogFault): void => {
       if (kind !== 'loss') return this.printWarning(message);
       this.printError(`The history is incomplete: ${message}`);
-      this.endWith('partial');
+      this.setExitCode('partial');
     };
     const lineOf = (document: HistoryDocument): string => this.wrap(renderHistory(document, this.style.stdout));
     for await (const entries of history.read(source, onFault)) {
@@ -107,8 +107,8 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
     const choice = chooseUndo(deletions);
     if (!choice || this.jsonEnabled()) return;
     const { notes, next } = renderUndo(choice, path);
-    for (const note of this.onTarget(notes)) this.printInfo(note);
-    if (next) this.next(next);
+    for (const note of this.renderSuggestions(notes)) this.printInfo(note);
+    if (next) this.suggestNext(next);
   }
 
   /** Plain lines, because a display that is redrawn would mix with the result. */

@@ -1,5 +1,5 @@
 import { string as stringArg } from '@oclif/core/args';
-import { idleYesFlag } from '../../cli/flags/confirm.js';
+import { ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { writeTreeFlags, writeTreeOptions } from '../../cli/flags/write-tree.js';
 import { znodePath } from '../../cli/flags/znode.js';
@@ -40,7 +40,7 @@ After an interruption, run the same command again: it continues where it stopped
       ignoreStdin: true,
     }),
   };
-  static override flags = { ...writeTreeFlags, ...idleYesFlag, ...superUserFlag };
+  static override flags = { ...writeTreeFlags, ...ignoredYesFlag, ...superUserFlag };
 
   async run(): Promise<WriteTreeCommandResult> {
     const { args, flags } = await this.parse(ZnodeImport);

@@ -2,12 +2,12 @@ import { boolean } from '@oclif/core/flags';
 import { planTreeRestore } from '../../backup/index.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
-import { filesFlags, filesOfEnsemble, namedFiles } from '../../cli/flags/data-origin.js';
-import { momentFlag } from '../../cli/flags/moment.js';
+import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/data-origin.js';
+import { logPointFlag } from '../../cli/flags/moment.js';
 import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/flags/write-tree.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';
-import { counted, trackNodes } from '../../cli/terminal/node-progress.js';
+import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
@@ -54,7 +54,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
   ];
   static override args = pathArgument;
   static override flags = {
-    before: momentFlag({ summary: 'Restore the state just before this change or time.' }),
+    before: logPointFlag({ summary: 'Restore the state just before this change or time.' }),
     prune: boolean({ summary: 'Also remove znodes that did not exist then.' }),
     ...dryRunFlag,
     ...yesFlag,
@@ -69,25 +69,25 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       flags,
     } = await this.parse(ZnodeRestore);
     const { before, prune } = flags;
-    const files = namedFiles(flags);
+    const files = dataOriginOf(flags);
     if (!files && !before)
       throw new ZkdError('usage', 'No moment is named: give --before ZXID or --before TIME', {
         suggestions: [cmd`zkd znode history ${path} --recursive`],
       });
-    const cluster = await this.ownCluster(flags);
-    const origin = files ?? filesOfEnsemble(cluster);
+    const cluster = await this.findOwnCluster(flags);
+    const origin = files ?? ensembleOrigin(cluster);
     const signal = this.interruption();
     const observer = await this.observer();
     const progress = await this.progress();
-    const isSuperUser = cluster !== undefined && cluster === (await this.clusterOfSuperUser(flags));
+    const isSuperUser = cluster !== undefined && cluster === (await this.findClusterForSuperUser(flags));
     const session = await this.session({ ...flags, 'super-user': isSuperUser });
     const request = { path, origin, before, prune, acceptDataLoss: flags['accept-data-loss'] };
-    return withCleanUp(async (later) => {
+    return withCleanUp(async (defer) => {
       const plan = await planTreeRestore(request, {
         session,
         signal,
         observer,
-        later,
+        defer,
         probe: this.context.queryServer,
         openEngine: () => this.engine(flags),
         trackComparison: () => trackNodes(progress, `Compare ${path}`),
@@ -107,7 +107,8 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
     const { differentCount, changeCount, parents, write } = plan;
     const counters = counterOptions(flags);
     const lowCounters = flags['keep-counters'] ? plan.lowCounterCount : 0;
-    if (lowCounters > 0) this.printInfo(`Unchanged, but with a lower sequence counter: ${counted(lowCounters)}`);
+    if (lowCounters > 0)
+      this.printInfo(`Unchanged, but with a lower sequence counter: ${formatNodeCount(lowCounters)}`);
     // A dry run names the counters afterwards.
     if (plan.hasCounterGaps && !this.isDryRun)
       this.printInfo(
@@ -115,11 +116,11 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       );
     const count = changeCount + parents.length + lowCounters;
     const newer = prune ? 0 : differentCount - changeCount;
-    if (newer > 0) this.printInfo(`Newer, and kept without --prune: ${counted(newer)}`);
+    if (newer > 0) this.printInfo(`Newer, and kept without --prune: ${formatNodeCount(newer)}`);
     const preview = async (): Promise<WriteTreeCommandResult> => {
       const result = await write({ ...counters, dryRun: true, signal: this.interruption() });
       this.reportCounters(result.counters);
-      this.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${counted(count)} would be changed`}`);
+      this.summarize(`${path}: ${count === 0 ? 'nothing to do' : `${formatNodeCount(count)} would be changed`}`);
       this.reportKept(result);
       return { ...result, dryRun: this.isDryRun };
     };
@@ -131,7 +132,7 @@ In an ensemble of zkd, the tree is written as the super user. Ephemeral znodes, 
       this.applyWrite(`Restore ${path}`, (options) => write({ ...options, ...counters, ...concurrency }));
     return this.execute({
       showSteps: () => this.#show(plan),
-      questions: count === 0 ? [] : [{ text: `Change ${counted(count)} in "${path}"?` }],
+      questions: count === 0 ? [] : [{ text: `Change ${formatNodeCount(count)} in "${path}"?` }],
       preview,
       apply: count === 0 ? preview : apply,
     });

@@ -2,7 +2,7 @@ import { boolean } from '@oclif/core/flags';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { pathArgument, versionFlag } from '../../cli/flags/znode.js';
-import { counted, trackNodes } from '../../cli/terminal/node-progress.js';
+import { formatNodeCount, trackNodes } from '../../cli/terminal/node-progress.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -105,7 +105,7 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
         const { onProgress, done } = trackNodes(await this.progress(), `Remove ${path}`, nodes);
         const { removed } = await removeTree(session, path, { signal, onProgress, planned: revisions });
         done();
-        this.summarize(`${path}: removed, ${counted(removed)}`);
+        this.summarize(`${path}: removed, ${formatNodeCount(removed)}`);
         return { removed, ephemerals };
       },
     });
@@ -113,5 +113,5 @@ A tree is removed node by node, the deepest first, so other clients can see a pa
 }
 
 function describeCount({ nodes, ephemerals }: RemovalPlan): string {
-  return ephemerals > 0 ? `${counted(nodes)}, ${ephemerals} of them ephemeral` : counted(nodes);
+  return ephemerals > 0 ? `${formatNodeCount(nodes)}, ${ephemerals} of them ephemeral` : formatNodeCount(nodes);
 }

@@ -1,5 +1,5 @@
 import { boolean } from '@oclif/core/flags';
-import { dryRunFlag, idleYesFlag } from '../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { superUserFlag } from '../../cli/flags/super-user.js';
 import { dataArgument, dataFlag, pathArgument, readData, versionFlag } from '../../cli/flags/znode.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
@@ -35,7 +35,7 @@ With --dry-run, the stat in the JSON document is the current one; for a node tha
     ...versionFlag('the data'),
     create: boolean({ env: 'ZKD_CREATE', summary: 'Create the node if it does not exist.' }),
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...superUserFlag,
   };
 
@@ -46,7 +46,7 @@ With --dry-run, the stat in the JSON document is the current one; for a node tha
       throw new ZkdError('usage', 'Give --create or --version, not both: a new node has no version to compare');
     }
     const given = await readData(
-      { data: args.data, file: flags.file, isFileTyped: this.isExplicit('file', 'f') },
+      { data: args.data, file: flags.file, isFileExplicit: this.isExplicit('file', 'f') },
       this.context.stdin,
     );
     if (given === undefined) {

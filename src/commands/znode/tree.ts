@@ -33,7 +33,7 @@ Servers 3.8 and 3.9 do not tell clients which nodes are container or TTL nodes; 
     const limits = { ...(depth !== undefined && { depth }), ...(width !== undefined && { width }) };
     const view = await this.inSession(flags, (session, signal) => viewTree(session, args.path, { ...limits, signal }));
     this.print(renderTree(view, this.style.stdout));
-    if (view.denied.length > 0) await this.endAsDenied();
+    if (view.denied.length > 0) await this.reportPartialAccess();
     return { path: args.path, ...view };
   }
 }

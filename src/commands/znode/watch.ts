@@ -40,10 +40,10 @@ The first command that fails ends the watch with its exit code. If the exit code
     const { args, flags } = await this.parse(ZnodeWatch);
     const [file, ...rest] = this.childArgv;
     const { path } = args;
-    if (this.isChildTyped && file === undefined) {
+    if (this.hasChildSeparator && file === undefined) {
       throw new ZkdError('usage', 'A command is missing after "--"', { suggestions: [cmd`zkd znode watch --help`] });
     }
-    await this.report.open(flags.result);
+    await this.childReport.open(flags.result);
     const signal = this.interruption();
     const context: WatchContext = {
       open: () => this.session(flags),
@@ -75,11 +75,11 @@ The first command that fails ends the watch with its exit code. If the exit code
     signal.throwIfAborted();
     if (startError !== null) this.printError(`Cannot run ${JSON.stringify(command[0])}: ${startError}`);
     if (exitCode === 0) return true;
-    await this.report.endAsChild({ source: 'child', code: exitCode });
+    await this.childReport.exitAsChild({ source: 'child', code: exitCode });
     return false;
   }
 
-  protected override get endsAsChild(): boolean {
+  protected override get exitsAsChild(): boolean {
     return this.childArgv.length > 0;
   }
 }

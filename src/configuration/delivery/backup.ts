@@ -5,7 +5,7 @@
  */
 import { posix } from 'node:path';
 import type { Engine, FileEntry } from '../../engine/index.js';
-import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { versionOf } from './delivery-source.js';
 
 export type ContainerFile = FileEntry & { readonly content: Buffer };
@@ -87,8 +87,8 @@ export async function removeInside(engine: Engine, containerId: string, paths: r
 function parseKept({ path, content, uid }: ContainerFile): Kept | undefined {
   // Trusts only a backup owned by root, because its content is restored with root's permissions.
   if (uid !== 0 || content.length === 0) return undefined;
-  const kept = (storedFields(content) ?? {}) as Partial<Kept>;
-  const newer = newerFormat(`File "${path}"`, { version: kept.version, known: VERSION }, { path });
+  const kept = (parseStoredObject(content) ?? {}) as Partial<Kept>;
+  const newer = newerFormatError(`File "${path}"`, { version: kept.version, known: VERSION }, { path });
   if (newer) throw newer;
   return Array.isArray(kept.unproven) && kept.file !== undefined ? (kept as Kept) : undefined;
 }

@@ -5,7 +5,7 @@
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { EngineIdentity } from '../../engine/index.js';
-import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import type { DeclaredOwner } from '../../sessions/index.js';
 import { createNode } from '../../znodes/index.js';
 import { joinPath, nodeName, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -112,8 +112,8 @@ const noCredentials = (cause: unknown): ZkdError =>
   );
 
 function parseRecord(path: string, data: Uint8Array): TargetRecord | undefined {
-  const fields = storedFields(data) ?? {};
-  const newer = newerFormat(
+  const fields = parseStoredObject(data) ?? {};
+  const newer = newerFormatError(
     `The record of target "${targetName(nodeName(path))}"`,
     { version: fields['version'], known: VERSION },
     { path },

@@ -16,7 +16,7 @@ import {
   type EngineView,
   type RegistryView,
 } from '../../registry/index.js';
-import { outlast } from '../../runtime/async/outlast.js';
+import { retryDuringOutage } from '../../runtime/async/outlast.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { deliver, type DeliveryOutcome } from './deliver.js';
 import type { WantedDelivery } from './plan-delivery.js';
@@ -296,12 +296,15 @@ class Reconciler {
 
   async #followService(service: string): Promise<void> {
     const { open, signal } = this.#context;
-    await outlast({ signal, isOutage: (error) => isUnavailable(error) && this.#registry !== undefined }, async () => {
-      for await (const view of followRegistry({ root: this.#request.roots.registry, service }, { open, signal })) {
-        this.#registry = view;
-        this.#loop.wake();
-      }
-    });
+    await retryDuringOutage(
+      { signal, isOutage: (error) => isUnavailable(error) && this.#registry !== undefined },
+      async () => {
+        for await (const view of followRegistry({ root: this.#request.roots.registry, service }, { open, signal })) {
+          this.#registry = view;
+          this.#loop.wake();
+        }
+      },
+    );
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
-import { storedFields } from '../../runtime/stored-format.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
 import { act, type AfterDelivery } from './after-delivery.js';
 import {
   backupFile,
@@ -148,7 +148,7 @@ async function keepBackup(engine: Engine, { containerId, version }: Replaced, fi
   const { path, now, unproven } = await findWithBackup(engine, containerId, file.path);
   if (unproven.length > 0) return;
   const saved = await engine.readEntry(containerId, backupPathOf(path));
-  if (!saved || storedFields(saved.content) === undefined) {
+  if (!saved || parseStoredObject(saved.content) === undefined) {
     // A delivery that notifies no program starts without a backup.
     await engine.writeFiles(containerId, [backupFile(file, now ? versionOf(now.content) : version)]);
     return;

@@ -4,7 +4,7 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 
 export interface InsideRequest {
   readonly containerId: string;
@@ -46,7 +46,7 @@ async function run(
     return { ...(await exec.end()), output: output.trim() };
   };
   try {
-    const end = await within(timeoutMs, ended());
+    const end = await waitAtMost(timeoutMs, ended());
     if (end) return end;
     await exec.signal('KILL');
   } finally {

@@ -50,7 +50,7 @@ async function runOn(file: string, { command, env, signal }: FileCommand): Promi
   const { exitCode } = await runChild({
     command: ['/bin/sh', '-c', command],
     env: { ...env, ZKD_RENDERED: file },
-    isAside: true,
+    isOutputOnStderr: true,
     signal,
   });
   signal.throwIfAborted();

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { access, constants, readFile, realpath, rm, stat, writeFile, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
-import { replaceFile, type Replacement } from '../../runtime/replace-file.js';
+import { replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';
 import type { FileOwner } from './file-owner.js';
 
 export interface Placement {
@@ -38,9 +38,9 @@ export async function placeFile(
   const due = siblingOf(target, 'due');
   const isNew = !before || !isAsWanted(before, { content, mode, owner });
   if (isNew) {
-    const replacement: Replacement = {
-      partOf: () => siblingOf(target, randomBytes(6).toString('hex')),
-      unwritable: (error) => unwritable(target, error),
+    const replacement: ReplaceOptions = {
+      temporaryPathOf: () => siblingOf(target, randomBytes(6).toString('hex')),
+      toWriteError: (error) => unwritable(target, error),
       async beforeRename(staged) {
         await check?.(staged);
         if (reload) await attempt(target, () => writeFile(due, ''));

@@ -1,12 +1,16 @@
 /** Runs a command with the keys in its environment, and restarts or signals it when they change. */
 import { messageOf, ZkdError } from '../../errors.js';
-import { selectForeign, watchForForeign, type ForeignProcess } from '../../runtime/process/foreign-processes.js';
-import { passSignals, type PassedSignal } from '../../runtime/process/passed-signals.js';
+import {
+  selectOtherUserProcesses,
+  watchForOtherUserProcesses,
+  type OtherUserProcess,
+} from '../../runtime/process/foreign-processes.js';
+import { forwardSignals, type ForwardedSignal } from '../../runtime/process/passed-signals.js';
 import { isGroupAlive, signalCommand } from '../../runtime/process/process-group.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
-import { startChild, type ChildEnd, type StartedChild } from '../../runtime/process/run-child.js';
-import { within } from '../../runtime/async/within.js';
+import { startChild, type ChildExit, type StartedChild } from '../../runtime/process/run-child.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import type { Configuration } from '../store/read.js';
 import { areSame, launchWith, variablesOf, type Launch, type Naming, type Variables } from '../formats/variables.js';
 import { Notifier } from '../../runtime/async/notifier.js';
@@ -30,12 +34,12 @@ export interface Listener {
   readonly onStart: () => void;
   readonly onChange: () => void;
   /** Called if processes of the command run as another user, and can be neither restarted nor signalled. */
-  readonly onForeign: (processes: readonly ForeignProcess[]) => void;
+  readonly onForeign: (processes: readonly OtherUserProcess[]) => void;
   /** Called if the new keys cannot be variables or the command cannot be restarted. It keeps running unchanged. */
   readonly onTrouble: (message: string) => void;
 }
 
-export interface KeyedEnd extends ChildEnd {
+export interface KeyedEnd extends ChildExit {
   readonly revision: number;
   readonly restarts: number;
 }
@@ -118,7 +122,7 @@ class Wanted {
   }
 }
 
-const ENDING: readonly (PassedSignal | null)[] = ['SIGINT', 'SIGTERM', 'SIGQUIT'];
+const ENDING: readonly (ForwardedSignal | null)[] = ['SIGINT', 'SIGTERM', 'SIGQUIT'];
 const LOOK_MS = 20;
 
 class Run {
@@ -127,7 +131,7 @@ class Run {
   #started: StartedChild | undefined;
   #stopLooking = (): void => undefined;
   #isToEnd = false;
-  readonly #signals = passSignals((signal) => {
+  readonly #signals = forwardSignals((signal) => {
     this.#isToEnd ||= ENDING.includes(signal);
     // The terminal itself sends its signals to all processes in the foreground.
     const isPassed = !(this.#request.hasOwnGroup || signal === 'SIGTERM') || this.#signal(signal);
@@ -161,7 +165,7 @@ class Run {
   }
 
   /** Returns how the command has ended, or undefined if it must be restarted. */
-  async #untilRestart(started: StartedChild, wanted: Wanted): Promise<ChildEnd | undefined> {
+  async #untilRestart(started: StartedChild, wanted: Wanted): Promise<ChildExit | undefined> {
     const { onChange } = this.#request;
     for (;;) {
       const news = await Promise.race([started.end, wanted.change()]);
@@ -196,18 +200,21 @@ class Run {
     if (pid === undefined) return this.#started;
     const tree = new ProcessTree();
     tree.setCommand({ pid, hasOwnGroup });
-    this.#stopLooking = watchForForeign(() => selectForeign(tree.list()), this.#listener.onForeign);
+    this.#stopLooking = watchForOtherUserProcesses(
+      () => selectOtherUserProcesses(tree.list()),
+      this.#listener.onForeign,
+    );
     return this.#started;
   }
 
   /** Waits until the stopped command and its process group have ended, because the next run may need the same ports. */
-  async #stop({ process: { pid }, end }: StartedChild): Promise<ChildEnd> {
+  async #stop({ process: { pid }, end }: StartedChild): Promise<ChildExit> {
     const { hasOwnGroup, graceMs } = this.#request;
     const isOver = async (): Promise<true | undefined> => {
       await end;
       return hasOwnGroup && pid !== undefined && isGroupAlive(pid) ? undefined : true;
     };
-    const isOverInTime = await within(graceMs, retryUntil(isOver, { timeoutMs: graceMs, intervalMs: LOOK_MS }));
+    const isOverInTime = await waitAtMost(graceMs, retryUntil(isOver, { timeoutMs: graceMs, intervalMs: LOOK_MS }));
     if (isOverInTime === undefined) this.#signal('SIGKILL');
     return end;
   }

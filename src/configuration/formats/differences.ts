@@ -1,6 +1,6 @@
 /** Compares a configuration file with ZooKeeper, and determines the changes that apply the file. Pure. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { NO_SPACE, wrongFile } from '../../runtime/text/yaml-problems.js';
+import { NO_SPACE_AFTER_COLON, invalidFileError } from '../../runtime/text/yaml-problems.js';
 import { parentPath } from '../../zookeeper/index.js';
 import { isBelow, keyOfPath } from '../store/keys.js';
 import type { KeyChange } from '../store/plan.js';
@@ -127,9 +127,9 @@ export function changesOf(
   const applied = differences.filter((difference) => prune || !isExtra(difference));
   const problems = doubts.flatMap((doubt) => {
     const lost = applied.find(({ key, kind }) => kind === 'extra' && mayBeMeant(doubt, key));
-    return lost ? [`line ${doubt.line}: ${NO_SPACE}; as it is, "${lost.key}" would be removed`] : [];
+    return lost ? [`line ${doubt.line}: ${NO_SPACE_AFTER_COLON}; as it is, "${lost.key}" would be removed`] : [];
   });
-  if (problems.length > 0) throw wrongFile('The file', problems);
+  if (problems.length > 0) throw invalidFileError('The file', problems);
   return applied.map(({ key, before, after }) => ({
     key,
     value: after,

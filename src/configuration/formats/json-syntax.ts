@@ -1,5 +1,5 @@
 /** Checks the syntax of JSON. Its keys are read as YAML, which keeps the text of numbers and knows lines. Pure. */
-import { linesOf } from '../../runtime/text/decode-text.js';
+import { splitLines } from '../../runtime/text/decode-text.js';
 
 /** Strings come first, so that nothing inside them is taken for a comment. Unclosed ones match too, to stay linear. */
 const STRING_OR_COMMENT = /"[^"\n]*"?|\/\/.*|\/\*[^]*?(?:\*\/|$)/g;
@@ -21,7 +21,7 @@ export function findJsonComment(text: string): string | undefined {
   const withoutTrailingCommas = stripped.replace(/,(?=\s*[}\]])/g, '');
   if (syntaxErrorOf(withoutTrailingCommas) !== undefined) position = findCommentInFlowYaml(withoutEscapes);
   if (position === undefined) return undefined;
-  return `line ${linesOf(text.slice(0, position)).length}: JSON has no comments: remove this one`;
+  return `line ${splitLines(text.slice(0, position)).length}: JSON has no comments: remove this one`;
 }
 
 /** Returns the position of a comment in almost-JSON, where unquoted values such as `http://a` or `/*` are valid. */
@@ -35,7 +35,7 @@ function findCommentInFlowYaml(text: string): number | undefined {
 export function findJsonErrorLine(text: string): number | undefined {
   if (syntaxErrorOf(text) === undefined) return undefined;
   // Not every message of JSON.parse has a position. So search for the fewest lines that cannot be the start of JSON.
-  const lines = linesOf(text.trimEnd());
+  const lines = splitLines(text.trimEnd());
   let first = 1;
   let last = lines.length;
   while (first < last) {

@@ -1,6 +1,6 @@
 /** Reads the keys of a `.properties` or `.env` file. Pure. */
 import { ZkdError } from '../../errors.js';
-import { wrongFile } from '../../runtime/text/yaml-problems.js';
+import { invalidFileError } from '../../runtime/text/yaml-problems.js';
 import {
   appOf,
   entryOf,
@@ -34,11 +34,11 @@ export function parseAssignments(
   const warn: Complain = (line, what) => void warnings.add(`line ${line}: ${what}`);
   const parsed = format === 'properties' ? parseProperties(lines, complain) : parseDotenv(lines, complain, warn);
   const assignments = parsed.flat();
-  if (assignments.length > MOST_KEYS) throw wrongFile(source, [`it has more than ${MOST_KEYS} keys`]);
+  if (assignments.length > MOST_KEYS) throw invalidFileError(source, [`it has more than ${MOST_KEYS} keys`]);
   const documents = parsed.filter(({ length }) => length > 0).map((each) => documentOf(each, app, complain));
   const [first, second] = documents;
-  if (problems.size > 0) throw wrongFile(source, [...problems]);
-  if (!first) throw wrongFile(source, ['line 1: it has no keys']);
+  if (problems.size > 0) throw invalidFileError(source, [...problems]);
+  if (!first) throw invalidFileError(source, ['line 1: it has no keys']);
   if (app !== undefined) {
     const keys = joinDocuments(documents, app, source);
     return { ...keys, warnings: [...warnings, ...keys.warnings], doubts: [] };

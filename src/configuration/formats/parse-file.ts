@@ -1,8 +1,8 @@
 /** Reads the file of `config apply` and `diff`, in the format that `--format` or its name selects. */
 import { basename } from 'node:path';
 import { hasCode, type ZkdError } from '../../errors.js';
-import { decodeText, linesOf, NOT_UTF8 } from '../../runtime/text/decode-text.js';
-import { wrongFile } from '../../runtime/text/yaml-problems.js';
+import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../runtime/text/decode-text.js';
+import { invalidFileError } from '../../runtime/text/yaml-problems.js';
 import { checkApp, type ConfigurationFile, type FileFormat } from './configuration-file.js';
 import { findJsonComment, findJsonErrorLine } from './json-syntax.js';
 import { parseAssignments } from './parse-assignments.js';
@@ -56,10 +56,10 @@ const YAML_SYNTAX = /^ +[^\s#]|^[^\s#]+: +[[{|>&*!]/m;
 export async function parseFile(bytes: Buffer, source: string, { app, format }: FileOptions): Promise<Readings> {
   checkApp(app);
   const decoded = decodeText(bytes);
-  const text = linesOf(decoded ?? bytes.toString('latin1')).join('\n');
+  const text = splitLines(decoded ?? bytes.toString('latin1')).join('\n');
   const input: Input = { bytes, text, isUnicode: decoded !== undefined, source, app };
   const jsonComment = format === undefined || format === 'json' ? findJsonComment(text) : undefined;
-  if (jsonComment !== undefined) throw wrongFile(source, [jsonComment]);
+  if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
   const current = rejectCollisions(format === undefined ? await readByName(input) : await read(input, format), source);
   const earlier: Reading[] = [];
   for (const earlierFormat of format === undefined ? earlierFormatsOf(current, input) : []) {
@@ -125,7 +125,7 @@ function earlierFormatsOf(current: Reading | Rejection, { app, text }: Input): F
 
 function rejectCollisions(reading: Reading | Rejection, source: string): Reading | Rejection {
   if ('error' in reading || reading.file.collisions.length === 0) return reading;
-  return { format: reading.format, error: wrongFile(source, reading.file.collisions) };
+  return { format: reading.format, error: invalidFileError(source, reading.file.collisions) };
 }
 
 async function read(input: Input, format: FileFormat): Promise<Reading | Rejection> {
@@ -138,10 +138,10 @@ async function read(input: Input, format: FileFormat): Promise<Reading | Rejecti
 }
 
 async function parseAs({ bytes, text, isUnicode, source, app }: Input, format: FileFormat): Promise<ConfigurationFile> {
-  if (format === 'dotenv' && !isUnicode) throw wrongFile(source, [NOT_UTF8]);
+  if (format === 'dotenv' && !isUnicode) throw invalidFileError(source, [NOT_UTF8_MESSAGE]);
   if (format === 'dotenv' || format === 'properties')
     return parseAssignments(text.split('\n'), source, { format, app });
   const errorLine = format === 'json' ? findJsonErrorLine(text) : undefined;
-  if (errorLine !== undefined) throw wrongFile(source, [`line ${errorLine}: this is not valid JSON`]);
+  if (errorLine !== undefined) throw invalidFileError(source, [`line ${errorLine}: this is not valid JSON`]);
   return parseYaml(bytes, source, { app, isPlain: format === 'plain-yaml' });
 }

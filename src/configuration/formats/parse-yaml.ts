@@ -4,15 +4,15 @@
  */
 import type * as Yaml from 'yaml';
 import { messageOf } from '../../errors.js';
-import { decodeText, linesOf, NOT_UTF8 } from '../../runtime/text/decode-text.js';
+import { decodeText, splitLines, NOT_UTF8_MESSAGE } from '../../runtime/text/decode-text.js';
 import {
   checkStructure,
-  NO_SPACE,
+  NO_SPACE_AFTER_COLON,
   NO_SPACE_AFTER_DASH,
-  otherFormatOf,
-  syntaxErrorIn,
-  withoutText,
-  wrongFile,
+  detectOtherFormat,
+  findSyntaxError,
+  withoutQuotedText,
+  invalidFileError,
 } from '../../runtime/text/yaml-problems.js';
 import { appOf, checkApp, hasLoneSurrogate, LONE_SURROGATE, type ConfigurationFile } from './configuration-file.js';
 import { collectKeys } from './key-collector.js';
@@ -42,11 +42,11 @@ export async function parseYaml(
   checkApp(app);
   const isSpring = app !== undefined && !isPlain;
   const decoded = decodeText(bytes);
-  if (decoded === undefined) throw wrongFile(source, [`${NOT_UTF8}; for bytes use !!binary and base64`]);
-  const text = linesOf(decoded).join('\n');
-  const otherFormat = otherFormatOf(text);
+  if (decoded === undefined) throw invalidFileError(source, [`${NOT_UTF8_MESSAGE}; for bytes use !!binary and base64`]);
+  const text = splitLines(decoded).join('\n');
+  const otherFormat = detectOtherFormat(text);
   if (otherFormat !== undefined)
-    throw wrongFile(source, [
+    throw invalidFileError(source, [
       `it is a ${otherFormat} file: give the keys as YAML, or pass --format properties or --format dotenv`,
     ]);
   const yaml = await import('yaml');
@@ -72,14 +72,14 @@ export async function parseYaml(
   const parsed = isSpring ? yaml.parseAllDocuments(text, options) : [yaml.parseDocument(text, options)];
   const documents = Array.from(parsed).flatMap((document) => readDocument(document, reading) ?? []);
   const [first] = documents;
-  if (!first) throw wrongFile(source, [`line 1: ${NO_MAPPING}`], text);
+  if (!first) throw invalidFileError(source, [`line 1: ${NO_MAPPING}`], text);
   const keys = isSpring
     ? joinDocuments(documents, app, source)
     : { ...collectKeys(first.entries), apps: first.apps, lists: first.lists };
   const doubts = doubtsAbout(keys.values, reading.doubtful);
   // An application has keys, and no such text as its value.
   const certain = doubts.find(({ key }) => key === appOf(key));
-  if (certain) throw wrongFile(source, [`line ${certain.line}: ${NO_SPACE}`]);
+  if (certain) throw invalidFileError(source, [`line ${certain.line}: ${NO_SPACE_AFTER_COLON}`]);
   return { ...keys, warnings: [...reading.warnings, ...keys.warnings], doubts };
 }
 
@@ -96,14 +96,14 @@ function readDocument(document: Yaml.Document.Parsed, reading: Reading): FlatDoc
   const { yaml, text, lines, source, isSpring, doubtful, warnings } = reading;
   const problems: string[] = [];
   const complain = (at: number, what: string): void => void problems.push(`line ${lines.linePos(at).line}: ${what}`);
-  if (!checkStructure(yaml, document, complain)) throw wrongFile(source, problems.slice(-1));
-  const syntaxError = syntaxErrorIn(yaml, document);
+  if (!checkStructure(yaml, document, complain)) throw invalidFileError(source, problems.slice(-1));
+  const syntaxError = findSyntaxError(yaml, document);
   if (syntaxError) {
     problems.length = 0;
     complain(...syntaxError);
-    throw wrongFile(source, problems, text);
+    throw invalidFileError(source, problems, text);
   }
-  for (const { message, pos } of document.errors) complain(pos[0], withoutText(message));
+  for (const { message, pos } of document.errors) complain(pos[0], withoutQuotedText(message));
   for (const { pos } of document.warnings) complain(pos[0], 'unknown tag: use !!binary or !secret');
   const doubt = (at: number, written: string, names: readonly string[]): void =>
     void doubtful.push({ line: lines.linePos(at).line, text: written, names });
@@ -111,7 +111,7 @@ function readDocument(document: Yaml.Document.Parsed, reading: Reading): FlatDoc
     Pair(_, { key, value }) {
       // In `{a:1}` the whole text is a key.
       const { source: name = '', range } = key as Placed;
-      if (value === null) complain(range?.[0] ?? 0, /:\S/.test(name) ? NO_SPACE : NO_VALUE);
+      if (value === null) complain(range?.[0] ?? 0, /:\S/.test(name) ? NO_SPACE_AFTER_COLON : NO_VALUE);
       const problem = isSpring && (yaml.isCollection(key) ? 'put a key with brackets in quotes' : problemOfName(name));
       if (problem) complain(range?.[0] ?? 0, problem);
       else if (yaml.isCollection(key))
@@ -126,7 +126,7 @@ function readDocument(document: Yaml.Document.Parsed, reading: Reading): FlatDoc
         return;
       }
       const begun = linesBegunBy(text, range);
-      for (const { at, line } of begun) if (ODD_COLON.test(line)) complain(at, NO_SPACE);
+      for (const { at, line } of begun) if (ODD_COLON.test(line)) complain(at, NO_SPACE_AFTER_COLON);
       const first = begun.find(({ line }) => nameWithoutSpace(line) !== undefined);
       // A single word in a list is an address far more often than a key.
       if (first && (role === 'value' || first.at > range[0]))
@@ -141,11 +141,11 @@ function readDocument(document: Yaml.Document.Parsed, reading: Reading): FlatDoc
       else complain(range[0], NO_VALUE);
     },
   });
-  if (problems.length > 0) throw wrongFile(source, problems, text);
+  if (problems.length > 0) throw invalidFileError(source, problems, text);
   const content = contentOf(() => document.toJS({ mapAsMap: true, maxAliasCount: -1 }) as unknown, source);
   if (!content) return undefined;
   const { line } = lines.linePos(isSpring ? document.range[0] : 0);
-  if (!(content instanceof Map)) throw wrongFile(source, [`line ${line}: ${NO_MAPPING}`], text);
+  if (!(content instanceof Map)) throw invalidFileError(source, [`line ${line}: ${NO_MAPPING}`], text);
   return flattenDocument({ value: content, node: document.contents, line }, reading);
 }
 
@@ -190,6 +190,6 @@ function contentOf(read: () => unknown, source: string): unknown {
     return read();
   } catch (error) {
     // An alias that contains itself.
-    throw wrongFile(source, [withoutText(messageOf(error))]);
+    throw invalidFileError(source, [withoutQuotedText(messageOf(error))]);
   }
 }

@@ -1,6 +1,6 @@
 /** Joins the documents of a file as Spring does: later ones win, and a profile's belongs to `APP,PROFILE`. Pure. */
 import { messageOf } from '../../errors.js';
-import { wrongFile } from '../../runtime/text/yaml-problems.js';
+import { invalidFileError } from '../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
 import { appOf, type FileEntry, type FileKeys } from './configuration-file.js';
 import { KeyCollector } from './key-collector.js';
@@ -61,7 +61,7 @@ const withoutIndex = (key: string): string => key.replace(/\[\d+\].*/, '');
 
 function appsOf({ entries, line }: FileDocument, app: string, source: string): string[] {
   const values = new Map(entries.map(({ key, value }) => [key, value]));
-  const refuse = (why: string) => wrongFile(source, [`line ${line}: the document that begins here ${why}`]);
+  const refuse = (why: string) => invalidFileError(source, [`line ${line}: the document that begins here ${why}`]);
   if ([...values.keys()].some((key) => CONDITION.test(key) && !PROFILE_KEY.test(key)))
     throw refuse('has a condition other than a profile');
   const texts = [...values].flatMap(([key, value]) => (PROFILE_KEY.test(key) ? String(value).split(/[,|]/) : []));

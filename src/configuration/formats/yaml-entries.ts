@@ -1,7 +1,7 @@
 /** Flattens the nested content of a YAML document into keys, each with its line. Pure. */
 import type * as Yaml from 'yaml';
 import { messageOf, ZkdError } from '../../errors.js';
-import { wrongFile } from '../../runtime/text/yaml-problems.js';
+import { invalidFileError } from '../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
 import { appOf, entryOf, MOST_KEYS, MOST_MEGABYTES, type FileEntry, type FileValue } from './configuration-file.js';
 import type { FileDocument } from './spring-documents.js';
@@ -80,10 +80,10 @@ export function flattenDocument(root: Located, context: FlattenContext): FlatDoc
     });
   }
   if (isTooMuch())
-    throw wrongFile(source, [
+    throw invalidFileError(source, [
       `it has more than ${MOST_KEYS} keys or ${MOST_MEGABYTES} MB of values, with its aliases written out`,
     ]);
-  if (problems.length > 0) throw wrongFile(source, problems);
+  if (problems.length > 0) throw invalidFileError(source, problems);
   return { line: root.line, apps, entries, lists };
 }
 

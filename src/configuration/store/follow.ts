@@ -1,7 +1,7 @@
 /** Follows a configuration: returns it at the start and after each change. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, hasReason, isUnavailable, ZkdError } from '../../errors.js';
-import { outlast } from '../../runtime/async/outlast.js';
+import { retryDuringOutage } from '../../runtime/async/outlast.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { watchTree, type ZnodeEvent } from '../../znodes/index.js';
@@ -131,7 +131,7 @@ class Followed {
   /** Reads the configuration, and waits for a session that responds. */
   read(): Promise<Configuration> {
     const isOutage = (error: unknown): boolean => isUnavailable(error) || hasReason(error, 'closed');
-    return outlast({ signal: this.#context.signal, isOutage }, () => {
+    return retryDuringOutage({ signal: this.#context.signal, isOutage }, () => {
       const touched = this.#touched;
       this.#touched = new Set();
       this.#hasNews = false;
@@ -148,7 +148,7 @@ class Followed {
     const { open, signal } = this.#context;
     const isOutage = (error: unknown): boolean =>
       this.#unarmed === 0 && error instanceof ZkdError && !hasCode(error, 'usage', 'denied');
-    return (this.#session = await outlast({ signal, isOutage }, open));
+    return (this.#session = await retryDuringOutage({ signal, isOutage }, open));
   }
 
   #tell(): void {

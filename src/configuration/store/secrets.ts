@@ -4,7 +4,7 @@
  * still counts as secret.
  */
 import { hasReason } from '../../errors.js';
-import { eachOf } from '../../runtime/async/work-pool.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import { isReadByAll, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { foldersOf, keyOfPath } from './keys.js';
 import type { Configuration } from './read.js';
@@ -30,7 +30,7 @@ export async function findSecrets(
     return path === undefined ? [key, ...foldersOf(key)].flatMap(pathsOf) : pathsUpTo(root, path);
   };
   const closed = new Set<string>();
-  await eachOf([...new Set([root, ...keys.flatMap(nodesOf)])], AT_ONCE, async (path) => {
+  await forEachConcurrently([...new Set([root, ...keys.flatMap(nodesOf)])], AT_ONCE, async (path) => {
     if (await isClosed(session, path)) closed.add(path);
   });
   return new Set(keys.filter((key) => [root, ...nodesOf(key)].some((path) => closed.has(path))));

@@ -5,7 +5,7 @@
  * that may still decide it. The format version in the state also covers the staged values of its root.
  */
 import { hasReason, ZkdError } from '../../errors.js';
-import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
@@ -72,8 +72,8 @@ export async function readState(session: ZooKeeperSession, root: string): Promis
  * whether a change is pending. Pure.
  */
 export function parseState(path: string, data: Uint8Array): RootState {
-  const { version, revision, by, at, pending, recent, ...unknown } = storedFields(data) ?? {};
-  const newer = newerFormat(`Znode "${path}"`, { version, known: VERSION }, { path });
+  const { version, revision, by, at, pending, recent, ...unknown } = parseStoredObject(data) ?? {};
+  const newer = newerFormatError(`Znode "${path}"`, { version, known: VERSION }, { path });
   if (newer) throw newer;
   if (Number.isInteger(revision) && Array.isArray(recent))
     return { revision, by, at, pending, recent, unknown } as RootState;

@@ -1,8 +1,8 @@
 /** Reads the data for templates (keys, registered services and variables), either once or again after each change. */
 import { isUnavailable } from '../../errors.js';
 import { followRegistry, joinContainers, listRegistrations, type Registration } from '../../registry/index.js';
-import { outlast } from '../../runtime/async/outlast.js';
-import { onOneLine } from '../../runtime/text/encode-text.js';
+import { retryDuringOutage } from '../../runtime/async/outlast.js';
+import { escapeLine } from '../../runtime/text/encode-text.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { followConfiguration, longestSettling } from '../store/follow.js';
 import { readConfiguration, type Configuration } from '../store/read.js';
@@ -141,7 +141,7 @@ class Followed {
     // Only one of the two watches reports the state of the connection.
     const context = { open, signal, ...(isAlone && onConnection && { onConnection }) };
     const isOutage = (error: unknown): boolean => isUnavailable(error) && this.#services !== undefined;
-    await outlast({ signal, isOutage }, async () => {
+    await retryDuringOutage({ signal, isOutage }, async () => {
       for await (const { instances, denied } of followRegistry({ root: this.#request.registry }, context)) {
         const isFirst = this.#services === undefined;
         this.#services = servicesOf(joinContainers(instances, undefined));
@@ -186,8 +186,8 @@ function servicesOf(registrations: readonly Registration[]): Sources['services']
     services.set(service, instances);
     // Removes line breaks, because anybody may write these values, and they could change the meaning of a rendered
     // file.
-    const facts = Object.entries(metadata).map(([key, value]) => [onOneLine(key), onOneLine(value)] as const);
-    instances.push({ id, address, port, tags: tags.map(onOneLine), metadata: Object.fromEntries(facts) });
+    const facts = Object.entries(metadata).map(([key, value]) => [escapeLine(key), escapeLine(value)] as const);
+    instances.push({ id, address, port, tags: tags.map(escapeLine), metadata: Object.fromEntries(facts) });
   }
   return services;
 }

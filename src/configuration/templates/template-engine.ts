@@ -3,7 +3,7 @@
  * a value. Only this module imports the library, which is loaded on first use.
  */
 import { messageOf, ZkdError } from '../../errors.js';
-import { linesOf } from '../../runtime/text/decode-text.js';
+import { splitLines } from '../../runtime/text/decode-text.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /** The arguments of a helper: positional values and named options. */
@@ -93,7 +93,7 @@ const isNumberLiteral = (node: unknown): node is NumberLiteral =>
  * and 640 of 0640. Other numbers stay numbers, for `if` and `json`. Modifies the syntax tree in place.
  */
 function withNumbersAsText<T>(tree: T, template: string): T {
-  const lines = linesOf(template);
+  const lines = splitLines(template);
   const asText = (node: unknown): unknown => {
     if (!isNumberLiteral(node)) return node;
     const { start, end } = node.loc;

@@ -58,7 +58,7 @@ export class DockerLink {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#connection?.agent.destroy();
-    await this.#client.find();
+    await this.#client.peek();
   }
 
   async #connect(): Promise<DockerClient> {

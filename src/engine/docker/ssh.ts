@@ -9,7 +9,7 @@ import type { ClientRequest, RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import { keptFromChildren } from '../../runtime/process/kept-from-children.js';
+import { getExtraStdio } from '../../runtime/process/kept-from-children.js';
 import { runHelper } from '../../runtime/process/run-helper.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { EngineTransport } from '../endpoint.js';
@@ -147,7 +147,7 @@ class ChildSocket extends Duplex {
     // The child gets its own session: Ctrl-C in the terminal must reach only zkd, which still has to send requests
     // while it cleans up.
     const child = spawn(command, args, {
-      stdio: ['pipe', 'pipe', 'pipe', ...keptFromChildren()],
+      stdio: ['pipe', 'pipe', 'pipe', ...getExtraStdio()],
       detached: true,
     }) as ChildProcessWithoutNullStreams;
     this.#child = child;

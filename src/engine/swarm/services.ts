@@ -80,7 +80,7 @@ export class Services {
   /** A worker knows where the managers are. */
   async #nameManagers(error: unknown): Promise<never> {
     if (!(error instanceof ZkdError && hasReason(error, 'no-manager'))) throw error;
-    const known = (await this.#own.find())?.RemoteManagers ?? [];
+    const known = (await this.#own.peek())?.RemoteManagers ?? [];
     const managers = known.map(({ Addr }) => Addr.replace(/:\d+$/, '')).sort(compare);
     if (managers.length === 0) throw error;
     throw new ZkdError(error.code, error.message, {

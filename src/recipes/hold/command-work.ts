@@ -1,5 +1,9 @@
 /** Runs a command in its own process group, or in the foreground of the terminal if there is one. */
-import { isForeign, selectForeign, type ForeignProcess } from '../../runtime/process/foreign-processes.js';
+import {
+  runsAsOtherUser,
+  selectOtherUserProcesses,
+  type OtherUserProcess,
+} from '../../runtime/process/foreign-processes.js';
 import { signalCommand } from '../../runtime/process/process-group.js';
 import type { ProcessInfo } from '../../runtime/process/process-info.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
@@ -44,10 +48,10 @@ export function createCommandWork({
         return tree.list({ since: performance.now() - startedAt < SHORT_MS ? pid : undefined });
       };
       /** All foreign processes seen so far, so that they are still reported if a later listing fails. */
-      const seen = new Map<number, ForeignProcess>();
-      const foreign = (): readonly ForeignProcess[] => {
-        for (const one of selectForeign(listMembers())) seen.set(one.pid, one);
-        return [...seen.values()].filter(isForeign);
+      const seen = new Map<number, OtherUserProcess>();
+      const foreign = (): readonly OtherUserProcess[] => {
+        for (const one of selectOtherUserProcesses(listMembers())) seen.set(one.pid, one);
+        return [...seen.values()].filter(runsAsOtherUser);
       };
       return {
         pid,

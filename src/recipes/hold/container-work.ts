@@ -1,14 +1,14 @@
 /** Runs a container while a lock is held, which gives containers failover between engines. */
 import { isUp, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
-import { containerProcesses, killContainerProcesses } from '../../runtime/process/container-processes.js';
-import { isEnding } from '../../runtime/process/passed-signals.js';
+import { listContainerProcesses, killContainerProcesses } from '../../runtime/process/container-processes.js';
+import { isShutdownSignal } from '../../runtime/process/passed-signals.js';
 import type { ProcessTree } from '../../runtime/process/process-tree.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { findAbandoned, recordTerm, type Election } from './term-record.js';
-import type { ChildEnd } from '../../runtime/process/run-child.js';
+import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import { waitForContainerExit, waitForExitCode } from '../../registry/index.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import { pause } from '../../runtime/async/pause.js';
@@ -119,7 +119,7 @@ export function containerWork(request: ContainerRequest): GuardedWork {
         if (record && !(led && isUp(led))) await engine.removeVolume(record);
       };
       // What is left, the next leader removes.
-      await within(
+      await waitAtMost(
         PATIENCE_MS,
         remove().catch(() => undefined),
       );
@@ -159,14 +159,14 @@ function startedContainer(
   over: AbortController,
 ): StartedWork {
   const { id } = container;
-  const isHere = containerProcesses(id).length > 0;
+  const isHere = listContainerProcesses(id).length > 0;
   const fromEngine = async (): Promise<number | null | undefined> => {
     const exitCode = await reported.catch(() => undefined);
     if (exitCode !== undefined) return exitCode;
     await waitForContainerExit(engine, id, over.signal);
     return over.signal.aborted ? undefined : (await engine.findContainer(id).catch(() => undefined))?.exitCode;
   };
-  const ended = async (): Promise<ChildEnd> => {
+  const ended = async (): Promise<ChildExit> => {
     const exitCode = await Promise.race([fromEngine(), ...(isHere ? [processesEnd(engine, id, over.signal)] : [])]);
     over.abort();
     return { exitCode: exitCode ?? UNKNOWN_EXIT_CODE, startError: null };
@@ -177,7 +177,9 @@ function startedContainer(
     // The engine stops the container with the container's own stop signal and timeout; the lock stays held meanwhile.
     // If the lock is lost, the watchdog kills the container sooner.
     signal(name) {
-      (isEnding(name) ? engine.stopContainer(id) : engine.killContainer(id, name.slice(3))).catch(() => undefined);
+      (isShutdownSignal(name) ? engine.stopContainer(id) : engine.killContainer(id, name.slice(3))).catch(
+        () => undefined,
+      );
       return true;
     },
     kill: () => endLed(engine, id, tree),
@@ -192,9 +194,9 @@ function startedContainer(
  */
 async function processesEnd(engine: Engine, id: string, signal: AbortSignal): Promise<number | undefined> {
   while (!signal.aborted) {
-    if (containerProcesses(id).length === 0) {
+    if (listContainerProcesses(id).length === 0) {
       const request = engine.findContainer(id).then((found) => ({ exitCode: found?.exitCode }));
-      const answer = await within(ENGINE_MS, request).catch(() => undefined);
+      const answer = await waitAtMost(ENGINE_MS, request).catch(() => undefined);
       if (!answer) return undefined;
       if (answer.exitCode != null) return answer.exitCode;
     }
@@ -207,7 +209,7 @@ async function processesEnd(engine: Engine, id: string, signal: AbortSignal): Pr
 export async function endLed(engine: Engine, id: string, tree: ProcessTree): Promise<void> {
   const ending = endContainer(engine, id);
   // Listing processes blocks this thread, which must send the request to the engine first.
-  await within(REQUEST_MS, ending);
+  await waitAtMost(REQUEST_MS, ending);
   tree.kill();
   await ending;
 }
@@ -217,9 +219,9 @@ export async function endLed(engine: Engine, id: string, tree: ProcessTree): Pro
  * machine.
  */
 async function endContainer(engine: Engine, id: string): Promise<void> {
-  await within(
+  await waitAtMost(
     PATIENCE_MS,
     engine.killContainer(id, 'KILL').catch(() => undefined),
   );
-  if (containerProcesses(id).length > 0) killContainerProcesses(id);
+  if (listContainerProcesses(id).length > 0) killContainerProcesses(id);
 }

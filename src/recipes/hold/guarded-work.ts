@@ -1,7 +1,7 @@
 /** Work that runs while a lock is held: a command on this machine, or a container. */
-import type { ForeignProcess } from '../../runtime/process/foreign-processes.js';
+import type { OtherUserProcess } from '../../runtime/process/foreign-processes.js';
 import type { ProcessTree } from '../../runtime/process/process-tree.js';
-import type { ChildEnd } from '../../runtime/process/run-child.js';
+import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
@@ -26,7 +26,7 @@ export interface StartedWork {
   /** Process id of a command that was started. */
   readonly pid: number | undefined;
   /** Resolves when the work has ended. */
-  readonly end: Promise<ChildEnd>;
+  readonly end: Promise<ChildExit>;
   /**
    * Sends a signal to the work. `isPassedOn`: this process received the signal, and the work may have received it too.
    * Returns false if this process has no permission to signal the work.
@@ -35,7 +35,7 @@ export interface StartedWork {
   /** Kills the work and all processes it started, except those that {@link foreign} returns. */
   kill(): Promise<void>;
   /** Processes of the work that run as another user, so that this process cannot end them. */
-  foreign(): readonly ForeignProcess[];
+  foreign(): readonly OtherUserProcess[];
   /** Whether processes started by the work are still running after its end. */
   leavesProcesses(): boolean;
 }

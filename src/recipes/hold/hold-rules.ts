@@ -12,7 +12,7 @@
  */
 import { ZkdError } from '../../errors.js';
 import type { DeadlineRules } from '../../runtime/watchdog/deadline.js';
-import { earlierOf, later, type Moment } from '../../runtime/text/moment.js';
+import { earlierOf, addMs, type Timestamp } from '../../runtime/text/moment.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { ServerTicks } from '../../zookeeper/index.js';
 
@@ -21,7 +21,7 @@ export interface SessionTerms extends ServerTicks {
   /** The session timeout that the servers granted. */
   readonly sessionMs: number;
   /** When the connection with these terms was requested. */
-  readonly connectedAt: Moment;
+  readonly connectedAt: Timestamp;
 }
 
 export interface HoldRules extends DeadlineRules, SessionTerms {
@@ -103,7 +103,7 @@ export function holdRules({ graceMs, ...terms }: SessionTerms & { readonly grace
 /** The last proof of the session, and the rules that say how long it is valid. */
 export interface Belief {
   readonly rules: HoldRules;
-  readonly proof: Moment;
+  readonly proof: Timestamp;
 }
 
 /**
@@ -116,6 +116,6 @@ export function renegotiated({ rules, proof }: Belief, terms: Partial<SessionTer
   const isProvenSince = proof.monotonicMs >= connectedAt.monotonicMs;
   return {
     rules: renewed,
-    proof: isProvenSince ? proof : earlierOf(later(proof, rules.validMs - renewed.validMs), connectedAt),
+    proof: isProvenSince ? proof : earlierOf(addMs(proof, rules.validMs - renewed.validMs), connectedAt),
   };
 }

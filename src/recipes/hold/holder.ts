@@ -11,15 +11,15 @@ export interface HolderContext {
   /** Opens a session, as one of `sessions`. Closing them releases the locks. */
   connect(): Promise<Connected>;
   readonly sessions: OpenSessions;
-  /** Aborts when the holder is asked to end. After `leaveSignals` it returns a new signal. */
+  /** Aborts when the holder is asked to end. After `handOverSignals` it returns a new signal. */
   interruption(): AbortSignal;
   /** Called before work starts that takes the signals of the process itself. */
-  leaveSignals(): void;
+  handOverSignals(): void;
   /** One for each lock. Its pipe buffers messages until it is ready, so nothing has to wait for its start. */
   startWatchdog(): Promise<Watchdog>;
   closeWatchdogs(): void;
   /** What is known of the lock so far, and whether work has started: for the report of a failure. */
-  readonly report: { facts: object; isStarted: boolean };
+  readonly report: { failureFields: object; isStarted: boolean };
   info(text: string): void;
   warn(text: string): void;
   reportError(text: string): void;

@@ -7,8 +7,8 @@
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { LossReason } from '../../reasons.js';
-import { judge } from '../../runtime/watchdog/deadline.js';
-import { elapsedMs, thisMoment, type Moment } from '../../runtime/text/moment.js';
+import { evaluateDeadline } from '../../runtime/watchdog/deadline.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/text/moment.js';
 import { joinPath, type NodeData, type ServerTicks, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { REVOKE_REQUEST } from '../inspect/contender.js';
 import { renegotiated, type Belief, type HoldRules, type SessionTerms } from './hold-rules.js';
@@ -20,7 +20,7 @@ export interface HoldingEvents {
    * Called for each answered proof, with the time it was sent, and whenever a new connection changes how long a proof
    * is valid.
    */
-  readonly onProof?: (proof: Moment, rules: HoldRules) => void;
+  readonly onProof?: (proof: Timestamp, rules: HoldRules) => void;
   /** Called after each new connection, because the servers' tick may have been reconfigured. */
   readonly readTicks?: () => Promise<ServerTicks>;
 }
@@ -62,7 +62,7 @@ export async function keepLock(
     // If the connection was lost meanwhile, the proof may be too old. Nothing has been started yet, so the session is
     // proven again. If answers always take that long, the holder reports the lock as lost.
     if (attempt === MOST_FIRST_PROOFS) return holder;
-    if (holder.isProven() || elapsedMs(proof, thisMoment()) < rules.proveEveryMs) return holder;
+    if (holder.isProven() || elapsedMs(proof, currentTimestamp()) < rules.proveEveryMs) return holder;
   }
 }
 
@@ -84,8 +84,8 @@ interface Seen {
  * `enableEagerACLCheck` any server checks access on its own, even one that is cut off. Returns the time when the
  * request was sent. Rejects with `no-node` if the node no longer exists.
  */
-async function prove(session: ZooKeeperSession, node: string): Promise<Moment> {
-  const sentAt = thisMoment();
+async function prove(session: ZooKeeperSession, node: string): Promise<Timestamp> {
+  const sentAt = currentTimestamp();
   try {
     await session.create(joinPath(node, 'proof'), new Uint8Array());
   } catch (error) {
@@ -95,7 +95,7 @@ async function prove(session: ZooKeeperSession, node: string): Promise<Moment> {
 }
 
 class Holder implements Holding {
-  proof: Moment;
+  proof: Timestamp;
   rules: HoldRules;
   readonly czxid: string;
   readonly lost: Promise<LossReason>;
@@ -105,9 +105,9 @@ class Holder implements Holding {
   #isOver = false;
   #isSuspended = false;
   /** When the last proof was requested. */
-  #askedAt: Moment;
+  #askedAt: Timestamp;
   /** When this process last resumed after it had been stopped. */
-  #wokeAt: Moment | undefined;
+  #wokeAt: Timestamp | undefined;
   #timers: NodeJS.Timeout[] = [];
   #pause: NodeJS.Timeout | undefined;
 
@@ -132,7 +132,7 @@ class Holder implements Holding {
 
   isProven(): boolean {
     this.#renegotiate();
-    if (!this.#isOver && judge(this.rules, this.proof, thisMoment()) !== 'run') this.#end('unproven');
+    if (!this.#isOver && evaluateDeadline(this.rules, this.proof, currentTimestamp()) !== 'run') this.#end('unproven');
     return !this.#isOver;
   }
 
@@ -178,7 +178,7 @@ class Holder implements Holding {
   }
 
   async #proveAgain(): Promise<void> {
-    const now = thisMoment();
+    const now = currentTimestamp();
     if (elapsedMs(this.#askedAt, now) > this.rules.renewMs) this.#wokeAt = now;
     this.#askedAt = now;
     try {
@@ -198,7 +198,7 @@ class Holder implements Holding {
   }
 
   #look(): void {
-    if (!this.isProven() || this.#isSuspended || elapsedMs(this.proof, thisMoment()) < this.rules.suspendAfterMs)
+    if (!this.isProven() || this.#isSuspended || elapsedMs(this.proof, currentTimestamp()) < this.rules.suspendAfterMs)
       return;
     this.#isSuspended = true;
     this.events.onSuspend?.();

@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 import type { EndpointOptions, Engine } from '../../engine/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
-import { outlast, type OutagePolicy } from '../../runtime/async/outlast.js';
+import { retryDuringOutage, type OutagePolicy } from '../../runtime/async/outlast.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
@@ -148,7 +148,7 @@ async function ledContainer(
       if (isNew) holder.warn('the container engine does not answer: this candidate leaves the election until it does');
     },
   };
-  const container = await outlast(policy, () => checkLedContainer(engine, name));
+  const container = await retryDuringOutage(policy, () => checkLedContainer(engine, name));
   const warn = (text: string): void => holder.warn(text);
   const isLocal = engine.endpoint.kind === 'unix';
   if (isFirst && (isLocal ? await engine.findOwnContainer() : findOwnContainerId()))
@@ -166,7 +166,7 @@ async function ledContainer(
     };
     // A session expires up to a tick late, which is at most half its timeout.
     const wait = { patienceMs: 1.5 * sessionMs, signal: holder.interruption(), warn };
-    await outlast(policy, () => awaitNotRunning(election, name, wait));
+    await retryDuringOutage(policy, () => awaitNotRunning(election, name, wait));
     await holder.sessions.close();
   }
   return containerWork({ engine, container, engineOptions, tree, warn });

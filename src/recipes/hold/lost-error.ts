@@ -1,6 +1,6 @@
 /** The error for a lost lock or leadership, including what happened to the command that ran. */
 import { ZkdError } from '../../errors.js';
-import { describeForeign } from '../../runtime/process/foreign-processes.js';
+import { describeOtherUserProcesses } from '../../runtime/process/foreign-processes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Acquired } from './acquire.js';
 import type { RunOutcome } from './run-holding.js';
@@ -14,7 +14,8 @@ export const LOSS_CAUSES: Readonly<Record<NonNullable<RunOutcome['loss']>, strin
 };
 
 function describeOutcome({ left, uncertainty }: Pick<RunOutcome, 'left' | 'uncertainty'>): string {
-  if (left.length > 0) return `zkd has no permission to end ${describeForeign(left)}, which is still running`;
+  if (left.length > 0)
+    return `zkd has no permission to end ${describeOtherUserProcesses(left)}, which is still running`;
   if (uncertainty === null) return 'the command was ended';
   return `the command was ended, but processes that it started may still be running (${uncertainty})`;
 }

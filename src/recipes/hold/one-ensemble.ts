@@ -5,7 +5,7 @@
  */
 import type { Connection } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import {
   formatServer,
   parseServerStatus,
@@ -44,12 +44,12 @@ export function checkOneEnsemble(connection: Connection, signal: AbortSignal) {
   return async (session: ZooKeeperSession, { node, path }: Acquired): Promise<void> => {
     const { asking, all } = await started;
     if (asking.length === 0) return;
-    await within(
+    await waitAtMost(
       STRAGGLER_MS,
       Promise.race(asking).catch(() => undefined),
     );
     if (!isInDoubt([...answers.values()])) return;
-    await within(STRAGGLER_MS, all);
+    await waitAtMost(STRAGGLER_MS, all);
     const found = await Promise.all(
       [...answers.keys()].map(async (server) => ((await lacks(server, node).catch(() => false)) ? [server] : [])),
     );

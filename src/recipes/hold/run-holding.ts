@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, hasReason } from '../../errors.js';
 import type { LossReason } from '../../reasons.js';
-import { watchForForeign, type ForeignProcess } from '../../runtime/process/foreign-processes.js';
-import { elapsedMs, thisMoment } from '../../runtime/text/moment.js';
-import { isEnding, passSignals, type EndingSignal } from '../../runtime/process/passed-signals.js';
-import type { ChildEnd } from '../../runtime/process/run-child.js';
+import { watchForOtherUserProcesses, type OtherUserProcess } from '../../runtime/process/foreign-processes.js';
+import { elapsedMs, currentTimestamp } from '../../runtime/text/moment.js';
+import { isShutdownSignal, forwardSignals, type ShutdownSignal } from '../../runtime/process/passed-signals.js';
+import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
@@ -33,26 +33,26 @@ export interface RunWhileHolding extends Pick<HoldingEvents, 'readTicks'> {
    * Called once, soon after the start or later, when processes of the work run as another user. zkd cannot end those if
    * the lock is lost.
    */
-  readonly onForeign: (processes: readonly ForeignProcess[]) => void;
+  readonly onForeign: (processes: readonly OtherUserProcess[]) => void;
   /** Called with a signal that could not be passed on to the work for that reason. */
   readonly onUnheard: (signal: NodeJS.Signals) => void;
 }
 
 type Loss = LossReason | 'unguarded';
 
-interface RanToItsEnd extends ChildEnd {
+interface RanToItsEnd extends ChildExit {
   /** Whether the holder was asked to release the lock. */
   readonly wasRevoked: boolean;
   /**
    * The last terminating signal that was passed on to the work. SIGHUP counts only if there was no other, because many
    * programs reload their settings on it.
    */
-  readonly passedSignal: EndingSignal | null;
+  readonly passedSignal: ShutdownSignal | null;
   /**
    * After the lock was lost: the processes that still run because this process may not end them. If the command itself
    * is among them, `exitCode` is meaningless.
    */
-  readonly left: readonly ForeignProcess[];
+  readonly left: readonly OtherUserProcess[];
   /** After the lock was lost: why other processes of the work may still run; null if all were found. */
   readonly uncertainty: string | null;
   /** Whether processes started by the work are still running. This reads the list of all processes. */
@@ -83,17 +83,17 @@ export async function runWhileHolding(request: RunWhileHolding): Promise<RunOutc
   } finally {
     await request.work.cleanUp?.();
     passing.release();
-    request.watchdog.tell({ kind: 'over' });
+    request.watchdog.send({ kind: 'over' });
   }
 }
 
 /** Passes signals on to the work. Those that arrive before its start are delivered right after it. */
 class Passing {
-  last: EndingSignal | null = null;
+  last: ShutdownSignal | null = null;
   #started: StartedWork | undefined;
-  readonly #signals = passSignals((signal) => {
+  readonly #signals = forwardSignals((signal) => {
     if (signal === 'SIGHUP') this.last ??= signal;
-    else if (isEnding(signal)) this.last = signal;
+    else if (isShutdownSignal(signal)) this.last = signal;
     const isPassed = this.#started?.signal(signal, { isPassedOn: true }) ?? true;
     if (!isPassed) this.onUnheard(signal);
     return isPassed;
@@ -127,7 +127,7 @@ async function startAndStay(request: RunWhileHolding, passing: Passing): Promise
   let suspended = (): void => undefined;
   let stopLooking = (): void => undefined;
   const holding = await keepLock(session, acquired.node, request.rules, {
-    onProof: (proof, rules) => watchdog.tell({ kind: 'proof', proof, rules }),
+    onProof: (proof, rules) => watchdog.send({ kind: 'proof', proof, rules }),
     onSuspend: () => suspended(),
     ...(request.readTicks && { readTicks: request.readTicks }),
   }).catch((error: unknown) => {
@@ -141,15 +141,15 @@ async function startAndStay(request: RunWhileHolding, passing: Passing): Promise
     const token = fencingToken(holding.czxid);
     const { target, tree } = work;
     watchdog.onFindings((findings) => tree.remember(findings));
-    watchdog.tell({ kind: 'guard', target, findings: tree.findings, rules: holding.rules, proof: holding.proof });
+    watchdog.send({ kind: 'guard', target, findings: tree.findings, rules: holding.rules, proof: holding.proof });
     await untilLost((signal) => request.prepare(signal).then(() => work.prepare?.(session, acquired)), holding);
     if (!holding.isProven()) return { ...NOT_STARTED, loss: await holding.lost, passedSignal: passing.last };
     const started = await work.start(holderVariables(session, acquired, token));
     const givenUp = passing.begin(started);
-    if (started.pid !== undefined) watchdog.tell({ kind: 'started', pid: started.pid, sharedGroup: tree.sharedGroup });
+    if (started.pid !== undefined) watchdog.send({ kind: 'started', pid: started.pid, sharedGroup: tree.sharedGroup });
     request.onStart();
     suspended = () => request.onSuspend(started);
-    stopLooking = watchForForeign(() => started.foreign(), request.onForeign);
+    stopLooking = watchForOtherUserProcesses(() => started.foreign(), request.onForeign);
     const end = await Promise.race([stay(request, holding, started), givenUp]);
     return { ...end, token, passedSignal: passing.last, heldMs: Math.round(performance.now() - heldFrom) };
   } finally {
@@ -231,8 +231,8 @@ async function endInTime(
   started: StartedWork,
 ): Promise<void> {
   // Another contender may have the lock already, so there is no grace period.
-  if (loss !== 'unproven') watchdog.tell({ kind: 'end', graceMs: 0 });
-  const leftMs = loss === 'unproven' ? holding.rules.validMs - elapsedMs(holding.proof, thisMoment()) : 0;
+  if (loss !== 'unproven') watchdog.send({ kind: 'end', graceMs: 0 });
+  const leftMs = loss === 'unproven' ? holding.rules.validMs - elapsedMs(holding.proof, currentTimestamp()) : 0;
   const over = new AbortController();
   const deadline = sleep(Math.max(0, leftMs), undefined, { signal: over.signal }).catch(() => undefined);
   await Promise.race([started.end, deadline]);

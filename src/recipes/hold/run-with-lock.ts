@@ -1,6 +1,6 @@
 /** Runs work under a granted lock, and warns of what may outlive the lock. */
-import { describeForeign } from '../../runtime/process/foreign-processes.js';
-import { runsElsewhere } from '../../runtime/process/runs-elsewhere.js';
+import { describeOtherUserProcesses } from '../../runtime/process/foreign-processes.js';
+import { detectRemoteWork } from '../../runtime/process/runs-elsewhere.js';
 import { declareSelf } from '../../sessions/index.js';
 import { endMinimumHold } from '../inspect/minimum-hold-node.js';
 import type { GuardedWork } from './guarded-work.js';
@@ -43,13 +43,13 @@ export async function runWithLock(
   const { session } = grant;
   const { path } = grant.acquired;
   let heldUntil = Infinity;
-  const elsewhere = runsElsewhere(command);
+  const elsewhere = detectRemoteWork(command);
   if (elsewhere)
     holder.warn(
       `if "${path}" is lost, zkd may not be able to stop what ${what} starts ${elsewhere.where}: ${elsewhere.instead}`,
     );
   const watchdog = await holder.startWatchdog();
-  holder.leaveSignals();
+  holder.handOverSignals();
   const end = await runWhileHolding({
     ...grant,
     work,
@@ -67,13 +67,13 @@ export async function runWithLock(
     },
     onForeign: (processes) =>
       holder.warn(
-        `zkd has no permission to signal ${describeForeign(processes)}, and cannot stop it if "${path}" is lost: start zkd as ${processes[0]?.user}`,
+        `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop it if "${path}" is lost: start zkd as ${processes[0]?.user}`,
       ),
     onUnheard: (signal) => holder.warn(`${signal} cannot be passed on: ${what} runs as another user`),
   });
   // From now on the holder handles signals again. A signal does not prevent it from closing the session.
   holder.interruption();
-  holder.report.facts = { ...lockReportFields(grant.acquired), heldMs: end.heldMs, token: end.token };
+  holder.report.failureFields = { ...lockReportFields(grant.acquired), heldMs: end.heldMs, token: end.token };
   if (end.startError !== null) holder.reportError(`Cannot run ${what}: ${end.startError}`);
   if (session.state === 'disconnected')
     holder.warn(`the connection is lost: "${path}" is released when the session expires`);

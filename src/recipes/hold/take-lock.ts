@@ -1,7 +1,7 @@
 /** Waits for a lock through outages, and says what it waits for. */
 import type { Connected } from '../../connection/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
-import { outlast } from '../../runtime/async/outlast.js';
+import { retryDuringOutage } from '../../runtime/async/outlast.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { declareSelf } from '../../sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
@@ -36,7 +36,7 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
   const signal = holder.interruption();
   const waitUntil = waitMs === null ? null : performance.now() + waitMs;
   const leftMs = (): number | null => waitUntil && Math.max(0, waitUntil - performance.now());
-  holder.report.facts = { path, node: null, acquiredMs: null, heldMs: 0, token: null };
+  holder.report.failureFields = { path, node: null, acquiredMs: null, heldMs: 0, token: null };
   const isOutage = (error: unknown): boolean =>
     hasCode(error, 'zookeeper-unavailable') && holder.sessions.hasConnected && leftMs() !== 0;
   const onOutage = (error: unknown): void =>
@@ -47,7 +47,7 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
     );
   const onWait = ({ until }: MinimumHold): void =>
     holder.info(`Waiting for "${path}": held until ${until} because of --at-least in the last run`);
-  const taking = outlast({ signal, isOutage, onOutage }, async (recovered) => {
+  const taking = retryDuringOutage({ signal, isOutage, onOutage }, async (recovered) => {
     const connected = await holder.connect();
     recovered();
     const { queuedAt, ...grant } = await acquireIn(holder, connected, { ...request, waitMs: leftMs() });
@@ -87,7 +87,7 @@ async function acquireIn(
     });
     const [acquired, rules] = await Promise.all([acquiring, ruled]);
     await demandOneEnsemble(session, acquired);
-    holder.report.facts = { ...lockReportFields(acquired), heldMs: 0, token: null };
+    holder.report.failureFields = { ...lockReportFields(acquired), heldMs: 0, token: null };
     if (contender.kind === 'semaphore') await comparePermits(holder, session, acquired, contender.permits);
     return { session, acquired, rules, readTicks, queuedAt: queuedAt ?? performance.now() };
   } catch (error) {

@@ -8,7 +8,7 @@ import { hostname } from 'node:os';
 import { isUp, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
-import { isRunning, readOwnStart } from '../../runtime/process/process-end.js';
+import { isRunning, readOwnStartTime } from '../../runtime/process/process-end.js';
 import { signalCommand } from '../../runtime/process/process-group.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
@@ -68,7 +68,7 @@ export async function recordTerm(of: Election, { node }: Acquired): Promise<stri
     'guard-start': own?.startedAt ?? '',
     host: findOwnContainerId() ? '' : hostname(),
     pid: String(process.pid),
-    'pid-start': readOwnStart() ?? '',
+    'pid-start': readOwnStartTime() ?? '',
   };
   const name = `zkd.term.${randomUUID()}`;
   const labels = Object.entries<string>({ ...term }).map(([key, value]) => [`${LABEL}.${key}`, value] as const);

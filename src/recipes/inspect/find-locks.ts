@@ -1,5 +1,5 @@
 /** Finds all locks or elections below a path. */
-import { eachOf } from '../../runtime/async/work-pool.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import { nodeName, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { hasReason } from '../../errors.js';
 import { walk } from '../../znodes/index.js';
@@ -63,7 +63,7 @@ async function findStates<State extends { readonly recipe: string; readonly path
 ): Promise<FoundStates<State>> {
   const { paths, denied } = await findPaths(session, root, signal);
   const states: State[] = [];
-  await eachOf(paths, AT_ONCE, async (path) => {
+  await forEachConcurrently(paths, AT_ONCE, async (path) => {
     signal.throwIfAborted();
     try {
       states.push(...(await inspect(path)).filter(({ recipe }) => recipe !== 'unknown'));

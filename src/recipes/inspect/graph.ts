@@ -1,5 +1,5 @@
 /** The graph of sessions that wait for each other over many locks. Pure. */
-import { onOneLine } from '../../runtime/text/encode-text.js';
+import { escapeLine } from '../../runtime/text/encode-text.js';
 import type { LockState, QueuedNode } from './contender.js';
 
 export interface WaitEdge {
@@ -181,7 +181,7 @@ export function sessionsOf({ edges, orphanWaits = [] }: Omit<WaitGraph, 'deadloc
 }
 
 /** Quotes any text as one Graphviz string. */
-const quote = (text: string): string => `"${onOneLine(text).replace(/[\\"]/g, '\\$&')}"`;
+const quote = (text: string): string => `"${escapeLine(text).replace(/[\\"]/g, '\\$&')}"`;
 
 /** The lines of a Graphviz file. `label` returns the display name of a session. */
 export function toDot({ edges, deadlocks, orphanWaits = [] }: WaitGraph, label: (session: string) => string): string[] {

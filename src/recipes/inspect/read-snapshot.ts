@@ -1,6 +1,6 @@
 /** Reads the znodes of a lock or an election: first the names, then all contents in parallel. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { eachOf } from '../../runtime/async/work-pool.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import { joinPath, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { readName } from './layouts.js';
@@ -57,7 +57,7 @@ export async function readNodes(
   names: readonly string[],
 ): Promise<ReadNode[]> {
   const read = new Map<string, ReadNode>();
-  await eachOf(names, AT_ONCE, async (name) => {
+  await forEachConcurrently(names, AT_ONCE, async (name) => {
     const node = await readNode(session, joinPath(path, name));
     if (node) read.set(name, { path: joinPath(path, name), name, ...node });
   });

@@ -1,7 +1,7 @@
 /** Asks a lock holder to release the lock. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { QueuedNode } from './contender.js';
@@ -19,7 +19,7 @@ export async function askToResign(
     if (hasReason(error, 'no-node')) return;
     throw error;
   }
-  const isGone = await within(waitMs, unlessAborted(goes(session, node), signal));
+  const isGone = await waitAtMost(waitMs, unlessAborted(goes(session, node), signal));
   if (isGone) return;
   throw new ZkdError('timeout', `The leader was asked to resign, but still leads`, {
     details: { node },

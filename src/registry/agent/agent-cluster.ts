@@ -1,12 +1,12 @@
 /** An agent notes the name of its ensemble in ZooKeeper, so that other commands know which containers it skips. */
 import { hasCode, hasReason } from '../../errors.js';
-import { storedFields } from '../../runtime/stored-format.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
 /** `leadPath` is the parent of the agents' queue. Returns undefined if no agent has run, or it knew no name. */
 export async function readAgentCluster(session: ZooKeeperSession, leadPath: string): Promise<string | undefined> {
   try {
-    const cluster = storedFields((await session.get(leadPath)).data)?.['cluster'];
+    const cluster = parseStoredObject((await session.get(leadPath)).data)?.['cluster'];
     return typeof cluster === 'string' ? cluster : undefined;
   } catch (error) {
     if (hasReason(error, 'no-node') || hasCode(error, 'denied')) return undefined;

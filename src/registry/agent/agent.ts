@@ -5,7 +5,7 @@
  */
 import type { ContainerDetails, Engine, EngineIdentity } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
-import { outlastUntilAborted } from '../../runtime/async/outlast.js';
+import { retryUntilAborted } from '../../runtime/async/outlast.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { holdNode } from '../../znodes/index.js';
 import { formatServer, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -158,7 +158,7 @@ class Agent {
     const onOutage = (error: unknown, isFirst: boolean): void => {
       if (isFirst) log({ level: 'warning', event: 'connection', message: `${messageOf(error)}; trying again` });
     };
-    return outlastUntilAborted({ signal, isOutage: () => true, onOutage }, open);
+    return retryUntilAborted({ signal, isOutage: () => true, onOutage }, open);
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 import { constants } from 'node:os';
 import type { ContainerDetails, ContainerHealth, ContainerState, Engine, EngineEvent } from '../../engine/index.js';
-import { eachOf } from '../../runtime/async/work-pool.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 
 /** A container that still runs this long after its stop signal counts as running again. */
 export const STOP_GRACE_MS = 60_000;
@@ -61,7 +61,7 @@ export class ContainerObserver {
     const isNewest = (id: string): boolean => before.get(id) === this.#eventCounts.get(id);
     const listed = await this.#engine.listContainers({});
     const unknown = listed.filter(({ id }) => !this.#containers.has(id));
-    await eachOf(unknown, MAX_CONCURRENT_INSPECTIONS, async ({ id }) => this.#inspect(id));
+    await forEachConcurrently(unknown, MAX_CONCURRENT_INSPECTIONS, async ({ id }) => this.#inspect(id));
     const listedIds = new Set(listed.map(({ id }) => id));
     const gone = this.ids.filter((id) => !listedIds.has(id) && isNewest(id));
     for (const id of gone) this.#containers.delete(id);

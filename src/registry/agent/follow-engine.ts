@@ -1,7 +1,7 @@
 /** Keeps a container observer up to date, even if the engine restarts or its event stream breaks. */
 import type { Engine } from '../../engine/index.js';
 import { isUnavailable, messageOf } from '../../errors.js';
-import { outlastUntilAborted } from '../../runtime/async/outlast.js';
+import { retryUntilAborted } from '../../runtime/async/outlast.js';
 import type { ContainerObserver } from './container-observer.js';
 import { pause } from '../../runtime/async/pause.js';
 import { RESYNC_MS } from '../../runtime/async/reconcile-loop.js';
@@ -31,7 +31,7 @@ export async function followEngine(
     engineWas.away = true;
   };
   const isOutage = (error: unknown): boolean => engineWas.seen && isUnavailable(error);
-  await outlastUntilAborted({ signal, isOutage, onOutage }, (recovered) =>
+  await retryUntilAborted({ signal, isOutage, onOutage }, (recovered) =>
     followStream(engine, observer, options, () => {
       recovered();
       if (engineWas.away) onAvailabilityChange(undefined);
@@ -96,5 +96,5 @@ export async function observeContainers(
   options: Omit<FollowEngineOptions, 'resyncMs'>,
 ): Promise<void> {
   const follow = () => followEngine(engine, observer, { ...options, resyncMs: RESYNC_MS });
-  await outlastUntilAborted({ signal: options.signal, isOutage: () => true }, follow);
+  await retryUntilAborted({ signal: options.signal, isOutage: () => true }, follow);
 }

@@ -5,7 +5,7 @@
 import { hostname } from 'node:os';
 import { hasReason } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import { storedFields } from '../../runtime/stored-format.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
 import { createNode } from '../../znodes/index.js';
 import {
   compareSequence,
@@ -114,7 +114,7 @@ async function waitForDeletion(session: ZooKeeperSession, path: string): Promise
 
 async function describeHolder(session: ZooKeeperSession, path: string): Promise<string> {
   try {
-    const { host, pid } = storedFields((await session.get(path)).data) ?? {};
+    const { host, pid } = parseStoredObject((await session.get(path)).data) ?? {};
     return typeof host === 'string' && typeof pid === 'number' ? `process ${pid} on ${host}` : 'an unknown process';
   } catch (error) {
     if (hasReason(error, 'no-node')) return 'an unknown process';

@@ -1,7 +1,7 @@
 /** Registers a single container on request, and removes registrations. */
 import { hasReason, mayBeDone, messageOf, ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine, EngineEvent } from '../../engine/index.js';
-import { outlastUntilAborted } from '../../runtime/async/outlast.js';
+import { retryUntilAborted } from '../../runtime/async/outlast.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { createNode } from '../../znodes/index.js';
@@ -150,7 +150,7 @@ export async function waitForContainerExit(
   onOutage?: (cause: string) => void,
 ): Promise<void> {
   const report = (error: unknown, isFirst: boolean) => (isFirst ? onOutage?.(messageOf(error)) : undefined);
-  await outlastUntilAborted({ signal, onOutage: report }, async (recovered) => {
+  await retryUntilAborted({ signal, onOutage: report }, async (recovered) => {
     // Subscribes before the container is inspected, so that no later change is missed.
     const events = engine.events({ labels: {}, signal });
     const container = await engine.findContainer(name);

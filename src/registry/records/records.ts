@@ -4,7 +4,7 @@
  * problem and never throws, because anybody may write there.
  */
 import type { ZkdError } from '../../errors.js';
-import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { nodeName } from '../../zookeeper/index.js';
 import { asPort, isAddress } from './address.js';
 import { uriSpecOf } from './uri-spec.js';
@@ -136,7 +136,7 @@ export function formatRecord(record: ZkdRecord): string {
 
 /** Curator's providers heed `enabled`, and Spring Cloud its own status. */
 export function withDrained(json: string, isDrained: boolean): string {
-  const record = storedFields(json) ?? {};
+  const record = parseStoredObject(json) ?? {};
   const { payload, zkd } = record;
   const status = { instance_status: isDrained ? 'OUT_OF_SERVICE' : 'UP' };
   return JSON.stringify({
@@ -155,7 +155,7 @@ export function withDrained(json: string, isDrained: boolean): string {
  * format version, so that the text of an unchanged record stays the same. Undefined if there is no `zkd` field.
  */
 export function unknownFields(data: Buffer): ZkdRecord['unknown'] {
-  const own = storedFields(data)?.['zkd'];
+  const own = parseStoredObject(data)?.['zkd'];
   if (!isObject(own)) return undefined;
   return Object.fromEntries(Object.entries(own).filter(([key]) => !OWN_FIELDS.includes(key)));
 }
@@ -237,7 +237,7 @@ function parseCurator(
   format: 'curator' | 'spring',
 ): ServiceRecord {
   const said = isObject(record['zkd']) ? record['zkd'] : {};
-  const newer = newerFormat(`Field "zkd" of "${path}"`, { version: said['version'], known: VERSION }, { path });
+  const newer = newerFormatError(`Field "zkd" of "${path}"`, { version: said['version'], known: VERSION }, { path });
   // The address is in Curator's own fields, so the instance stays usable.
   const own = newer ? {} : said;
   const container = isObject(own['container']) ? own['container'] : {};

@@ -1,6 +1,6 @@
 /** Reads the settings of `containers run` from a container's specification, and changes them. Pure. */
 import type { ContainerSpec, Labels, VolumeMount } from '../../engine/index.js';
-import { storedFields } from '../../runtime/stored-format.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
 import { METADATA_LABEL, SERVICE_LABEL, splitTags } from '../records/labels.js';
 import { EXPLICIT_LABEL, updateExplicitNames } from './explicit-names.js';
 import {
@@ -96,7 +96,7 @@ function changeValue(name: SettingName, present: unknown, { set, unset }: Settin
 }
 
 export const readDigests = (labels: Labels = {}): Readonly<Record<string, unknown>> =>
-  storedFields(labels[RUN_LABEL] ?? '') ?? {};
+  parseStoredObject(labels[RUN_LABEL] ?? '') ?? {};
 
 /** Limits the search below. */
 const MAX_CANDIDATES = 12;

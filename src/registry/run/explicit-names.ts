@@ -3,7 +3,7 @@
  * image, so it cannot show whether a value that the image also has was set explicitly. Pure.
  */
 import type { ContainerSpec, Labels } from '../../engine/index.js';
-import { storedFields } from '../../runtime/stored-format.js';
+import { parseStoredObject } from '../../runtime/stored-format.js';
 
 /**
  * A JSON object with a list of names for each flag. It never contains values, which may be secrets. The names cannot be
@@ -23,7 +23,7 @@ export function listExplicitNames({
 
 /** Returns undefined if the container has no names for this flag, like all containers of releases before 0.3.0. */
 export function readExplicitNames(labels: Labels, flag: ExplicitFlag): string[] | undefined {
-  const names = storedFields(labels[EXPLICIT_LABEL] ?? '')?.[flag];
+  const names = parseStoredObject(labels[EXPLICIT_LABEL] ?? '')?.[flag];
   return Array.isArray(names) ? names.map(String) : undefined;
 }
 
@@ -33,7 +33,7 @@ export function updateExplicitNames(
   settings: Pick<ContainerSpec, 'env' | 'labels'>,
   changedFlags: readonly string[],
 ): string {
-  const stored = storedFields(labels[EXPLICIT_LABEL] ?? '');
+  const stored = parseStoredObject(labels[EXPLICIT_LABEL] ?? '');
   const updated = Object.entries(listExplicitNames(settings)).filter(([flag]) => changedFlags.includes(flag));
   return JSON.stringify({ ...stored, ...Object.fromEntries(updated) });
 }

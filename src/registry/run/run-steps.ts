@@ -1,7 +1,7 @@
 /** Compares the containers of a `containers run` with those that exist, for its steps and conflicts. Pure. */
 import { isUp, type ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { isOfOtherEnsemble } from '../records/ownership.js';
 import {
@@ -61,7 +61,7 @@ export function planRun(request: RunRequest, existing: readonly ContainerSummary
     })),
     surplus: findSurplus(request, existing),
     outdated: found.flatMap(({ name, container }) =>
-      container && storedFields(container.labels[RUN_LABEL] ?? '')?.[CONNECTION_KEY] !== digest(request.connect)
+      container && parseStoredObject(container.labels[RUN_LABEL] ?? '')?.[CONNECTION_KEY] !== digest(request.connect)
         ? [name]
         : [],
     ),
@@ -88,12 +88,12 @@ export function conflictOf(
   request: RunRequest,
   { name, labels }: Pick<ContainerSummary, 'name' | 'labels'>,
 ): Conflict[] {
-  const stored = storedFields(labels[RUN_LABEL] ?? '');
+  const stored = parseStoredObject(labels[RUN_LABEL] ?? '');
   if (!stored) return [{ container: name, differs: null }];
   const known = settingsOf(request);
   const unknown = Object.keys(stored).filter((key) => !(key in known));
   const version = unknown.length === 0 ? 1 : (stored['version'] ?? 2);
-  const newer = newerFormat(
+  const newer = newerFormatError(
     `Label ${RUN_LABEL} of container "${name}"`,
     { version, known: 1 },
     { container: name, unknown },

@@ -6,7 +6,7 @@ import {
   type Engine,
   type Labels,
 } from '../../engine/index.js';
-import { newerFormat, storedFields } from '../../runtime/stored-format.js';
+import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { SERVICE_LABEL } from '../records/labels.js';
 import { readExplicitNames } from './explicit-names.js';
 import { CONNECT_VARIABLE, digest, RUN_LABEL, sortedPairs } from './run-plan.js';
@@ -16,8 +16,8 @@ const MAX_GUESSES = 20_000;
 
 /** Rejects with `refused` if a newer zkd has created the container. */
 export async function describeSuccessor(engine: Engine, old: ContainerSummary, image: string): Promise<ContainerSpec> {
-  const digests = storedFields(old.labels[RUN_LABEL] ?? '') ?? {};
-  const newer = newerFormat(
+  const digests = parseStoredObject(old.labels[RUN_LABEL] ?? '') ?? {};
+  const newer = newerFormatError(
     `Label ${RUN_LABEL} of container "${old.name}"`,
     { version: digests['version'], known: 1 },
     { container: old.name },

@@ -1,9 +1,9 @@
 /** Ends what a task has opened on its way. */
 
-export type Later = (cleanUp: () => unknown) => void;
+export type Defer = (cleanUp: () => unknown) => void;
 
-/** Calls all that `work` has passed to `later`, the last one first, however it ends. */
-export async function withCleanUp<T>(work: (later: Later) => Promise<T>): Promise<T> {
+/** Calls all that `work` has passed to `defer`, the last one first, however it ends. */
+export async function withCleanUp<T>(work: (defer: Defer) => Promise<T>): Promise<T> {
   const steps: (() => unknown)[] = [];
   const cleanUp = async (): Promise<void> => {
     try {

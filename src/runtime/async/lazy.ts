@@ -10,7 +10,7 @@ export class Lazy<T> {
   }
 
   /** The value if there is one, after an attempt that is under way. Never rejects. */
-  async find(): Promise<T | undefined> {
+  async peek(): Promise<T | undefined> {
     return this.#value?.catch(() => undefined);
   }
 }

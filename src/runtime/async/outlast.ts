@@ -18,7 +18,7 @@ const LONGEST_PAUSE_MS = 1000;
  * Begins the work again after each outage, until it is done. Rejects with the reason of the signal. Work that lasts
  * calls `recovered` when it has got an answer: the next failure is then a new outage.
  */
-export async function outlast<T>(
+export async function retryDuringOutage<T>(
   { signal, isOutage = isUnavailable, onOutage }: OutagePolicy,
   work: (recovered: () => void) => Promise<T>,
 ): Promise<T> {
@@ -38,8 +38,10 @@ export async function outlast<T>(
 }
 
 /** The same for work whose usual end is the signal: it then returns undefined. */
-export const outlastUntilAborted = <T>(...[policy, work]: Parameters<typeof outlast<T>>): Promise<T | undefined> =>
-  outlast(policy, work).catch((error: unknown) => {
+export const retryUntilAborted = <T>(
+  ...[policy, work]: Parameters<typeof retryDuringOutage<T>>
+): Promise<T | undefined> =>
+  retryDuringOutage(policy, work).catch((error: unknown) => {
     if (policy.signal.aborted) return undefined;
     throw error;
   });

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
  * Returns the result of the work, or undefined after `timeoutMs`. The work then continues, and its result or failure is
  * ignored.
  */
-export async function within<T>(timeoutMs: number, work: Promise<T>): Promise<T | undefined> {
+export async function waitAtMost<T>(timeoutMs: number, work: Promise<T>): Promise<T | undefined> {
   const done = new AbortController();
   try {
     return await Promise.race([work, sleep(timeoutMs, undefined, { signal: done.signal })]);

@@ -12,7 +12,7 @@ export class WorkPool {
   ) {}
 
   /** Runs a task in its turn, and returns its outcome. */
-  async take<T>(task: () => Promise<T>): Promise<T> {
+  async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#underWay < this.limit) this.#underWay += 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     try {
@@ -26,7 +26,7 @@ export class WorkPool {
   /** Resolves when the task has started. After the first of these tasks has failed, or after an abort, it rejects. */
   add(task: () => Promise<void>): Promise<void> {
     return new Promise((started, refused) => {
-      this.take(() => {
+      this.run(() => {
         this.#throwIfOver();
         started();
         return task().catch((error: unknown) => (this.#failure ??= { error }));
@@ -68,7 +68,11 @@ export class WorkPool {
 }
 
 /** Calls `work` for each item. Rejects with the first failure, after all started work has ended. */
-export async function eachOf<T>(items: readonly T[], atOnce: number, work: (item: T) => Promise<void>): Promise<void> {
+export async function forEachConcurrently<T>(
+  items: readonly T[],
+  atOnce: number,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
   const pool = new WorkPool(atOnce);
   try {
     for (const item of items) await pool.add(() => work(item));

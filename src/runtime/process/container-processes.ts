@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
  * container runs elsewhere.
  */
 export function killContainerProcesses(id: string): number {
-  const pids = containerProcesses(id);
+  const pids = listContainerProcesses(id);
   for (const pid of pids) {
     try {
       process.kill(pid, 'SIGKILL');
@@ -18,7 +18,7 @@ export function killContainerProcesses(id: string): number {
 }
 
 /** Engines name the control group after the container's full id. A shorter id could also match other containers. */
-export function containerProcesses(id: string): number[] {
+export function listContainerProcesses(id: string): number[] {
   if (!/^[0-9a-f]{64}$/.test(id)) return [];
   try {
     return readdirSync('/proc')

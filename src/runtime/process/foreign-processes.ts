@@ -7,7 +7,7 @@ import { isRunning } from './process-end.js';
 import { signalCommand } from './process-group.js';
 import type { ProcessIdentity, ProcessInfo } from './process-info.js';
 
-export interface ForeignProcess extends ProcessIdentity {
+export interface OtherUserProcess extends ProcessIdentity {
   readonly name: string;
   /** `root`, or `user 1000`. */
   readonly user: string;
@@ -18,14 +18,14 @@ const FIRST_LOOK_MS = 100;
 const LONGEST_PAUSE_MS = 30_000;
 
 /** Selects the members of a process tree that this process may not signal. */
-export function selectForeign(members: readonly ProcessInfo[]): ForeignProcess[] {
+export function selectOtherUserProcesses(members: readonly ProcessInfo[]): OtherUserProcess[] {
   return members
-    .filter(isForeign)
+    .filter(runsAsOtherUser)
     .map((one) => ({ pid: one.pid, name: one.name, user: describeUser(one.readUid()), startedAt: one.startedAt }));
 }
 
 /** Whether the process still runs and this process may not signal it. */
-export function isForeign({ pid, startedAt }: ProcessIdentity): boolean {
+export function runsAsOtherUser({ pid, startedAt }: ProcessIdentity): boolean {
   return !signalCommand({ pid, hasOwnGroup: false }, 0) && isRunning({ pid, startedAt });
 }
 
@@ -35,7 +35,7 @@ function describeUser(uid: number | undefined): string {
 }
 
 /** `process 12 ("sudo" as root)`. */
-export function describeForeign(processes: readonly ForeignProcess[]): string {
+export function describeOtherUserProcesses(processes: readonly OtherUserProcess[]): string {
   const [first, ...others] = processes;
   if (!first) return 'no process';
   return `process ${first.pid} ("${first.name}" as ${first.user})${others.length === 0 ? '' : ` and ${others.length} more`}`;
@@ -45,9 +45,9 @@ export function describeForeign(processes: readonly ForeignProcess[]): string {
  * Looks soon after the start and then less and less often, until it finds such processes and reports them once. Returns
  * a function that stops the search.
  */
-export function watchForForeign(
-  look: () => readonly ForeignProcess[],
-  tell: (found: readonly ForeignProcess[]) => void,
+export function watchForOtherUserProcesses(
+  look: () => readonly OtherUserProcess[],
+  tell: (found: readonly OtherUserProcess[]) => void,
 ): () => void {
   let timer: NodeJS.Timeout;
   const lookIn = (waitMs: number): void => {

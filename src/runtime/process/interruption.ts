@@ -36,7 +36,7 @@ export interface Interruption {
    * Ignores SIGINT and SIGQUIT while the work runs: a terminal also sends them to the program in the foreground, which
    * handles them.
    */
-  leaveTo<T>(work: () => Promise<T>): Promise<T>;
+  ignoreTerminalSignals<T>(work: () => Promise<T>): Promise<T>;
   /** Restores the default action of the signals. */
   release(): void;
 }
@@ -56,7 +56,7 @@ export function listenForInterruption(): Interruption {
   };
   return {
     signal: controller.signal,
-    async leaveTo(work) {
+    async ignoreTerminalSignals(work) {
       isLeft = true;
       try {
         return await work();

@@ -2,13 +2,13 @@
  * Entries of a child's `stdio` after the first three. They keep the child from inheriting file descriptors that a
  * library has opened as inheritable.
  */
-export type Kept = (number | 'ignore')[];
+export type ExtraStdio = (number | 'ignore')[];
 
-let listKept: () => Kept = () => [];
+let listKept: () => ExtraStdio = () => [];
 
-export const keptFromChildren = (): Kept => listKept();
+export const getExtraStdio = (): ExtraStdio => listKept();
 
 /** Calls `list` at each start of a child from now on. */
-export const keepFromChildren = (list: () => Kept): void => {
+export const setExtraStdioProvider = (list: () => ExtraStdio): void => {
   listKept = list;
 };

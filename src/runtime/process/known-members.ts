@@ -1,5 +1,5 @@
 /** The members of a process tree that earlier listings have shown. */
-import { elapsedMs, thisMoment, type Moment } from '../text/moment.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../text/moment.js';
 import { isIdInUse } from './process-end.js';
 import type { ProcessIdentity } from './process-info.js';
 
@@ -11,7 +11,7 @@ const RECENT_MS = 15_000;
 
 export interface KnownMember extends ProcessIdentity {
   readonly group: number;
-  readonly listedAt: Moment;
+  readonly listedAt: Timestamp;
 }
 
 export class KnownMembers {
@@ -23,7 +23,7 @@ export class KnownMembers {
 
   /** The members that were listed so recently that their ids can be trusted. */
   get recent(): KnownMember[] {
-    const now = thisMoment();
+    const now = currentTimestamp();
     return this.all.filter(({ listedAt }) => elapsedMs(listedAt, now) <= RECENT_MS);
   }
 

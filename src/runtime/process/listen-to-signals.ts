@@ -5,7 +5,7 @@
  * (`SIGRTMIN+3`), ignores `SIGPIPE`, and uses `SIGPROF` for its profiler. Signals raised by faults in the program
  * itself are left out.
  */
-export const TERMINATING = [
+export const TERMINATING_SIGNALS = [
   'SIGINT',
   'SIGTERM',
   'SIGHUP',
@@ -20,7 +20,7 @@ export const TERMINATING = [
   'SIGPWR',
   'SIGSTKFLT',
 ] as const satisfies readonly NodeJS.Signals[];
-export type TerminatingSignal = (typeof TERMINATING)[number];
+export type TerminatingSignal = (typeof TERMINATING_SIGNALS)[number];
 
 /**
  * Passes all of these signals to `listener` until the returned function is called. The next listener has to start in
@@ -33,7 +33,7 @@ export type TerminatingSignal = (typeof TERMINATING)[number];
 export function listenToSignals(listener: (name: TerminatingSignal) => void): () => void {
   let isReleased = false;
   const leave = (): void => {
-    for (const name of TERMINATING) process.off(name, onSignal);
+    for (const name of TERMINATING_SIGNALS) process.off(name, onSignal);
   };
   const onSignal = (name: NodeJS.Signals): void => {
     if (!isReleased) {
@@ -44,7 +44,7 @@ export function listenToSignals(listener: (name: TerminatingSignal) => void): ()
     leave();
     process.kill(process.pid, name);
   };
-  for (const name of TERMINATING) process.on(name, onSignal);
+  for (const name of TERMINATING_SIGNALS) process.on(name, onSignal);
   return () => {
     isReleased = true;
     setImmediate(leave);

@@ -14,7 +14,7 @@ const IN_CONTAINER_FOLDER = /\/([0-9a-f]{64})\/(?:userdata\/)?(hosts|hostname|re
  * Extracts the full id from the text of `/proc/self/mountinfo` (proc(5)): the fourth field is the mounted file, the
  * fifth its mount point. Returns undefined on a host. Pure.
  */
-export function containerIdIn(mountinfo: string): string | undefined {
+export function parseContainerId(mountinfo: string): string | undefined {
   for (const line of mountinfo.split('\n')) {
     const [, , , source = '', target = ''] = line.split(' ');
     const file = OWN_FILE.exec(target)?.[1];
@@ -30,7 +30,7 @@ export function containerIdIn(mountinfo: string): string | undefined {
  */
 export function findOwnContainerId(): string | undefined {
   try {
-    return containerIdIn(readFileSync('/proc/self/mountinfo', 'utf8'));
+    return parseContainerId(readFileSync('/proc/self/mountinfo', 'utf8'));
   } catch {
     return undefined;
   }

@@ -4,11 +4,12 @@ import { listenToSignals, type TerminatingSignal } from './listen-to-signals.js'
 
 /** Signals that ask any program to end. The meaning of all others depends on the program. */
 const ENDING = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
-export type EndingSignal = (typeof ENDING)[number];
-export type PassedSignal = TerminatingSignal;
+export type ShutdownSignal = (typeof ENDING)[number];
+export type ForwardedSignal = TerminatingSignal;
 
 /** Whether the signal normally asks a program to end. */
-export const isEnding = (signal: NodeJS.Signals): signal is EndingSignal => ENDING.some((name) => name === signal);
+export const isShutdownSignal = (signal: NodeJS.Signals): signal is ShutdownSignal =>
+  ENDING.some((name) => name === signal);
 
 /**
  * After this many signals in quick succession, the sender means this process, too. A command may survive occasional
@@ -22,7 +23,7 @@ const SOON_MS = 10_000;
  */
 const UNHEARD_MS = 5000;
 
-export interface PassedSignals {
+export interface SignalForwarder {
   /**
    * Rejects with `interrupted` or `terminated` if passing signals on does not help: at the third signal in a row, or
    * soon after one that could not be passed on.
@@ -36,23 +37,23 @@ export interface PassedSignals {
  * Calls `pass` for every signal that would end this process, until `release()`. `pass` returns false if it could not
  * pass the signal on.
  */
-export function passSignals(pass: (signal: PassedSignal) => unknown): PassedSignals {
+export function forwardSignals(pass: (signal: ForwardedSignal) => unknown): SignalForwarder {
   let count = 0;
   let lastAt = 0;
   let giveUp: (error: ZkdError) => void = () => undefined;
   const exhausted = new Promise<never>((_, reject) => (giveUp = reject));
   exhausted.catch(() => undefined);
   let unheard: NodeJS.Timeout | undefined;
-  const end = (signal: PassedSignal, why: string): void =>
+  const end = (signal: ForwardedSignal, why: string): void =>
     giveUp(
       new ZkdError(
         signal === 'SIGINT' ? 'interrupted' : 'terminated',
         `${signal} ${why}: zkd exits, and the command keeps running`,
       ),
     );
-  const onSignal = (signal: PassedSignal): void => {
+  const onSignal = (signal: ForwardedSignal): void => {
     const isPassed = pass(signal) !== false;
-    if (!isEnding(signal)) return;
+    if (!isShutdownSignal(signal)) return;
     // Many programs reload their settings on SIGHUP.
     if (!isPassed && signal !== 'SIGHUP') unheard ??= setTimeout(() => end(signal, 'cannot be passed on'), UNHEARD_MS);
     const now = performance.now();

@@ -6,7 +6,7 @@ import { processTable } from './process-table.js';
 const POLL_MS = 200;
 
 /** Resolves when no process with this id runs, or when `signal` aborts. */
-export async function processEnds(pid: number, signal: AbortSignal): Promise<void> {
+export async function waitForProcessExit(pid: number, signal: AbortSignal): Promise<void> {
   while (!signal.aborted && isAlive(pid)) await pause(POLL_MS, signal);
 }
 
@@ -29,7 +29,7 @@ export function isRunning(
 }
 
 /** Returns the start time of this process for a later {@link isRunning}, or null if it cannot be read. */
-export function readOwnStart(): string | null {
+export function readOwnStartTime(): string | null {
   return findOrUnknown(process.pid, processTable())?.startedAt ?? null;
 }
 

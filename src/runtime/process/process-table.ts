@@ -12,7 +12,7 @@ export const hasProc = (): boolean => existsSync('/proc/self/stat');
 export const processTable = (): ProcessTable => (hasProc() ? procTable : psTable());
 
 /** Returns why the process table cannot be read, or null if it can. */
-export function findTableError(): string | null {
+export function findProcessTableError(): string | null {
   try {
     processTable().find(process.pid);
     return null;

@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { messageOf } from '../../errors.js';
-import { thisMoment } from '../text/moment.js';
+import { currentTimestamp } from '../text/moment.js';
 import { KnownMembers, type KnownMember } from './known-members.js';
 import { isIdInUse } from './process-end.js';
 import { signalCommand, type CommandProcess } from './process-group.js';
@@ -14,7 +14,7 @@ import { processTable } from './process-table.js';
 import { findSharedGroup, selectOrphans, type SharedGroup } from './shared-group.js';
 
 /** The mark of a process that belongs to no tree, whoever its parent is. */
-export const INDEPENDENT = 'independent';
+export const INDEPENDENT_MARK = 'independent';
 
 /** How often to list again, because members can start processes until the signal reaches them. */
 const ROUNDS = 20;
@@ -134,7 +134,7 @@ export class ProcessTree {
     }
     this.#listError = null;
     const members = this.#selectMembers(running);
-    const listedAt = thisMoment();
+    const listedAt = currentTimestamp();
     if (options.since === undefined) this.#known.clear();
     this.#known.add([...members].map(({ pid, startedAt, group }) => ({ pid, startedAt, group, listedAt })));
     return { members: [...members], nonMembers: running.filter((one) => !members.has(one)) };
@@ -202,7 +202,7 @@ export class ProcessTree {
       if (one.pid === process.pid) continue;
       const marks = one.readMarks();
       const isCertain = marks.includes(this.mark) || this.#isInCommand(one);
-      if (!isCertain && marks.includes(INDEPENDENT)) continue;
+      if (!isCertain && marks.includes(INDEPENDENT_MARK)) continue;
       candidates.push(one);
       if (isCertain || this.#known.has(one) || orphans.includes(one)) members.add(one);
     }

@@ -1,27 +1,27 @@
 /** Starts child processes that share this process's terminal. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
-import { keptFromChildren } from './kept-from-children.js';
+import { getExtraStdio } from './kept-from-children.js';
 
-export interface ChildStart {
+export interface ChildOptions {
   readonly command: readonly [string, ...string[]];
   /** Whether the child gets a pipe as stdin. Default: it inherits this process's stdin. */
   readonly hasInput?: boolean;
   readonly env: NodeJS.ProcessEnv;
   /** Sends all output to stderr, because it is not part of the result. */
-  readonly isAside?: boolean;
+  readonly isOutputOnStderr?: boolean;
   /** Starts the child in its own process group and session. */
   readonly hasOwnGroup?: boolean;
 }
 
-export interface ChildRequest extends Omit<ChildStart, 'hasInput' | 'hasOwnGroup'> {
+export interface ChildRequest extends Omit<ChildOptions, 'hasInput' | 'hasOwnGroup'> {
   /** Bytes for the child's stdin. Default: it inherits this process's stdin. */
   readonly input?: Uint8Array;
   /** Ends the child with SIGTERM when it aborts. */
   readonly signal?: AbortSignal;
 }
 
-export interface ChildEnd {
+export interface ChildExit {
   /** 128+n if signal n ended the child, 127 if the command does not exist, 126 if it cannot be run. */
   readonly exitCode: number;
   /** Why the child could not be started; null if it was started. */
@@ -31,7 +31,7 @@ export interface ChildEnd {
 export interface StartedChild {
   readonly process: ChildProcess;
   /** Resolves when the child has ended; never rejects. */
-  readonly end: Promise<ChildEnd>;
+  readonly end: Promise<ChildExit>;
 }
 
 /** Starts a command that writes to this process's own output. */
@@ -39,15 +39,15 @@ export function startChild({
   command: [file, ...args],
   env,
   hasInput = false,
-  isAside = false,
+  isOutputOnStderr = false,
   hasOwnGroup = false,
-}: ChildStart): StartedChild {
+}: ChildOptions): StartedChild {
   const child = spawn(file, args, {
-    stdio: [hasInput ? 'pipe' : 'inherit', isAside ? 2 : 'inherit', 'inherit', ...keptFromChildren()],
+    stdio: [hasInput ? 'pipe' : 'inherit', isOutputOnStderr ? 2 : 'inherit', 'inherit', ...getExtraStdio()],
     env,
     detached: hasOwnGroup,
   });
-  const end = new Promise<ChildEnd>((resolve) => {
+  const end = new Promise<ChildExit>((resolve) => {
     child.once('error', (error: NodeJS.ErrnoException) => {
       resolve({ exitCode: error.code === 'ENOENT' ? 127 : 126, startError: error.message });
     });
@@ -59,7 +59,7 @@ export function startChild({
 }
 
 /** Runs a command to its end; it writes to this process's own output. Never rejects. */
-export async function runChild({ input, signal, ...start }: ChildRequest): Promise<ChildEnd> {
+export async function runChild({ input, signal, ...start }: ChildRequest): Promise<ChildExit> {
   const { process: child, end } = startChild({ ...start, hasInput: input !== undefined });
   const terminate = (): void => void child.kill('SIGTERM');
   signal?.addEventListener('abort', terminate, { once: true });

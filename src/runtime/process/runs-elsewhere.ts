@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path';
 
-export interface Elsewhere {
+export interface RemoteWork {
   /** Where the work runs. */
   readonly where: string;
   /** What to do instead. */
@@ -19,7 +19,7 @@ const CONTAINER_CLIENTS = ['docker', 'podman', 'nerdctl', 'kubectl'];
 const ENDS_WITH_SSH = /^-[46AaCfGgKkMnqsTVvXxYy]*[tN]/;
 
 /** Returns undefined if the command does the work itself, as far as its name tells. */
-export function runsElsewhere([file = '', ...args]: readonly string[]): Elsewhere | undefined {
+export function detectRemoteWork([file = '', ...args]: readonly string[]): RemoteWork | undefined {
   const program = basename(file);
   if (program === 'ssh' && !args.some((arg) => ENDS_WITH_SSH.test(arg)))
     return { where: 'on the other machine', instead: 'run zkd there, or use "ssh -tt"' };

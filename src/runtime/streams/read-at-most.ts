@@ -8,22 +8,22 @@ import { formatSize } from '../text/quantities.js';
 
 export interface InputLimit {
   /** Name of the input for the message: `The credentials`. */
-  readonly what: string;
-  readonly kilobytes: number;
+  readonly label: string;
+  readonly maxKilobytes: number;
 }
 
 /** Reads all input. Rejects with `usage` as soon as it exceeds the limit. */
 export async function readAtMost(
   chunks: AsyncIterable<Uint8Array | string>,
-  { what, kilobytes }: InputLimit,
+  { label, maxKilobytes }: InputLimit,
 ): Promise<Buffer> {
   const read: Buffer[] = [];
   let size = 0;
   for await (const chunk of chunks) {
     const bytes = Buffer.from(chunk as Uint8Array);
     size += bytes.length;
-    if (size > kilobytes * 1024)
-      throw new ZkdError('usage', `${what} cannot be read: more than ${formatSize(kilobytes * 1024)}`);
+    if (size > maxKilobytes * 1024)
+      throw new ZkdError('usage', `${label} cannot be read: more than ${formatSize(maxKilobytes * 1024)}`);
     read.push(bytes);
   }
   return Buffer.concat(read);
@@ -35,6 +35,6 @@ export async function readFileAtMost(path: string, limit: InputLimit): Promise<B
     return await readAtMost(createReadStream(path) as AsyncIterable<Uint8Array>, limit);
   } catch (error) {
     if (error instanceof ZkdError) throw error;
-    throw new ZkdError('usage', `${limit.what} cannot be read: ${messageOf(error)}`, { cause: error });
+    throw new ZkdError('usage', `${limit.label} cannot be read: ${messageOf(error)}`, { cause: error });
   }
 }

@@ -61,7 +61,7 @@ export async function* joinChunks(bytes: Bytes, size: number): AsyncGenerator<Ui
 }
 
 /** Yields the bytes of one entry. Rejects if the content has another size than the header says. */
-export async function* tarEntry(header: TarHeader, content?: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
+export async function* encodeTarEntry(header: TarHeader, content?: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   yield await headerBlock(header);
   let written = 0;
   for await (const chunk of content ?? []) {

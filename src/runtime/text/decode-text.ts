@@ -3,18 +3,19 @@ import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 
 /** The encoding by its byte-order mark, or by the zero bytes that UTF-16 has in every Latin text. */
-export function utf16Of([first, second]: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
+export function detectUtf16([first, second]: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
   if ((first === 0xff && second === 0xfe) || (first !== undefined && first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== undefined && second !== 0)) return 'utf-16be';
   return undefined;
 }
 
 /** What to do about a file in another encoding. */
-export const NOT_UTF8 = 'it is neither UTF-8 nor UTF-16 text; the encoding may be Windows-1252: save it as UTF-8';
+export const NOT_UTF8_MESSAGE =
+  'it is neither UTF-8 nor UTF-16 text; the encoding may be Windows-1252: save it as UTF-8';
 
 /** Returns the text without a byte-order mark; undefined if the bytes are neither UTF-8 nor UTF-16. */
 export function decodeText(bytes: Uint8Array): string | undefined {
-  const encoding = utf16Of(bytes);
+  const encoding = detectUtf16(bytes);
   if (encoding !== undefined) return new TextDecoder(encoding).decode(bytes);
   return isUtf8(bytes) ? new TextDecoder().decode(bytes) : undefined;
 }
@@ -25,11 +26,11 @@ export function decodeText(bytes: Uint8Array): string | undefined {
  */
 export function decodeLines(bytes: Uint8Array, what: string): string[] {
   const text = decodeText(bytes);
-  if (text === undefined) throw new ZkdError('usage', `${what} cannot be read: ${NOT_UTF8}`);
-  return linesOf(text);
+  if (text === undefined) throw new ZkdError('usage', `${what} cannot be read: ${NOT_UTF8_MESSAGE}`);
+  return splitLines(text);
 }
 
-export const linesOf = (text: string): string[] => text.split(/\r\n?|\n/);
+export const splitLines = (text: string): string[] => text.split(/\r\n?|\n/);
 
 /**
  * Returns a file as UTF-8 without a byte-order mark, and with line feeds if its lines end with carriage returns only.

@@ -10,16 +10,17 @@ const UNSAFE = new RegExp(`[\\0-\\x08\\x0A-\\x1F\\x7F${UNSAFE_BEYOND_ASCII}]`, '
 const UNSAFE_IN_JSON = new RegExp(`[\\x7F${UNSAFE_BEYOND_ASCII}]`, 'g');
 
 /** Writes a character as `\u001b`, like JSON, YAML and most languages. */
-export const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+export const escapeCharacter = (character: string): string =>
+  `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 /** For one line on a terminal or in a file: unsafe characters are escaped. */
-export const onOneLine = (text: string): string => text.replace(UNSAFE, escaped);
+export const escapeLine = (text: string): string => text.replace(UNSAFE, escapeCharacter);
 
-/** Whether {@link onOneLine} leaves the text as it is. */
+/** Whether {@link escapeLine} leaves the text as it is. */
 export const isOneLine = (text: string): boolean => text.search(UNSAFE) === -1;
 
 /** For a table cell, or a field of tab-separated output. */
-export const inOneField = (text: string): string => onOneLine(text).replaceAll('\t', escaped);
+export const escapeField = (text: string): string => escapeLine(text).replaceAll('\t', escapeCharacter);
 
 /** For a shell: the text as exactly one word, in which nothing is expanded. */
 export const inShellQuotes = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
@@ -28,7 +29,7 @@ export const inShellQuotes = (text: string): string => `'${text.replaceAll("'", 
 export function asShellWord(text: string): string {
   // zsh expands a word that starts with "=".
   if (/^(?!=)[\w@%+=:,./-]+$/.test(text)) return text;
-  if (inOneField(text) === text) return inShellQuotes(text);
+  if (escapeField(text) === text) return inShellQuotes(text);
   return `$'${text.replace(/[\\'!\t]/g, asOctalEscapes).replace(UNSAFE, asOctalEscapes)}'`;
 }
 
@@ -40,7 +41,7 @@ const asOctalEscapes = (character: string): string =>
  * control some terminals or end a line for some parsers.
  */
 export function formatJson(document: object, indent?: number): string {
-  return JSON.stringify(document, null, indent).replace(UNSAFE_IN_JSON, escaped);
+  return JSON.stringify(document, null, indent).replace(UNSAFE_IN_JSON, escapeCharacter);
 }
 
 /** Hides the value of `KEY=VALUE`, which may be a secret. */

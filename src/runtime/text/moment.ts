@@ -3,7 +3,7 @@
  * makes the time between them appear shorter.
  */
 
-export interface Moment {
+export interface Timestamp {
   /**
    * Milliseconds of the monotonic clock, which stops while the machine is suspended. All processes of a machine share
    * it.
@@ -13,20 +13,23 @@ export interface Moment {
   readonly wallMs: number;
 }
 
-export const thisMoment = (): Moment => ({ monotonicMs: Number(process.hrtime.bigint()) / 1e6, wallMs: Date.now() });
+export const currentTimestamp = (): Timestamp => ({
+  monotonicMs: Number(process.hrtime.bigint()) / 1e6,
+  wallMs: Date.now(),
+});
 
 /** The time since then: the larger difference of the two clocks. Pure. */
-export const elapsedMs = (since: Moment, now: Moment): number =>
+export const elapsedMs = (since: Timestamp, now: Timestamp): number =>
   Math.max(now.monotonicMs - since.monotonicMs, now.wallMs - since.wallMs);
 
 /** Adds a duration on both clocks. Pure. */
-export const later = ({ monotonicMs, wallMs }: Moment, ms: number): Moment => ({
+export const addMs = ({ monotonicMs, wallMs }: Timestamp, ms: number): Timestamp => ({
   monotonicMs: monotonicMs + ms,
   wallMs: wallMs + ms,
 });
 
 /** Takes the earlier time on each of the two clocks. Pure. */
-export const earlierOf = (one: Moment, other: Moment): Moment => ({
+export const earlierOf = (one: Timestamp, other: Timestamp): Timestamp => ({
   monotonicMs: Math.min(one.monotonicMs, other.monotonicMs),
   wallMs: Math.min(one.wallMs, other.wallMs),
 });

@@ -6,7 +6,7 @@ import { compare } from '../compare.js';
  * Returns at most three candidates, the nearest first. They are within an edit distance of a third of the word's
  * length, but at least two, and always less than its length.
  */
-export function nearest(word: string, candidates: readonly string[]): string[] {
+export function findSimilarWords(word: string, candidates: readonly string[]): string[] {
   return ranked(candidates.map((candidate) => ({ word, candidate })));
 }
 
@@ -34,7 +34,7 @@ function ranked(guesses: readonly Guess[]): string[] {
  * words do not help to find the error. So this compares only the words after the deepest existing topic, and only as
  * many as the command has.
  */
-export function nearestCommands(typed: string, commands: readonly string[]): string[] {
+export function findSimilarCommands(typed: string, commands: readonly string[]): string[] {
   const words = typed.split(' ');
   const isTopic = (prefix: string): boolean => commands.some((command) => command.startsWith(prefix));
   const depth = words.findLastIndex((_, index) => isTopic(`${words.slice(0, index + 1).join(' ')} `)) + 1;

@@ -1,5 +1,5 @@
 /** The blocks of a PEM text whose label ends with `kind`, each with a line break at its end. */
-export const pemBlocks = (text: string, kind: 'CERTIFICATE' | 'PRIVATE KEY'): string[] =>
+export const findPemBlocks = (text: string, kind: 'CERTIFICATE' | 'PRIVATE KEY'): string[] =>
   Array.from(
     text.matchAll(new RegExp(`-----BEGIN ([A-Z0-9 ]*${kind})-----.*?-----END \\1-----`, 'gs')),
     ([block]) => `${block}\n`,

@@ -45,7 +45,7 @@ const MOMENT = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(\.\d{1,9})?)?(?:Z|[+-]\
  * Returns a time as ISO-8601 UTC with nanoseconds. Accepts an ISO-8601 time (a date alone means midnight UTC, a time
  * without a zone is local), or a duration such as `10m`: that long before `now` (milliseconds since 1970).
  */
-export function parseMoment(input: string, what: string, now: number): string {
+export function parsePointInTime(input: string, what: string, now: number): string {
   const match = MOMENT.exec(input.trim());
   const agoMs = sumMs(input.trim());
   if (agoMs > 0) return withNanoseconds(Math.max(now - agoMs, 0), '');

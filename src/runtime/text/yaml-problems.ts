@@ -14,7 +14,7 @@ const MOST_PROBLEMS = 20;
 const TOO_DEEP = `it is nested more than ${MOST_LEVELS} levels deep`;
 
 type Library = Pick<typeof Yaml, 'isCollection' | 'isMap' | 'isScalar' | 'visit'>;
-type Complain = (at: number, what: string) => void;
+type ReportProblem = (at: number, what: string) => void;
 
 /**
  * Reports structural problems with their position in the text. Duplicate keys are checked here because the library's
@@ -24,19 +24,19 @@ type Complain = (at: number, what: string) => void;
 export function checkStructure(
   { isCollection, isMap, isScalar, visit }: Library,
   document: Yaml.Document.Parsed,
-  complain: Complain,
+  report: ReportProblem,
 ): boolean {
   // The library reports a stack overflow as if it were a syntax error.
   const overflow = document.errors.find(({ message }) => message.startsWith('Maximum call stack'));
   if (overflow) {
-    complain(overflow.pos[0], TOO_DEEP);
+    report(overflow.pos[0], TOO_DEEP);
     return false;
   }
   const anchors = new Set<string>();
   let aliases = 0;
   let isWithin = true;
   const stop = (at: number, what: string): symbol => {
-    complain(at, what);
+    report(at, what);
     isWithin = false;
     return visit.BREAK;
   };
@@ -46,7 +46,7 @@ export function checkStructure(
       const names = new Set<unknown>();
       for (const { key } of isMap(node) ? node.items : []) {
         if (!isScalar(key)) continue;
-        if (names.has(key.source)) complain(key.range?.[0] ?? 0, 'the key occurs twice');
+        if (names.has(key.source)) report(key.range?.[0] ?? 0, 'the key occurs twice');
         names.add(key.source);
       }
       if (isCollection(node) && path.filter(isCollection).length >= MOST_LEVELS)
@@ -55,7 +55,7 @@ export function checkStructure(
     },
     Alias(_, { source, range }) {
       const at = range?.[0] ?? 0;
-      if (!anchors.has(source)) complain(at, 'unknown alias: put a value that begins with * in quotes');
+      if (!anchors.has(source)) report(at, 'unknown alias: put a value that begins with * in quotes');
       return (aliases += 1) > MOST_ALIASES ? stop(at, `it has more than ${MOST_ALIASES} aliases`) : undefined;
     },
   });
@@ -79,7 +79,7 @@ const MESSAGES: readonly (readonly [RegExp, string])[] = [
  * Returns the first syntax error and its position. The others are left out, because the library also reports correct
  * lines after a wrong one.
  */
-export function syntaxErrorIn(
+export function findSyntaxError(
   { visit }: Library,
   document: Yaml.Document.Parsed,
 ): readonly [at: number, what: string] | undefined {
@@ -94,15 +94,15 @@ export function syntaxErrorIn(
       },
     });
   const [, words] = MESSAGES.find(([pattern]) => pattern.test(error.message)) ?? [];
-  return [at, words ?? withoutText(error.message)];
+  return [at, words ?? withoutQuotedText(error.message)];
 }
 
 /** Removes the quoted text at the end of some messages, which may be a secret. */
-export const withoutText = (message: string): string => message.replace(/( at line \d+|[:"\\]).*$/s, '');
+export const withoutQuotedText = (message: string): string => message.replace(/( at line \d+|[:"\\]).*$/s, '');
 
 /** A key without the space after its colon. `jdbc:postgresql://db` and `zk1:2181,zk2:2181` are addresses, not keys. */
 export const KEY_WITHOUT_SPACE = /^\s*(?:- +)?[\p{L}\p{N}_./[\]-]+:(?!\S*(?:\/\/|,))\S/u;
-export const NO_SPACE = 'this is text, not a key: put a space after the colon, or the text in quotes';
+export const NO_SPACE_AFTER_COLON = 'this is text, not a key: put a space after the colon, or the text in quotes';
 export const NO_SPACE_AFTER_DASH = 'this is text, not a list: put a space after the dash, or the text in quotes';
 
 /** Mistakes that are hard to see, and that the YAML library reports in other words, if at all. */
@@ -114,12 +114,12 @@ const SLIPS: readonly (readonly [RegExp, string])[] = [
     /^[\s-]*[^\s:：]+(?:\s*：|:\u00a0)/,
     'the colon is a full-width one, or has a non-breaking space after it: type ": " again',
   ],
-  [KEY_WITHOUT_SPACE, NO_SPACE],
+  [KEY_WITHOUT_SPACE, NO_SPACE_AFTER_COLON],
   [/^\s*-[^\s-]/, NO_SPACE_AFTER_DASH],
 ];
 
 /** Recognises files of other formats, which YAML would take for one text. */
-export function otherFormatOf(text: string): string | undefined {
+export function detectOtherFormat(text: string): string | undefined {
   const lines = text.split('\n').filter((line) => !/^\s*([#!;].*)?$/.test(line));
   const isTable = (line: string): boolean => /^\s*\[[\w.-]+\]\s*$/.test(line);
   const isAssignment = (line: string): boolean => /^\s*(export\s+)?[\w.[\]-]+\s*=/.test(line);
@@ -141,7 +141,7 @@ function slipIn(text: string, problems: readonly string[]): string | undefined {
 }
 
 /** The error for an invalid file. With the file's `text`, a slip replaces the problems that it causes. */
-export function wrongFile(source: string, problems: readonly string[], text = ''): ZkdError {
+export function invalidFileError(source: string, problems: readonly string[], text = ''): ZkdError {
   const slip = slipIn(text, problems);
   const more = problems.length - MOST_PROBLEMS;
   const all = more > 0 ? [...problems.slice(0, MOST_PROBLEMS), `and ${more} more`] : problems;

@@ -11,7 +11,7 @@ const WORDS: Readonly<Record<string, boolean>> = {
 };
 
 /** Returns the meaning of the word, ignoring case; undefined if it is neither yes nor no. */
-export function booleanOf(word: string): boolean | undefined {
+export function parseBoolean(word: string): boolean | undefined {
   const known = word.toLowerCase();
   return Object.hasOwn(WORDS, known) ? WORDS[known] : undefined;
 }

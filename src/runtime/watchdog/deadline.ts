@@ -1,5 +1,5 @@
 /** The deadline until which work may run. Each proof that it still may extends the deadline. Pure. */
-import { elapsedMs, type Moment } from '../text/moment.js';
+import { elapsedMs, type Timestamp } from '../text/moment.js';
 
 export interface DeadlineRules {
   /** The work must have ended this long after the last answered proof was requested. */
@@ -12,14 +12,18 @@ export interface DeadlineRules {
 export type DeadlineAction = 'run' | 'end' | 'kill';
 
 /** `proof`: when the last answered proof was requested. */
-export function judge({ validMs, graceMs }: DeadlineRules, proof: Moment, now: Moment): DeadlineAction {
+export function evaluateDeadline(
+  { validMs, graceMs }: DeadlineRules,
+  proof: Timestamp,
+  now: Timestamp,
+): DeadlineAction {
   const passedMs = elapsedMs(proof, now);
   if (passedMs >= validMs) return 'kill';
   return passedMs >= validMs - graceMs ? 'end' : 'run';
 }
 
 /** Time until the action may change, on the monotonic clock; 0 after the last action. */
-export function nextLookMs({ validMs, graceMs }: DeadlineRules, proof: Moment, now: Moment): number {
+export function msUntilNextAction({ validMs, graceMs }: DeadlineRules, proof: Timestamp, now: Timestamp): number {
   const passedMs = elapsedMs(proof, now);
   return Math.max(0, passedMs < validMs - graceMs ? validMs - graceMs - passedMs : validMs - passedMs);
 }

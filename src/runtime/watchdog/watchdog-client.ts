@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { ZkdError } from '../../errors.js';
-import { keptFromChildren } from '../process/kept-from-children.js';
+import { getExtraStdio } from '../process/kept-from-children.js';
 import { MARK_VARIABLE } from '../process/process-info.js';
-import { INDEPENDENT, type TreeFindings } from '../process/process-tree.js';
+import { INDEPENDENT_MARK, type TreeFindings } from '../process/process-tree.js';
 import type { WatchdogMessage, WatchdogReport } from './watchdog-messages.js';
 
 const PROGRAM = fileURLToPath(new URL('../../watchdog.js', import.meta.url));
@@ -18,7 +18,7 @@ export interface Watchdog {
   readonly ending: Promise<void>;
   /** Resolves when the watchdog has ended or could not be started. Guarded work must not continue without it. */
   readonly gone: Promise<void>;
-  tell(message: WatchdogMessage): void;
+  send(message: WatchdogMessage): void;
   /** Sets the listener for what the watchdog finds out about the process tree. It replaces an earlier one. */
   onFindings(listener: FindingsListener): void;
   /** Ends the watchdog. It first ends the work it still guards. */
@@ -31,8 +31,8 @@ export interface Watchdog {
  */
 export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
   const child = spawn(process.execPath, [PROGRAM], {
-    stdio: ['pipe', 'pipe', 'ignore', ...keptFromChildren()],
-    env: { ...env, [MARK_VARIABLE]: INDEPENDENT },
+    stdio: ['pipe', 'pipe', 'ignore', ...getExtraStdio()],
+    env: { ...env, [MARK_VARIABLE]: INDEPENDENT_MARK },
     cwd: '/',
     detached: true,
   });
@@ -57,7 +57,7 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
   return {
     ending,
     gone,
-    tell: (message) => void stdin.write(`${JSON.stringify(message)}\n`),
+    send: (message) => void stdin.write(`${JSON.stringify(message)}\n`),
     onFindings(listener) {
       onFindings = listener;
     },

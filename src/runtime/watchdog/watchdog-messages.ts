@@ -2,7 +2,7 @@
 import type { TreeFindings } from '../process/process-tree.js';
 import type { SharedGroup } from '../process/shared-group.js';
 import type { DeadlineRules } from './deadline.js';
-import type { Moment } from '../text/moment.js';
+import type { Timestamp } from '../text/moment.js';
 
 /** The engine options of the command line. */
 interface EngineOptions {
@@ -24,12 +24,12 @@ export type WatchdogMessage =
       readonly target: WatchedTarget;
       readonly findings?: TreeFindings;
       readonly rules: DeadlineRules;
-      readonly proof: Moment;
+      readonly proof: Timestamp;
     }
   /** The command has started with this process id. */
   | { readonly kind: 'started'; readonly pid: number; readonly sharedGroup?: SharedGroup | undefined }
   /** `rules`: the deadline rules from now on; they may have changed. */
-  | { readonly kind: 'proof'; readonly proof: Moment; readonly rules: DeadlineRules }
+  | { readonly kind: 'proof'; readonly proof: Timestamp; readonly rules: DeadlineRules }
   /** Ask the work to end now, and kill it after `graceMs`. */
   | { readonly kind: 'end'; readonly graceMs: number }
   /** The work has ended. */

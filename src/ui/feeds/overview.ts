@@ -6,10 +6,10 @@ import { cmd } from '../../runtime/text/suggestion.js';
 
 export const status = {
   command: () => cmd`zkd cluster status`,
-  async *follow(_: string, { monitor, signal, onTarget }: FeedContext) {
+  async *follow(_: string, { monitor, signal, renderSuggestions }: FeedContext) {
     for (;;) {
       const now = await monitor.read(signal);
-      yield withRenderedSuggestions(now, onTarget);
+      yield withRenderedSuggestions(now, renderSuggestions);
       await monitor.next(signal);
     }
   },
@@ -34,11 +34,11 @@ async function* onStatusChange<Data>(read: () => Promise<Data>, everyMs: number,
 export const doctor = {
   command: () => cmd`zkd doctor`,
   follow(_: string, context: FeedContext) {
-    const { insight, own, probe, signal, connection, onTarget } = context;
+    const { insight, own, probe, signal, connection, renderSuggestions } = context;
     const read = async () =>
       diagnose(
         await examine({ ...insight, own, probe, signal, connection: await connection(), onTreeProgress: undefined }),
-      ).map((check) => ({ ...check, cures: onTarget(check.cures) }));
+      ).map((check) => ({ ...check, cures: renderSuggestions(check.cures) }));
     return onStatusChange(read, 60_000, context);
   },
 };

@@ -14,11 +14,11 @@ export const instances = {
     onTreeChange(
       context.registry,
       async () => {
-        const { session, askEngine, warn } = await context.inquire();
+        const { session, queryEngine, warn } = await context.inquire();
         const { registrations, denied, warnings } = await listRegistrations(
           session,
           { root: context.registry },
-          askEngine(viewEngine),
+          queryEngine(viewEngine),
         );
         for (const text of [...warnings, ...denied.map((path) => `no permission to read "${path}"`)]) warn(text);
         return registrations.map((one) => ({ ...one, note: noteOf(one) }));
@@ -41,8 +41,8 @@ export const deliveries = {
   follow: (_: string, { inquire, signal }: FeedContext) =>
     repeat(
       async () => {
-        const { session, askEngine, warn } = await inquire();
-        const asked = await askEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
+        const { session, queryEngine, warn } = await inquire();
+        const asked = await queryEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
         const { targets, denied, newer } = await readDeliveryStatus(session, asked, signal);
         for (const text of [...newer, ...denied.map((target) => `no permission to read the record of "${target}"`)])
           warn(text);

@@ -1,8 +1,8 @@
 /** The tree, one znode, its history, and searches. */
 import { History, openData, watchedSource, type HistoryEntry } from '../../backup/index.js';
-import { filesOfEnsemble } from '../../cli/flags/data-origin.js';
+import { ensembleOrigin } from '../../cli/flags/data-origin.js';
 import { historyDocument } from '../../cli/render/history.js';
-import { dataDocument, hexView, renderPretty } from '../../cli/render/znode.js';
+import { dataDocument, renderHex, renderPretty } from '../../cli/render/znode.js';
 import { findSecrets } from '../../configuration/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
@@ -76,7 +76,9 @@ function describeData(path: string, stored: Buffer, { warn }: Inquiry) {
   return {
     text,
     json: /^\s*[[{]/.test(text ?? '') ? renderPretty(data).join('\n') : null,
-    hex: [...hexView(stored.subarray(0, MOST_HEX_BYTES)), ...(stored.length > MOST_HEX_BYTES ? ['…'] : [])].join('\n'),
+    hex: [...renderHex(stored.subarray(0, MOST_HEX_BYTES)), ...(stored.length > MOST_HEX_BYTES ? ['…'] : [])].join(
+      '\n',
+    ),
     isCompressed: data !== stored,
   };
 }
@@ -102,12 +104,12 @@ export const history = {
     const inquiry = await inquire();
     const { warn } = inquiry;
     const observer = { start() {}, end() {}, update() {}, warn };
-    yield await withCleanUp(async (later) => {
-      const { source } = await openData(filesOfEnsemble(own?.name), ['datalog'], {
+    yield await withCleanUp(async (defer) => {
+      const { source } = await openData(ensembleOrigin(own?.name), ['datalog'], {
         probe,
         signal,
         observer,
-        later,
+        defer,
         openEngine: engine,
       });
       let last: HistoryEntry[] = [];

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { describeOwner } from '../../cli/render/owner.js';
-import { onOneLine } from '../../runtime/text/encode-text.js';
+import { escapeLine } from '../../runtime/text/encode-text.js';
 import type { Owner } from '../../sessions/index.js';
 import type { Problem, Update } from '../protocol.js';
 import { linkTo } from './address.js';
@@ -126,13 +126,13 @@ export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
 export const Filter = ({ view, text }: { readonly view: string; readonly text: string | undefined }) =>
   text === undefined ? null : (
     <p>
-      Only <code>{onOneLine(text)}</code> · <a href={linkTo(view)}>Show all</a>
+      Only <code>{escapeLine(text)}</code> · <a href={linkTo(view)}>Show all</a>
     </p>
   );
 
 export const PathLink = ({ path }: { readonly path: string }) => (
   <a class="mono" href={linkTo('znodes', { path })}>
-    {onOneLine(path)}
+    {escapeLine(path)}
   </a>
 );
 

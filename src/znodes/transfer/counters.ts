@@ -168,7 +168,7 @@ export class Counters {
       this.#options.signal?.throwIfAborted();
       return this.#session.transact(steps);
     };
-    return steps.length <= 2 * AT_ONCE ? send() : this.#largeTransactions.take(send);
+    return steps.length <= 2 * AT_ONCE ? send() : this.#largeTransactions.run(send);
   }
 
   /** Returns how many pairs fit into a request that the servers take. */

@@ -1,5 +1,5 @@
 /** Reads an export from a file or a pipe. Streams: memory use does not grow with the file. */
-import { utf16Of } from '../../runtime/text/decode-text.js';
+import { detectUtf16 } from '../../runtime/text/decode-text.js';
 import { parentPath } from '../../zookeeper/index.js';
 import { formatError, parseLine, type TreeHeader, type TreeRecord } from './record-format.js';
 import { comparePaths, isWithin } from '../tree/tree-path.js';
@@ -92,7 +92,7 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array | string>): AsyncGenera
 function decoderFor(chunk: Uint8Array | string): InstanceType<typeof TextDecoder> {
   const [first, second] = typeof chunk === 'string' ? [] : chunk;
   if (first === 0x1f && second === 0x8b) throw formatError('The export is compressed: unpack it with gunzip', 1);
-  return new TextDecoder((typeof chunk !== 'string' && utf16Of(chunk)) || 'utf-8', { fatal: true });
+  return new TextDecoder((typeof chunk !== 'string' && detectUtf16(chunk)) || 'utf-8', { fatal: true });
 }
 
 function textOf(chunk: Uint8Array | string, decoder: InstanceType<typeof TextDecoder>, line: number): string {

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
-import { newerFormat } from '../../runtime/stored-format.js';
+import { newerFormatError } from '../../runtime/stored-format.js';
 import { checkPath, NULL_DATA, type AclEntry, type NodeKind, type Stat } from '../../zookeeper/index.js';
 
 /** One node of a tree, from a session or an export. */
@@ -116,7 +116,7 @@ function parseHeader(line: Fields, fail: Fail): TreeLine {
   const { format, version, root, exportedAt, firstZxid, ephemerals } = line;
   if (format !== FORMAT) return fail(`is not the header of a zkd export ("format":"${FORMAT}")`);
   if (version !== VERSION) {
-    const newer = newerFormat('it', { version, known: VERSION });
+    const newer = newerFormatError('it', { version, known: VERSION });
     return fail(
       `has format version ${JSON.stringify(version)}; this zkd reads ${VERSION}${newer ? `: ${newer.message}` : ''}`,
     );

@@ -1,6 +1,6 @@
 /** Replaces the ACLs of all znodes of a tree. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { eachOf } from '../../runtime/async/work-pool.js';
+import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 import type { AclEntry, ZooKeeperSession } from '../../zookeeper/index.js';
 import { concernsNodeOnly, deniedFailure, Failures } from './failures.js';
 import { StalePlanError } from './revision.js';
@@ -42,7 +42,7 @@ export async function setTreeAcl(
 ): Promise<number> {
   const failures = new Failures();
   let changed = 0;
-  await eachOf(plan, CONCURRENCY, async ({ path, version, isDenied }) => {
+  await forEachConcurrently(plan, CONCURRENCY, async ({ path, version, isDenied }) => {
     signal.throwIfAborted();
     try {
       await session.setAcl(path, acl, checksVersions && version !== undefined ? { version } : {});

@@ -56,7 +56,7 @@ export class WatchSession {
   /** Sends a request in its turn. Rejects if there is no permission to read the root. */
   async ask<T>(path: string, request: (session: ZooKeeperSession) => Promise<T>): Promise<T | 'gone' | 'denied'> {
     try {
-      return await this.#queue.take(() => request(this.session));
+      return await this.#queue.run(() => request(this.session));
     } catch (error) {
       if (hasReason(error, 'no-node')) return 'gone';
       if (!hasReason(error, 'no-auth') || path === this.#path) throw error;

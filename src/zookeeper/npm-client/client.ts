@@ -6,7 +6,7 @@
  * callbacks.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Moment } from '../../runtime/text/moment.js';
+import type { Timestamp } from '../../runtime/text/moment.js';
 import type {
   Client,
   ClientEvents,
@@ -45,7 +45,7 @@ export class NpmClient implements Client, ClientRequests {
   readonly isReadOnly = false;
   readonly pass: SessionPass;
   readonly timeoutMs: number;
-  readonly askedAt: Moment;
+  readonly askedAt: Timestamp;
   readonly #client: NativeClient;
   readonly #protocol: ProtocolSession;
   #events: ClientEvents | undefined;
@@ -56,7 +56,7 @@ export class NpmClient implements Client, ClientRequests {
   readonly #fired = { node: this.#listener('node'), children: this.#listener('children') };
 
   /** Takes over a client that is connected at this moment. */
-  constructor(client: NativeClient, askedAt: Moment, protocol: ProtocolSession) {
+  constructor(client: NativeClient, askedAt: Timestamp, protocol: ProtocolSession) {
     const { client_id, client_password, timeout } = client.native;
     // A new library instance cannot tell the server which zxid the session has seen.
     this.pass = { id: client_id, password: Buffer.from(client_password), server: undefined, zxid: 0n };

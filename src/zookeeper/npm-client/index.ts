@@ -4,7 +4,7 @@
  */
 import type { ClientKind } from '../session/connect.js';
 import type { SessionOptions } from '../port.js';
-import { keepFromChildren } from '../../runtime/process/kept-from-children.js';
+import { setExtraStdioProvider } from '../../runtime/process/kept-from-children.js';
 import { makeCreation } from './create-with-acl.js';
 import { keepSockets } from './keep-sockets.js';
 import { makeOpen } from './open.js';
@@ -12,6 +12,6 @@ import { ProtocolSession } from './protocol-session.js';
 
 /** Must be called once for each session. */
 export function npmClient(options: SessionOptions): ClientKind {
-  keepFromChildren(keepSockets);
+  setExtraStdioProvider(keepSockets);
   return { open: makeOpen(new ProtocolSession(options)), createInSteps: makeCreation() };
 }

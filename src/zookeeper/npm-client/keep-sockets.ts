@@ -1,6 +1,6 @@
 /** Keeps child processes from inheriting the library's sockets, which it opens without close-on-exec. */
 import { openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import type { Kept } from '../../runtime/process/kept-from-children.js';
+import type { ExtraStdio } from '../../runtime/process/kept-from-children.js';
 
 const DESCRIPTORS = '/proc/self/fd';
 /** The value in Linux's `fcntl.h` on every architecture that Node supports. */
@@ -17,7 +17,7 @@ const FIRST = 3;
  * already belongs to another socket, and no session of this process could reconnect. Returns an empty list without
  * `/proc`: on macOS, Node closes all other descriptors when it starts a child.
  */
-export function keepSockets(): Kept {
+export function keepSockets(): ExtraStdio {
   const inherited = openDescriptors().filter(isInheritedSocket);
   const length = Math.max(FIRST, ...inherited.map((fd) => fd + 1)) - FIRST;
   return Array.from({ length }, (_, index) =>

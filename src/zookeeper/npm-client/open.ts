@@ -4,7 +4,7 @@
  * reconnect is not usable (see `client.ts`).
  */
 import { ZkdError, messageOf } from '../../errors.js';
-import { thisMoment } from '../../runtime/text/moment.js';
+import { currentTimestamp } from '../../runtime/text/moment.js';
 import type { OpenClient } from '../client.js';
 import { NpmClient } from './client.js';
 import type { NativeClientClass } from './library.js';
@@ -47,7 +47,7 @@ export const makeOpen =
     const Client = await loadClient();
     if (over.aborted || addresses.length === 0) return undefined;
     return await new Promise((resolve) => {
-      const askedAt = thisMoment();
+      const askedAt = currentTimestamp();
       const client = new Client({
         // The library takes everything after the last colon as the port, so IPv6 addresses need no brackets.
         connect: `${addresses.map(({ host, port }) => `${host}:${port}`).join()}${chroot}`,

@@ -1,6 +1,6 @@
 /** Single attempts to connect with ZooKeeper's own protocol. */
 import type { Socket } from 'node:net';
-import { thisMoment } from '../../runtime/text/moment.js';
+import { currentTimestamp } from '../../runtime/text/moment.js';
 import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import type { EndReason, KnownAddress, OpenClient, OpenClientOptions } from '../client.js';
 import { closePacket, connectPacket, readGrant } from './jute.js';
@@ -104,7 +104,7 @@ function requestSession(
 ): Promise<Outcome> {
   const { pass, sessionTimeoutMs = SESSION_TIMEOUT_MS, chroot, mayBeReadOnly, tls, knowsUntil } = options;
   return new Promise((resolve) => {
-    const askedAt = thisMoment();
+    const askedAt = currentTimestamp();
     const cutter = new PacketCutter();
     let client: ProtocolClient | undefined;
     let isAsked = false;

@@ -4,7 +4,7 @@
  * thirds of the session timeout, the connection counts as lost.
  */
 import type { Socket } from 'node:net';
-import type { Moment } from '../../runtime/text/moment.js';
+import type { Timestamp } from '../../runtime/text/moment.js';
 import { Authentication } from './authentication.js';
 import type { Client, ClientEvents, SessionPass } from '../client.js';
 import { closePacket, setWatchesPacket, PING, type Grant, type WatchedPaths } from './jute.js';
@@ -40,7 +40,7 @@ const CHANGES: Readonly<Record<number, NodeChange['type']>> = { 1: 'created', 2:
 export interface Granted {
   readonly socket: Socket;
   readonly grant: Grant;
-  readonly askedAt: Moment;
+  readonly askedAt: Timestamp;
   /** The server's resolved address. */
   readonly server: string;
   /** The latest zxid that the session has seen. */
@@ -54,7 +54,7 @@ export interface Granted {
 export class ProtocolClient implements Client {
   readonly requests: ProtocolRequests;
   readonly timeoutMs: number;
-  readonly askedAt: Moment;
+  readonly askedAt: Timestamp;
   readonly #granted: Granted;
   readonly #socket: Socket;
   readonly #chroot: string;

@@ -3,7 +3,7 @@
  * preserved. When a connection is lost, another client resumes the session.
  */
 import { backoffMs } from '../../runtime/async/backoff.js';
-import { elapsedMs, thisMoment, type Moment } from '../../runtime/text/moment.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/text/moment.js';
 import { pause } from '../../runtime/async/pause.js';
 import type { Client, ClientRequests, Done, EndReason, SaslProblem, SessionPass } from '../client.js';
 import { sessionError } from '../errors.js';
@@ -75,7 +75,7 @@ export class SessionConnection {
   }
 
   /** When the current or last connection was requested. */
-  get connectedAt(): Moment {
+  get connectedAt(): Timestamp {
     return this.#client.askedAt;
   }
 
@@ -180,7 +180,7 @@ export class SessionConnection {
   /** Backs off if servers grant connections and end them at once, as they do for a request that they cannot take. */
   async #replace({ pass, askedAt }: Client): Promise<Client | EndReason> {
     const { signal: over } = this.#over;
-    this.#shortConnections = elapsedMs(askedAt, thisMoment()) < SHORT_MS ? this.#shortConnections + 1 : 0;
+    this.#shortConnections = elapsedMs(askedAt, currentTimestamp()) < SHORT_MS ? this.#shortConnections + 1 : 0;
     if (this.#shortConnections > 1) await pause(backoffMs(this.#shortConnections, 1, this.#timeoutMs / 20), over);
     return this.#reopen({ pass, timeoutMs: this.#timeoutMs, over, remember: this.remember.bind(this) });
   }

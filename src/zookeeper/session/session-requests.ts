@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
 import type { SessionReason } from '../../reasons.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
-import { within } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import { debugLog } from '../../runtime/debug.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { codeError, sessionError, timeoutError, type Asked, type Outcome } from '../errors.js';
@@ -125,7 +125,7 @@ export class SessionRequests {
       const isConnected =
         known !== undefined || this.#connection.state === 'connected' || (await this.#connection.connected(deadline));
       if (!isConnected) throw this.#unconnected(request, mayBeDone);
-      if (mayBeDone && checkSize) await within(Math.max(0, deadline - performance.now()), checkSize());
+      if (mayBeDone && checkSize) await waitAtMost(Math.max(0, deadline - performance.now()), checkSize());
       if (mayBeDone && lookUp) {
         const found = await this.#lookUp(request, lookUp);
         if (found !== 'not-applied') return { code: 0, answer: found.answer, wasRepeated };

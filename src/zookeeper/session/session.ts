@@ -1,7 +1,7 @@
 /** A ZooKeeper session. `port.ts` documents its guarantees. */
 import { hasReason } from '../../errors.js';
-import type { Moment } from '../../runtime/text/moment.js';
-import { within } from '../../runtime/async/within.js';
+import type { Timestamp } from '../../runtime/text/moment.js';
+import { waitAtMost } from '../../runtime/async/within.js';
 import { sessionError, type Asked } from '../errors.js';
 import { checkPath } from '../paths.js';
 import type {
@@ -70,7 +70,7 @@ export class Session implements ZooKeeperSession {
     return this.#connection.timeoutMs;
   }
 
-  get connectedAt(): Moment {
+  get connectedAt(): Timestamp {
     return this.#connection.connectedAt;
   }
 
@@ -171,7 +171,7 @@ export class Session implements ZooKeeperSession {
   }
 
   async #close(): Promise<void> {
-    if (this.#underWay > 0) await within(DRAIN_MS, new Promise<void>((resolve) => (this.#onIdle = resolve)));
+    if (this.#underWay > 0) await waitAtMost(DRAIN_MS, new Promise<void>((resolve) => (this.#onIdle = resolve)));
     await this.#connection.close();
   }
 

@@ -3,7 +3,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { isAlive, readOwnStart } from '../../../src/runtime/process/process-end.js';
+import { isAlive, readOwnStartTime } from '../../../src/runtime/process/process-end.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { createLockWorld, enqueue, type LockWorld } from '../../support/worlds/lock-world.js';
@@ -207,7 +207,7 @@ describe('leader run --container', () => {
     ['of another path', { path: '/other', guard: 'gone' }, 'running'],
     ['that was started again since', { after: '2020-01-01T00:00:00.000Z' }, 'running'],
     ['whose znode exists', { node: PATH }, 'running'],
-    ['whose zkd process still runs', { ...THIS_PROCESS, 'pid-start': readOwnStart() ?? '' }, 'running'],
+    ['whose zkd process still runs', { ...THIS_PROCESS, 'pid-start': readOwnStartTime() ?? '' }, 'running'],
     ['whose zkd process of an earlier release still runs', THIS_PROCESS, 'running'],
     ['whose process id has been reused', { ...THIS_PROCESS, 'pid-start': 'earlier' }, 'exited'],
     ['whose zkd still runs', { guard: 'left', 'guard-start': 'now' }, 'running'],

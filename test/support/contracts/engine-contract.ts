@@ -19,7 +19,7 @@ import type {
   OutputChunk,
 } from '../../../src/engine/engine.js';
 import type { EngineErrorReason } from '../../../src/reasons.js';
-import { END_OF_TAR, tarEntry } from '../../../src/runtime/streams/tar.js';
+import { END_OF_TAR, encodeTarEntry } from '../../../src/runtime/streams/tar.js';
 
 /** Programs of the contract. */
 export const PROGRAMS = {
@@ -671,9 +671,9 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         const owner = { mode: 0o640, uid: 1000, gid: 1001 };
         const content = Buffer.alloc(3_000_000, 'large ');
         async function* archive(): AsyncGenerator<Uint8Array> {
-          yield* tarEntry({ name: 'sub/', size: 0, ...owner, mode: 0o755 });
-          yield* tarEntry({ name: 'sub/large', size: content.length, ...owner }, Readable.from([content]));
-          yield* tarEntry({ name: 'sub/empty', size: 0, ...owner });
+          yield* encodeTarEntry({ name: 'sub/', size: 0, ...owner, mode: 0o755 });
+          yield* encodeTarEntry({ name: 'sub/large', size: content.length, ...owner }, Readable.from([content]));
+          yield* encodeTarEntry({ name: 'sub/empty', size: 0, ...owner });
           yield END_OF_TAR;
         }
         await engine.writeArchive(id, '/conf', archive());
@@ -689,7 +689,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
       it("fail with an archive's own error, or because its directory is missing", async () => {
         const id = await create();
         async function* broken(): AsyncGenerator<Uint8Array> {
-          yield* tarEntry({ name: 'x', size: 0, mode: 0o644, uid: 0, gid: 0 });
+          yield* encodeTarEntry({ name: 'x', size: 0, mode: 0o644, uid: 0, gid: 0 });
           throw new ZkdError('refused', 'the archive is damaged');
         }
         await expect(engine.writeArchive(id, '/tmp', broken())).rejects.toMatchObject({ code: 'refused' });

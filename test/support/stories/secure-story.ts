@@ -10,7 +10,7 @@ import { DAY_MS } from '../../../src/cluster/model/security.js';
 import { demandKeys } from '../../../src/cluster/observe/security/keys.js';
 import { observe } from '../../../src/cluster/observe/observe.js';
 import { readTlsFiles } from '../../../src/connection/tls-files.js';
-import { pemBlocks } from '../../../src/runtime/text/pem.js';
+import { findPemBlocks } from '../../../src/runtime/text/pem.js';
 import { queryServer, openSession, parseConnectString, type TlsOptions } from '../../../src/zookeeper/index.js';
 import { until, useWriters, type Writer } from '../clients/curator-writer.js';
 import { KAZOO, openKazoo } from '../clients/foreign-clients.js';
@@ -197,7 +197,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
     const all = `docker inspect $(docker ps -aqf label=zkd.cluster=$0) $(docker volume ls -qf label=zkd.cluster=$0); find logs -type f -exec cat {} +; zcat backup.tar.gz | tr -d '\\0'`;
     const { stdout: seen } = await execa('sh', ['-ec', all, name], { cwd: folder });
     const pems = await docker('exec', `zkd-${name}-1`, 'cat', TLS_FILE.keys, TLS_FILE.member);
-    const parts = pemBlocks(pems, 'PRIVATE KEY').map((block) => block.split('\n')[2] ?? '');
+    const parts = findPemBlocks(pems, 'PRIVATE KEY').map((block) => block.split('\n')[2] ?? '');
     expect(parts).toHaveLength(3);
     expect(['zkd.users', 'PRIVATE KEY', ...parts].filter((text) => seen.includes(text))).toEqual(['zkd.users']);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { attachment } from '../../../src/cli/terminal/attach.js';
+import { chooseAttachment } from '../../../src/cli/terminal/attach.js';
 import { ownExitBase } from '../../../src/cli/flags/child.js';
 import { fakePorts } from '../../support/run-command.js';
 
@@ -25,10 +25,10 @@ describe('what a command is attached to', () => {
 
   it('is a terminal where stdin and stdout are one, and input where stdin is none', () => {
     const asked = { tty: undefined, input: false };
-    expect(attachment(asked, streams(true))).toEqual({ isTerminal: true, hasInput: true });
-    expect(attachment(asked, streams(false))).toEqual({ isTerminal: false, hasInput: true });
+    expect(chooseAttachment(asked, streams(true))).toEqual({ isTerminal: true, hasInput: true });
+    expect(chooseAttachment(asked, streams(false))).toEqual({ isTerminal: false, hasInput: true });
     const piped = { ...streams(true), stdout: streams(false).stdout };
-    expect(attachment(asked, piped)).toEqual({ isTerminal: false, hasInput: false });
-    expect(attachment({ ...asked, input: true }, piped)).toEqual({ isTerminal: false, hasInput: true });
+    expect(chooseAttachment(asked, piped)).toEqual({ isTerminal: false, hasInput: false });
+    expect(chooseAttachment({ ...asked, input: true }, piped)).toEqual({ isTerminal: false, hasInput: true });
   });
 });

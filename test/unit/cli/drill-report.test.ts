@@ -2,7 +2,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { checkReportFile, withReport } from '../../../src/cli/drill-report.js';
+import { checkReportFile, withJunitReport } from '../../../src/cli/drill-report.js';
 import { notRun } from '../../../src/cluster/drill/scenarios.js';
 import type { DrillResult, ScenarioResult } from '../../../src/cluster/index.js';
 
@@ -24,7 +24,7 @@ beforeEach(async () => {
 });
 
 it('a kill at any time leaves a report with an error, and the end replaces it', async () => {
-  await withReport(file, { cluster: 'zk', names: ['expire'] }, async (onProgress) => {
+  await withJunitReport(file, { cluster: 'zk', names: ['expire'] }, async (onProgress) => {
     expect(await read()).toMatch(/errors="1".*name="expire".*<error .*was killed/s);
     await onProgress([passed]);
     expect(await read()).toMatch(/tests="2" failures="0" errors="1".*name="clean-up".*<error /s);
@@ -36,7 +36,7 @@ it('a kill at any time leaves a report with an error, and the end replaces it', 
 
 it('an error leaves the finished scenarios, its message, and the scenarios that were not reached', async () => {
   const names = ['expire', 'kill-leader', 'kill-majority'];
-  const running = withReport(file, { cluster: 'zk', names }, async (onProgress) => {
+  const running = withJunitReport(file, { cluster: 'zk', names }, async (onProgress) => {
     await onProgress([passed]);
     throw new Error('Interrupted by SIGINT');
   });

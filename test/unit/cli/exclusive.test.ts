@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { yieldVariables } from '../../../src/cli/flags/exclusive.js';
+import { dropExcludedVariables } from '../../../src/cli/flags/exclusive.js';
 
 const flags = {
   wait: { env: 'ZKD_WAIT', exclusive: ['no-wait'] },
@@ -9,7 +9,7 @@ const flags = {
 };
 /** Those whose variables count. */
 const heard = (...argv: string[]) =>
-  Object.entries(yieldVariables(flags, argv)).flatMap(([name, { env }]) =>
+  Object.entries(dropExcludedVariables(flags, argv)).flatMap(([name, { env }]) =>
     (env as string | undefined) === undefined ? [] : name,
   );
 

@@ -29,15 +29,15 @@ it('leaves a line for every step on the screen, with what came of it', () => {
 });
 
 it('says a line above the list, and nothing erases it', () => {
-  progress.say('before the first step');
+  progress.printLine('before the first step');
   progress.start('pull');
   progress.end('pull', 'done');
   progress.start('wait');
-  progress.say('Warning: port 2181 is taken');
+  progress.printLine('Warning: port 2181 is taken');
   progress.end('wait', 'done');
-  progress.say('one more');
+  progress.printLine('one more');
   progress.close();
-  progress.say('after all');
+  progress.printLine('after all');
   expect(seen()).toEqual([
     'before the first step',
     'Warning: port 2181 is taken',

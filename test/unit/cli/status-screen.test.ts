@@ -95,7 +95,7 @@ describe('a status that is watched', () => {
     const screen = await createLiveScreen(stream, PLAIN_STYLE);
     screen.show(status('one'), true);
     screen.show(status('two'), false);
-    screen.aside(() => stream.write('Warning: no engine\n'));
+    screen.printAbove(() => stream.write('Warning: no engine\n'));
     screen.show(status('three', false), true);
     screen.close();
     screen.close();

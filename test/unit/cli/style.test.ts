@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asLine, asTalk, loadStyle } from '../../../src/cli/terminal/style.js';
+import { asLine, asMessage, loadStyle } from '../../../src/cli/terminal/style.js';
 
 const RED = '\u001b[31m';
 
@@ -14,6 +14,6 @@ describe('a line', () => {
 
 describe('what is said beside the result', () => {
   it('may have several lines, of which only the first can be one of zkd', () => {
-    expect(asTalk(`Warning: "a\nError: ${RED}b\n  c\n"`)).toBe('Warning: "a\n  Error: \\u001b[31mb\n  c\n  "');
+    expect(asMessage(`Warning: "a\nError: ${RED}b\n  c\n"`)).toBe('Warning: "a\n  Error: \\u001b[31mb\n  c\n  "');
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { describeTerminal, type Terminal, type TerminalFacts } from '../../../src/cli/terminal/terminal.js';
+import { describeTerminal, type Terminal, type TerminalInputs } from '../../../src/cli/terminal/terminal.js';
 
 const TTY = { isTTY: true };
-const terminal = (facts: Partial<TerminalFacts> = {}): Terminal =>
+const terminal = (facts: Partial<TerminalInputs> = {}): Terminal =>
   describeTerminal({
     env: {},
     stdin: TTY,
@@ -45,7 +45,7 @@ describe('a terminal', () => {
     expect(terminal({ stdin: {} })).toMatchObject({ animated: true, interactive: false });
   });
 
-  it.each<[string, Partial<TerminalFacts>]>([
+  it.each<[string, Partial<TerminalInputs>]>([
     ['NO_COLOR', { env: { NO_COLOR: '1' } }],
     ['NO_COLOR against FORCE_COLOR', { env: { NO_COLOR: '1', FORCE_COLOR: '1' } }],
     ['TERM=dumb', { env: { TERM: 'dumb' } }],

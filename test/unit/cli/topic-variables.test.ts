@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { readFile } from 'node:fs/promises';
 import { SHARED_WITHOUT_TOPIC } from '../../../src/cli/flags/shared-variables.js';
-import { SHARED_VARIABLES, topicVariables } from '../../../src/cli/flags/topic-variables.js';
+import { SHARED_VARIABLES, withTopicVariables } from '../../../src/cli/flags/topic-variables.js';
 
 const lockMode = { type: 'option', env: 'ZKD_MODE', options: ['read', 'write'] };
 const fileMode = { type: 'option', env: 'ZKD_MODE' };
@@ -20,7 +20,7 @@ const name = { type: 'option', env: 'ZKD_NAME' };
 const owner = { type: 'option', env: 'ZKD_OWNER' };
 
 const variable = (flag: typeof lockMode | typeof fileMode, topic: string, env: Record<string, string>) =>
-  topicVariables({ it: flag }, topic, env).it.env;
+  withTopicVariables({ it: flag }, topic, env).it.env;
 
 describe('a variable that several topics have', () => {
   it.each([

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { asLine, asTalk, loadStyle } from '../../../src/cli/terminal/style.js';
+import { asLine, asMessage, loadStyle } from '../../../src/cli/terminal/style.js';
 import { wrapLine, wrapMessage } from '../../../src/cli/terminal/wrap.js';
 import { asShellWord } from '../../../src/runtime/text/encode-text.js';
 import { rowsOnScreen } from '../../support/screen.js';
@@ -49,5 +49,5 @@ describe('a wrapped line', () => {
 it('a wrapped message keeps its own colours, and escapes all others', async () => {
   const style = await loadStyle(true);
   const message = `${style.bad('Error:')} \u001b[2J\nforged`;
-  expect(asTalk(wrapMessage(message, 80))).toBe(asTalk(message));
+  expect(asMessage(wrapMessage(message, 80))).toBe(asMessage(message));
 });

@@ -18,7 +18,7 @@ import { assessHolder, checkHoldersGone } from '../../../src/recipes/inspect/bre
 import type { QueuedNode } from '../../../src/recipes/inspect/contender.js';
 import { planRegistration } from '../../../src/registry/agent/register.js';
 import { planRegisterOnce } from '../../../src/registry/agent/register-once.js';
-import { newerFormat } from '../../../src/runtime/stored-format.js';
+import { newerFormatError } from '../../../src/runtime/stored-format.js';
 import type { SessionsView } from '../../../src/sessions/index.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
@@ -34,11 +34,11 @@ const json = (text: string | undefined): Record<string, unknown> => JSON.parse(t
 
 describe('a version', () => {
   it.each([undefined, 1, 2, '1', '2'])('%j can be read by a zkd that knows 2', (version) => {
-    expect(newerFormat('It', { version, known: 2 })).toBeUndefined();
+    expect(newerFormatError('It', { version, known: 2 })).toBeUndefined();
   });
 
   it.each([3, '3', 1.5, 0, null, 'x', {}])('%j cannot, and the message says what to do', (version) => {
-    expect(newerFormat('It', { version, known: 2 })).toMatchObject({
+    expect(newerFormatError('It', { version, known: 2 })).toMatchObject({
       ...NEWER,
       message: 'It was written by a newer zkd; update this one',
     });

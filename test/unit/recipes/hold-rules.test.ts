@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { judge } from '../../../src/runtime/watchdog/deadline.js';
-import type { Moment } from '../../../src/runtime/text/moment.js';
+import { evaluateDeadline } from '../../../src/runtime/watchdog/deadline.js';
+import type { Timestamp } from '../../../src/runtime/text/moment.js';
 import { holdRules, renegotiated } from '../../../src/recipes/hold/hold-rules.js';
 import { failureOf } from '../../support/failure-of.js';
 
 const rules = (sessionMs: number, graceMs?: number, tickMs: number | null = 2000, hasObservers = false) =>
   holdRules({ sessionMs, tickMs, hasObservers, graceMs, connectedAt: at(0) });
-const at = (ms: number): Moment => ({ monotonicMs: ms, wallMs: ms });
+const at = (ms: number): Timestamp => ({ monotonicMs: ms, wallMs: ms });
 
 describe('how long a proof is good for', () => {
   it.each([
@@ -90,7 +90,7 @@ describe('what is believed after another connection, which was granted less', ()
   it('is nothing where the session has become too short to prove it', () => {
     const { rules: now, proof } = renewed(0, 1000, 1500);
     expect(now.graceMs).toBe(0);
-    expect(judge(now, proof, at(1000))).toBe('kill');
+    expect(evaluateDeadline(now, proof, at(1000))).toBe('kill');
   });
 });
 

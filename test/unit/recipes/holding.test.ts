@@ -2,13 +2,13 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keepLock, type Holding, type HoldingEvents } from '../../../src/recipes/hold/holding.js';
 import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
 import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
-import { thisMoment } from '../../../src/runtime/text/moment.js';
+import { currentTimestamp } from '../../../src/runtime/text/moment.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';
 
 const NODE = '/lock/_c_1-lock-0000000000';
-const TERMS = { sessionMs: 10_000, tickMs: 1000, hasObservers: false, connectedAt: thisMoment(), graceMs: 2000 };
+const TERMS = { sessionMs: 10_000, tickMs: 1000, hasObservers: false, connectedAt: currentTimestamp(), graceMs: 2000 };
 const RULES = holdRules(TERMS);
 
 let server: FakeZooKeeper;

@@ -3,17 +3,17 @@ import type { StartedWork } from '../../../src/recipes/hold/guarded-work.js';
 import { fencingToken, runWhileHolding, type RunWhileHolding } from '../../../src/recipes/hold/run-holding.js';
 import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
 import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
-import { describeForeign, type ForeignProcess } from '../../../src/runtime/process/foreign-processes.js';
+import { describeOtherUserProcesses, type OtherUserProcess } from '../../../src/runtime/process/foreign-processes.js';
 import { ProcessTree } from '../../../src/runtime/process/process-tree.js';
-import type { ChildEnd } from '../../../src/runtime/process/run-child.js';
+import type { ChildExit } from '../../../src/runtime/process/run-child.js';
 import type { WatchdogMessage } from '../../../src/runtime/watchdog/watchdog-messages.js';
 import { Contention, LOCK, settled } from '../../support/worlds/fake-contention.js';
 import { signalsFromNow } from '../../support/signals.js';
 
-const DONE: ChildEnd = { exitCode: 0, startError: null };
+const DONE: ChildExit = { exitCode: 0, startError: null };
 /** Another user's: it runs on whatever this process does. */
-const SUDO: ForeignProcess = { pid: 7, name: 'sudo', user: 'root', startedAt: '1' };
-const KILLED: ChildEnd = { exitCode: 137, startError: null };
+const SUDO: OtherUserProcess = { pid: 7, name: 'sudo', user: 'root', startedAt: '1' };
+const KILLED: ChildExit = { exitCode: 137, startError: null };
 
 let world: Contention;
 beforeEach(() => {
@@ -36,7 +36,7 @@ async function running(
   const notes: string[] = [];
   const messages: WatchdogMessage['kind'][] = [];
   let variables: Readonly<Record<string, string>> = {};
-  let end: (end: ChildEnd) => void = () => undefined;
+  let end: (end: ChildExit) => void = () => undefined;
   let warn: () => void = () => undefined;
   let vanish: () => void = () => undefined;
   const started: StartedWork = {
@@ -72,7 +72,7 @@ async function running(
     watchdog: {
       ending: new Promise((resolve) => (warn = resolve)),
       gone: new Promise((resolve) => (vanish = resolve)),
-      tell: ({ kind }) => void messages.push(kind),
+      send: ({ kind }) => void messages.push(kind),
       onFindings: (listener) => listener({ members: [], uncertainty: given.uncertainty ?? null }),
       close: () => undefined,
     },
@@ -88,7 +88,7 @@ async function running(
     prepare: () => Promise.resolve(),
     onStart: begin,
     onSuspend: () => undefined,
-    onForeign: (processes) => void notes.push(describeForeign(processes)),
+    onForeign: (processes) => void notes.push(describeOtherUserProcesses(processes)),
     onUnheard: (signal) => void notes.push(signal),
     ...given,
   });

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { judge, nextLookMs, type DeadlineRules } from '../../../src/runtime/watchdog/deadline.js';
-import { elapsedMs, thisMoment, type Moment } from '../../../src/runtime/text/moment.js';
+import { evaluateDeadline, msUntilNextAction, type DeadlineRules } from '../../../src/runtime/watchdog/deadline.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../../../src/runtime/text/moment.js';
 
-const at = (monotonicMs: number, wallMs = monotonicMs): Moment => ({ monotonicMs, wallMs });
+const at = (monotonicMs: number, wallMs = monotonicMs): Timestamp => ({ monotonicMs, wallMs });
 const RULES: DeadlineRules = { validMs: 100, graceMs: 30 };
 
 describe('what has passed between two moments', () => {
@@ -16,8 +16,8 @@ describe('what has passed between two moments', () => {
   });
 
   it('is measured by this process as by any other of the machine', () => {
-    const one = thisMoment();
-    const other = thisMoment();
+    const one = currentTimestamp();
+    const other = currentTimestamp();
     expect(other.monotonicMs).toBeGreaterThanOrEqual(one.monotonicMs);
     expect(one.monotonicMs).toBeLessThanOrEqual(Number(process.hrtime.bigint()) / 1e6);
   });
@@ -32,12 +32,12 @@ describe('the verdict', () => {
     [100, 'kill'],
     [1e9, 'kill'],
   ])('%i ms after the proof was sent is %s', (passedMs, verdict) => {
-    expect(judge(RULES, at(1000), at(1000 + passedMs))).toBe(verdict);
+    expect(evaluateDeadline(RULES, at(1000), at(1000 + passedMs))).toBe(verdict);
   });
 
   it('without a grace is the end at once', () => {
     const rules = { validMs: 100, graceMs: 0 };
-    expect([99, 100].map((passedMs) => judge(rules, at(0), at(passedMs)))).toEqual(['run', 'kill']);
+    expect([99, 100].map((passedMs) => evaluateDeadline(rules, at(0), at(passedMs)))).toEqual(['run', 'kill']);
   });
 
   it('is another one exactly when it is looked for again, and no sooner', () => {
@@ -45,12 +45,12 @@ describe('the verdict', () => {
     fc.assert(
       fc.property(duration, duration, duration, (validMs, graceMs, passedMs) => {
         const rules = { validMs, graceMs: Math.min(graceMs, validMs) };
-        const verdict = judge(rules, at(0), at(passedMs));
-        const lookMs = nextLookMs(rules, at(0), at(passedMs));
+        const verdict = evaluateDeadline(rules, at(0), at(passedMs));
+        const lookMs = msUntilNextAction(rules, at(0), at(passedMs));
         if (verdict === 'kill') expect(lookMs).toBe(0);
         else {
-          expect(judge(rules, at(0), at(passedMs + lookMs))).not.toBe(verdict);
-          expect(judge(rules, at(0), at(passedMs + lookMs - 1))).toBe(verdict);
+          expect(evaluateDeadline(rules, at(0), at(passedMs + lookMs))).not.toBe(verdict);
+          expect(evaluateDeadline(rules, at(0), at(passedMs + lookMs - 1))).toBe(verdict);
         }
       }),
     );

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { asShellWord, formatJson, inOneField, isOneLine, onOneLine } from '../../../src/runtime/text/encode-text.js';
+import { asShellWord, formatJson, escapeField, isOneLine, escapeLine } from '../../../src/runtime/text/encode-text.js';
 
 describe('text of somebody else', () => {
   it('is shown as it is where it does no harm', () => {
     const text = 'Grüße, 日本語 \u{1F433} e\u0301\t~';
-    expect([onOneLine(text), isOneLine(text)]).toEqual([text, true]);
+    expect([escapeLine(text), isOneLine(text)]).toEqual([text, true]);
   });
 
   it.each([
@@ -14,10 +14,10 @@ describe('text of somebody else', () => {
     ['a line separator', 'a\u2028b\u0085c', 'a\\u2028b\\u0085c'],
     ['another direction of writing', '\u202egnp.exe', '\\u202egnp.exe'],
   ])('has %s as a number on a line', (_, text, line) => {
-    expect([onOneLine(text), isOneLine(text)]).toEqual([line, false]);
+    expect([escapeLine(text), isOneLine(text)]).toEqual([line, false]);
   });
 
-  it('ends no field between tabs', () => expect(inOneField('a\tb')).toBe('a\\u0009b'));
+  it('ends no field between tabs', () => expect(escapeField('a\tb')).toBe('a\\u0009b'));
 
   it('is one word of a shell', () => {
     expect(['/app/a-1', 'a b', "it's; $(id)", '', 'a\nb'].map(asShellWord)).toEqual([

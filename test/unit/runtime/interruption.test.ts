@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { afterEach, expect, it, vi } from 'vitest';
 import type { ZkdError } from '../../../src/errors.js';
 import { listenForInterruption, unlessAborted, type Interruption } from '../../../src/runtime/process/interruption.js';
-import { passSignals } from '../../../src/runtime/process/passed-signals.js';
+import { forwardSignals } from '../../../src/runtime/process/passed-signals.js';
 import { signalsFromNow } from '../../support/signals.js';
 
 let interruption: Interruption | undefined;
@@ -58,7 +58,7 @@ it('gives the signals back', async () => {
 });
 
 it('hears of a signal that came while another one listened, and had not been told of', async () => {
-  for (const first of [listenForInterruption(), passSignals(() => undefined)]) {
+  for (const first of [listenForInterruption(), forwardSignals(() => undefined)]) {
     // The system has delivered it when this returns; listeners are told later.
     process.kill(process.pid, 'SIGTERM');
     first.release();
@@ -72,7 +72,7 @@ it('takes three signals for one that does not help only where they come soon aft
   vi.useFakeTimers({ toFake: ['performance'], now: 0 });
   const deliver = signalsFromNow();
   const passed: string[] = [];
-  const signals = passSignals((signal) => void passed.push(signal));
+  const signals = forwardSignals((signal) => void passed.push(signal));
   const isExhausted = () => Promise.race([signals.exhausted.catch(() => true), setImmediate(false)]);
   for (let day = 0; day < 5; day += 1) {
     vi.advanceTimersByTime(86_400_000);
@@ -92,7 +92,7 @@ it.each([
 ] as const)('gives up soon after a %s that cannot be passed on: %s', async (name, code) => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const deliver = signalsFromNow();
-  const signals = passSignals(() => false);
+  const signals = forwardSignals(() => false);
   deliver(name);
   vi.advanceTimersByTime(4999);
   const outcome = () =>

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { nearest, nearestCommands } from '../../../src/runtime/text/nearest.js';
+import { findSimilarWords, findSimilarCommands } from '../../../src/runtime/text/nearest.js';
 
 const COMMANDS = [
   'cluster up',
@@ -17,17 +17,17 @@ it.each([
   ['cluster stauts', 'cluster status'],
   ['clutser down', 'cluster down'],
   ['cluster statu', 'cluster status'],
-])('%s: %s may be meant', (typed, meant) => expect(nearest(typed, COMMANDS)[0]).toBe(meant));
+])('%s: %s may be meant', (typed, meant) => expect(findSimilarWords(typed, COMMANDS)[0]).toBe(meant));
 
 it('offers what a long enough word begins, and nothing for a word far from all', () => {
-  expect(nearest('obs', ['observers', 'size'])).toEqual(['observers']);
-  expect(nearest('frobnicate', COMMANDS)).toEqual([]);
-  expect(nearest('', ['size'])).toEqual([]);
+  expect(findSimilarWords('obs', ['observers', 'size'])).toEqual(['observers']);
+  expect(findSimilarWords('frobnicate', COMMANDS)).toEqual([]);
+  expect(findSimilarWords('', ['size'])).toEqual([]);
 });
 
 it('offers no short word of which no letter is right', () => {
-  expect(nearest('xx', ['ls', 'ps', 'rm'])).toEqual([]);
-  expect(nearest('lx', ['ls', 'ps', 'rm'])).toEqual(['ls']);
+  expect(findSimilarWords('xx', ['ls', 'ps', 'rm'])).toEqual([]);
+  expect(findSimilarWords('lx', ['ls', 'ps', 'rm'])).toEqual(['ls']);
 });
 
 it.each([
@@ -39,7 +39,7 @@ it.each([
   ['frobnicate', []],
   ['hlep', ['help']],
 ])('%s: the words that differ decide', (typed, meant) => {
-  expect(nearestCommands(typed, [...COMMANDS, 'help'])).toEqual(meant);
+  expect(findSimilarCommands(typed, [...COMMANDS, 'help'])).toEqual(meant);
 });
 
 it.each([
@@ -53,13 +53,13 @@ it.each([
   ['znode bogus /app', []],
 ])('%s: what may be arguments spoils no guess where topics are of different depth', (typed, meant) => {
   const znode = ['znode ls', 'znode get', 'znode stat', 'znode export', 'znode acl get', 'znode acl set'];
-  expect(nearestCommands(typed, [...COMMANDS, ...znode, 'help']).slice(0, 1)).toEqual(meant);
+  expect(findSimilarCommands(typed, [...COMMANDS, ...znode, 'help']).slice(0, 1)).toEqual(meant);
 });
 
 it('offers at most three, known ones, each once, and itself first', () => {
   fc.assert(
     fc.property(fc.string({ maxLength: 20 }), (word) => {
-      const found = nearest(word, COMMANDS);
+      const found = findSimilarWords(word, COMMANDS);
       return (
         found.length <= 3 &&
         new Set(found).size === found.length &&
@@ -67,5 +67,5 @@ it('offers at most three, known ones, each once, and itself first', () => {
       );
     }),
   );
-  for (const command of COMMANDS) expect(nearest(command, COMMANDS)[0]).toBe(command);
+  for (const command of COMMANDS) expect(findSimilarWords(command, COMMANDS)[0]).toBe(command);
 });

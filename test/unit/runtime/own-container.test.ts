@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { containerIdIn } from '../../../src/runtime/process/own-container.js';
+import { parseContainerId } from '../../../src/runtime/process/own-container.js';
 
 const ID = 'c0ffee'.repeat(11).slice(0, 64);
 const OTHER = 'deadbeef'.repeat(8);
@@ -15,7 +15,7 @@ describe('the container a process runs in', () => {
     ['Docker where its data is a mount of its own', `/containers/${ID}/resolv.conf`, '/etc/resolv.conf'],
     ['Podman', `/containers/storage/overlay-containers/${ID}/userdata/hosts`, '/etc/hosts'],
   ])('is known by the files its engine mounts: %s', (_, source, target) => {
-    expect(containerIdIn([mount('/', '/'), mount(source, target), mount('/', '/proc')].join('\n'))).toBe(ID);
+    expect(parseContainerId([mount('/', '/'), mount(source, target), mount('/', '/proc')].join('\n'))).toBe(ID);
   });
 
   it('is known where a user mounted some of these files himself', () => {
@@ -23,7 +23,7 @@ describe('the container a process runs in', () => {
       mount('/home/ann/hosts', '/etc/hosts'),
       mount(`/var/lib/docker/containers/${ID}/hostname`, '/etc/hostname'),
     ];
-    expect(containerIdIn(lines.join('\n'))).toBe(ID);
+    expect(parseContainerId(lines.join('\n'))).toBe(ID);
   });
 
   it.each([
@@ -47,10 +47,10 @@ describe('the container a process runs in', () => {
     ],
     ['a longer word', `/var/lib/docker/containers/${OTHER}0/hosts`, '/etc/hosts'],
   ])('is not mistaken: %s', (_, source, target) => {
-    expect(containerIdIn(mount(source, target))).toBeUndefined();
+    expect(parseContainerId(mount(source, target))).toBeUndefined();
   });
 
   it('is not read out of just any text', () => {
-    fc.assert(fc.property(fc.string(), (text) => containerIdIn(text) === undefined));
+    fc.assert(fc.property(fc.string(), (text) => parseContainerId(text) === undefined));
   });
 });

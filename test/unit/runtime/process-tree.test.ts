@@ -3,15 +3,15 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { containerProcesses } from '../../../src/runtime/process/container-processes.js';
+import { listContainerProcesses } from '../../../src/runtime/process/container-processes.js';
 import { procTable } from '../../../src/runtime/process/proc-table.js';
-import { isAlive, isRunning, processEnds } from '../../../src/runtime/process/process-end.js';
+import { isAlive, isRunning, waitForProcessExit } from '../../../src/runtime/process/process-end.js';
 import { isGroupAlive, signalCommand } from '../../../src/runtime/process/process-group.js';
 import type { ProcessTable } from '../../../src/runtime/process/process-info.js';
 import { hasProc } from '../../../src/runtime/process/process-table.js';
-import { INDEPENDENT, ProcessTree } from '../../../src/runtime/process/process-tree.js';
+import { INDEPENDENT_MARK, ProcessTree } from '../../../src/runtime/process/process-tree.js';
 import { psTable } from '../../../src/runtime/process/ps-table.js';
-import { later, thisMoment } from '../../../src/runtime/text/moment.js';
+import { addMs, currentTimestamp } from '../../../src/runtime/text/moment.js';
 import { PS_WITHOUT_ENVIRONMENTS } from '../../support/machines/like-macos.js';
 
 type Source = readonly [string, ProcessTable];
@@ -56,7 +56,7 @@ const isStopped = (pid: number): boolean =>
 
 /** Makes the tree remember an earlier member that had the same id as a running process. */
 function rememberListed(tree: ProcessTree, pid: number, ageMs: number): void {
-  const member = { pid, group: pid, startedAt: 'earlier', listedAt: later(thisMoment(), -ageMs) };
+  const member = { pid, group: pid, startedAt: 'earlier', listedAt: addMs(currentTimestamp(), -ageMs) };
   tree.remember({ members: [member], uncertainty: null });
 }
 
@@ -82,7 +82,7 @@ describe.each(MARK_SOURCES)('the mark of a process tree, read from %s,', (_, tab
 
   it('spares the watchdog of a nested zkd', async () => {
     const tree = new ProcessTree(randomUUID(), table);
-    const script = `ZKD_FAMILY=${INDEPENDENT} ${SETSID} sh -c 'echo $$; kill -STOP $$' & wait`;
+    const script = `ZKD_FAMILY=${INDEPENDENT_MARK} ${SETSID} sh -c 'echo $$; kill -STOP $$' & wait`;
     const { pid, pids } = await start(script, tree.withMark(process.env));
     tree.kill();
     await expectEnd(pid);
@@ -162,7 +162,7 @@ describe.each([...MARK_SOURCES, WITHOUT_ENVIRONMENTS])('with %s,', (_, table) =>
     const zombie = pids[0] ?? expect.fail('No process id was printed');
     await expect.poll(() => table.find(pid)?.name, POLL).toBe('sleep');
     expect(isGroupAlive(zombie, table)).toBe(true);
-    const ends = processEnds(zombie, new AbortController().signal);
+    const ends = waitForProcessExit(zombie, new AbortController().signal);
     process.kill(zombie, 'SIGKILL');
     await ends;
     expect(table.find(zombie)?.hasEnded).toBe(true);
@@ -266,11 +266,11 @@ describe('a signal to a command', () => {
 
 it('the wait for the end of a process stops when its signal aborts', async () => {
   const stop = new AbortController();
-  const waiting = processEnds(process.pid, stop.signal);
+  const waiting = waitForProcessExit(process.pid, stop.signal);
   stop.abort();
   await waiting;
 });
 
 it.each(['', '/', 'a', 'a'.repeat(63), 'f'.repeat(64)])('no process belongs to a container called %j', (id) => {
-  expect(containerProcesses(id)).toEqual([]);
+  expect(listContainerProcesses(id)).toEqual([]);
 });

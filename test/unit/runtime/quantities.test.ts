@@ -7,7 +7,7 @@ import {
   parseBytes,
   parseDecimal,
   parseDurationMs,
-  parseMoment,
+  parsePointInTime,
   parseWholeNumber,
 } from '../../../src/runtime/text/quantities.js';
 import { ZkdError } from '../../../src/errors.js';
@@ -118,11 +118,11 @@ describe('moments', () => {
     ['2026-11-22 15:48:30.5+01:00', '2026-11-22T14:48:30.500000000Z'],
     ['2026-11-22T15:48:30.571546446Z', '2026-11-22T15:48:30.571546446Z'],
     ['2026-11-22T15:48:30.000000001-0230', '2026-11-22T18:18:30.000000001Z'],
-  ])('reads %j', (input, time) => expect(parseMoment(input, 'Time', NOW)).toBe(time));
+  ])('reads %j', (input, time) => expect(parsePointInTime(input, 'Time', NOW)).toBe(time));
 
   it('reads a time without a zone as a local one', () => {
     const local = new Date(2026, 10, 22, 15, 48, 30);
-    expect(Date.parse(parseMoment('2026-11-22T15:48:30', 'Time', NOW))).toBe(local.getTime());
+    expect(Date.parse(parsePointInTime('2026-11-22T15:48:30', 'Time', NOW))).toBe(local.getTime());
   });
 
   it.each([
@@ -136,7 +136,7 @@ describe('moments', () => {
     '22.11.2026',
     '2026-11-22T15:48:30.Z',
     '0s',
-  ])('rejects %j', (input) => expect(() => parseMoment(input, 'Time', NOW)).toThrow(ZkdError));
+  ])('rejects %j', (input) => expect(() => parsePointInTime(input, 'Time', NOW)).toThrow(ZkdError));
 });
 
 describe('numbers', () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { replaceFile } from '../../../src/runtime/replace-file.js';
 
-const HOW = { partOf: (target: string) => `${target}.part`, unwritable: (error: unknown) => error as Error };
+const HOW = { temporaryPathOf: (target: string) => `${target}.part`, toWriteError: (error: unknown) => error as Error };
 
 async function linkedFile(): Promise<{ readonly folder: string; readonly link: string }> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-replace-'));

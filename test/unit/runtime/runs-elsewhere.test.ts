@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { runsElsewhere } from '../../../src/runtime/process/runs-elsewhere.js';
+import { detectRemoteWork } from '../../../src/runtime/process/runs-elsewhere.js';
 
 it.each([
   ['ssh db1 ./migrate', 'on the other machine'],
@@ -13,5 +13,5 @@ it.each([
   ['./ssh-less', undefined],
   ['', undefined],
 ])('the work of "%s" is done %s', (command, where) => {
-  expect(runsElsewhere(command.split(' '))?.where).toBe(where);
+  expect(detectRemoteWork(command.split(' '))?.where).toBe(where);
 });

@@ -28,7 +28,11 @@ let site: Site;
 
 beforeEach(async () => {
   world = await createConfigurationWorld();
-  const shared = { mayWrite: true, connect: async () => ({ session: await world.open() }), onTarget: () => [] };
+  const shared = {
+    mayWrite: true,
+    connect: async () => ({ session: await world.open() }),
+    renderSuggestions: () => [],
+  };
   site = {
     shared: shared as unknown as Shared,
     token: TOKEN,

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import type { Moment } from '../../../src/runtime/text/moment.js';
+import type { Timestamp } from '../../../src/runtime/text/moment.js';
 import type { EndReason } from '../../../src/zookeeper/client.js';
 import { NpmClient } from '../../../src/zookeeper/npm-client/client.js';
 import type { NativeClient, NativeRequests } from '../../../src/zookeeper/npm-client/library.js';
@@ -131,7 +131,7 @@ function scripted(timeoutMs = 1000): Scripted {
   return { client, session, connection, next, asked };
 }
 
-const at = (ms: number): Moment => ({ monotonicMs: ms, wallMs: ms });
+const at = (ms: number): Timestamp => ({ monotonicMs: ms, wallMs: ms });
 
 const none = Buffer.alloc(0);
 

@@ -58,7 +58,7 @@ function createSessionReader(
   const turns = new WorkPool(1);
   let timeoutMs = options.timeoutMs * WRITE_FACTOR;
   return (address) =>
-    turns.take(async () => {
+    turns.run(async () => {
       const membership = await readBySession(connection, address, { ...options, timeoutMs });
       if (!membership) timeoutMs = AFTER_FAILURE_MS;
       return membership;

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { ContainerSummary, Engine, VolumeSummary } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
-import { withCleanup } from '../../../runtime/rollback.js';
+import { runThenCleanUp } from '../../../runtime/rollback.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL, filesName } from '../../model/names.js';
 import type { EnsembleRecord } from '../../model/record.js';
@@ -46,7 +46,7 @@ export async function withVolumeAccess<T>(
     })),
   });
   const members = Array.from(new Set(volumes.map(rootOf)), (root): MemberFolders => ({ container, root }));
-  return withCleanup(() => work(members), {
+  return runThenCleanUp(() => work(members), {
     description: `remove container ${name}`,
     run: async () => {
       await engine.removeContainer(name, { anonymousVolumes: true });

@@ -24,7 +24,7 @@ export default class ClusterBackupInspect extends ZkdCommand<Inspected> {
     const { args } = await this.parse(ClusterBackupInspect);
     const backup = await readBackup(args.file);
     this.printReport(renderBackup(backup));
-    this.next(cmd`zkd cluster restore ${args.file}`);
+    this.suggestNext(cmd`zkd cluster restore ${args.file}`);
     return { file: args.file, sizeBytes: (await stat(args.file)).size, backup };
   }
 }

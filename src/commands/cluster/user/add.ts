@@ -1,7 +1,7 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { ClusterCommand } from '../../../cli/base/cluster-command.js';
-import { dryRunFlag, idleYesFlag } from '../../../cli/flags/confirm.js';
+import { dryRunFlag, ignoredYesFlag } from '../../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { addUsers, parseUserName, type AddedUser, type UserChange } from '../../../cluster/index.js';
@@ -44,7 +44,7 @@ On one engine, ZooKeeper 3.8.5 or later needs no restart. Otherwise the members 
     }),
     ...timeoutFlag({ default: '60s' }),
     ...dryRunFlag,
-    ...idleYesFlag,
+    ...ignoredYesFlag,
     ...verboseFlag,
   };
 
@@ -69,7 +69,7 @@ On one engine, ZooKeeper 3.8.5 or later needs no restart. Otherwise the members 
       this.summarize(`${name}: ${folder}, valid until ${expiresAt.slice(0, 10)}`);
     for (const name of renew ? names : []) {
       const removal = cmd`zkd cluster user rm ${name} --old --cluster ${cluster}`;
-      this.next(advice`when all its clients have the new files: ${removal}`);
+      this.suggestNext(advice`when all its clients have the new files: ${removal}`);
     }
     return result;
   }

@@ -32,8 +32,8 @@ STATE shows what the members enforce. A removed certificate is listed as long as
     const result = { users, removals };
     await this.printList(flags.output === 'name' ? users : rows, result, userList(this.style.stdout), flags.output);
     this.suggestFinishing(rows, cluster);
-    this.ifEmpty(rows, {
-      why: `Ensemble "${cluster}" has no users; zkd itself needs none`,
+    this.explainIfEmpty(rows, {
+      explanation: `Ensemble "${cluster}" has no users; zkd itself needs none`,
       next: cmd`zkd cluster user add NAME --out DIR --cluster ${cluster}`,
     });
     return result;
@@ -48,6 +48,6 @@ STATE shows what the members enforce. A removed certificate is listed as long as
       const hasOther = rows.some((row) => row.name === name && isInRecord(row));
       return hasOther ? cmd`zkd cluster up ${cluster}` : cmd`zkd cluster user rm ${name} --cluster ${cluster}`;
     });
-    for (const command of uniqueSuggestions(commands)) this.next(advice`to finish the change: ${command}`);
+    for (const command of uniqueSuggestions(commands)) this.suggestNext(advice`to finish the change: ${command}`);
   }
 }

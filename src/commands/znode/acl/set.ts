@@ -4,7 +4,7 @@ import { dryRunFlag, yesFlag } from '../../../cli/flags/confirm.js';
 import { superUserFlag } from '../../../cli/flags/super-user.js';
 import { pathArgument, versionFlag } from '../../../cli/flags/znode.js';
 import { SessionCommand } from '../../../cli/base/session-command.js';
-import { counted, trackNodes } from '../../../cli/terminal/node-progress.js';
+import { formatNodeCount, trackNodes } from '../../../cli/terminal/node-progress.js';
 import { ZkdError } from '../../../errors.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 import { checkVersion, planTreeAcl, setTreeAcl } from '../../../znodes/index.js';
@@ -117,18 +117,18 @@ With --recursive, the command counts the nodes and asks before it changes them, 
     const plan = await planTreeAcl(session, path, signal);
     const { stat } = await session.getAcl(path);
     const changed = await this.execute({
-      questions: [{ text: `Replace the ACLs of "${path}" and everything below it (${counted(plan.length)})?` }],
+      questions: [{ text: `Replace the ACLs of "${path}" and everything below it (${formatNodeCount(plan.length)})?` }],
       preview: () => {
         for (const node of plan.filter(({ isDenied }) => isDenied))
           this.printWarning(`nodes below "${node.path}" are not counted: access control denies listing them`);
-        this.summarize(`${path}: ACLs would be replaced, ${counted(plan.length)}`);
+        this.summarize(`${path}: ACLs would be replaced, ${formatNodeCount(plan.length)}`);
         return plan.length;
       },
       apply: async () => {
         const { onProgress, done } = trackNodes(await this.progress(), `Set the ACLs of ${path}`, plan.length);
         const count = await setTreeAcl(session, plan, acl, { signal, onProgress, checksVersions: !yes });
         done();
-        this.summarize(`${path}: ACLs written, ${counted(count)}`);
+        this.summarize(`${path}: ACLs written, ${formatNodeCount(count)}`);
         return count;
       },
     });

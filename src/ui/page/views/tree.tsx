@@ -1,6 +1,6 @@
 /** The tree. It follows the znodes that are open, and draws only the rows on the screen. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { onOneLine } from '../../../runtime/text/encode-text.js';
+import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { joinPath, nodeName, parentPath } from '../../../zookeeper/paths.js';
 import type { DataOf } from '../../protocol.js';
 import { goTo } from '../address.js';
@@ -95,7 +95,7 @@ export function Tree({ selected }: { readonly selected: string }) {
             toggle(path);
           }}
         />
-        <span class="name">{onOneLine(nodeName(path)) || '/'}</span>
+        <span class="name">{escapeLine(nodeName(path)) || '/'}</span>
         <small title={problem?.message}>
           {problem?.code === 'denied'
             ? 'no permission'

@@ -1,6 +1,6 @@
 /** One znode: data, stat, ACL, owner and history. */
 import { useState } from 'preact/hooks';
-import { onOneLine } from '../../../runtime/text/encode-text.js';
+import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { parentPath } from '../../../zookeeper/paths.js';
 import { linkTo } from '../address.js';
 import { useFeed, useLink } from '../live.js';
@@ -140,7 +140,7 @@ export function Znode({ path }: { readonly path: string }) {
   };
   return (
     <>
-      <Card title={<code>{onOneLine(path)}</code>} feed={feed}>
+      <Card title={<code>{escapeLine(path)}</code>} feed={feed}>
         {body}
       </Card>
       {showsHistory && <History path={path} />}

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { expectedAt, type Expected } from '../../../../src/cli/completion/expected.js';
+import { expectationAt, type Expectation } from '../../../../src/cli/completion/expected.js';
 import type { Surface, SurfaceFlag } from '../../../../src/cli/completion/line.js';
 
 const boolean = (name: string, more: Partial<SurfaceFlag> = {}): SurfaceFlag => ({
@@ -48,11 +48,11 @@ const SURFACE: Surface = {
   ],
 };
 
-const at = (...words: string[]): Expected => expectedAt(SURFACE, words);
+const at = (...words: string[]): Expectation => expectationAt(SURFACE, words);
 /** What may stand there, in one line. */
 const told = (...words: string[]): string => {
   const expected = at(...words);
-  return expected.what === 'words' ? expected.words.map(({ value }) => value).join(' ') : expected.what;
+  return expected.type === 'words' ? expected.words.map(({ value }) => value).join(' ') : expected.type;
 };
 
 describe('before a command', () => {
@@ -123,7 +123,7 @@ describe('a flag', () => {
   ])('%s takes %j, as the next word and behind =', (flag, wanted) => {
     expect(told('cluster', 'rm', flag, '')).toBe(wanted);
     expect(told('cluster', 'rm', `${flag}=`)).toBe(wanted);
-    expect(at('cluster', 'rm', `${flag}=x=y`)).toMatchObject({ before: `${flag}=`, typed: 'x=y' });
+    expect(at('cluster', 'rm', `${flag}=x=y`)).toMatchObject({ prefix: `${flag}=`, partial: 'x=y' });
   });
 
   it('takes its value by its letter too', () => {
@@ -178,8 +178,8 @@ it('has an answer to any words at all', () => {
   const word = fc.oneof(fc.constantFrom(...known), fc.string({ unit: 'binary' }));
   fc.assert(
     fc.property(fc.array(word, { minLength: 1, maxLength: 8 }), (words) => {
-      const { before, typed } = at(...words);
-      expect(`${before}${typed}`).toBe(words.at(-1));
+      const { prefix, partial } = at(...words);
+      expect(`${prefix}${partial}`).toBe(words.at(-1));
     }),
   );
 });

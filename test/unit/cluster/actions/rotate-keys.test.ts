@@ -10,7 +10,7 @@ import { superDigest } from '../../../../src/cluster/member/zoo-cfg.js';
 import { parseKeys, TLS_FILE } from '../../../../src/cluster/model/keys.js';
 import { MAX_LINKS } from '../../../../src/cluster/model/rotation.js';
 import { DAY_MS } from '../../../../src/cluster/model/security.js';
-import { pemBlocks } from '../../../../src/runtime/text/pem.js';
+import { findPemBlocks } from '../../../../src/runtime/text/pem.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
@@ -144,7 +144,7 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
     const own = (await filesOfMembers(world))[0]?.own ?? '';
     expect(await isTrustedBy(own, oldCa)).toBe(true);
     // Its own, and links from the previous CA and from that of the user.
-    expect(pemBlocks(own, 'CERTIFICATE')).toHaveLength(3);
+    expect(findPemBlocks(own, 'CERTIFICATE')).toHaveLength(3);
     expect(await warningsOf(world)).toEqual([expect.stringContaining('zkd cluster user add alice --out DIR')]);
     const newCa = await addUser(world, 'alice');
     expect([await isTrustedBy(own, newCa), await isTrustedBy(old?.own ?? '', newCa)]).toEqual([true, false]);

@@ -19,7 +19,7 @@ import {
 } from '../../../../src/cluster/index.js';
 import { TLS_FILE } from '../../../../src/cluster/model/keys.js';
 import { DAY_MS } from '../../../../src/cluster/model/security.js';
-import { pemBlocks } from '../../../../src/runtime/text/pem.js';
+import { findPemBlocks } from '../../../../src/runtime/text/pem.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { giveCertificate } from '../../../support/member-certificate.js';
@@ -61,7 +61,7 @@ const alice = async (): Promise<X509Certificate> => new X509Certificate(await re
 /** How many members trust the certificate. */
 const trusting = async (world: World, certificate: X509Certificate): Promise<number> =>
   (await filesOf(world, TLS_FILE.users)).filter((text) =>
-    pemBlocks(text, 'CERTIFICATE').some((issuer) => certificate.verify(new X509Certificate(issuer).publicKey)),
+    findPemBlocks(text, 'CERTIFICATE').some((issuer) => certificate.verify(new X509Certificate(issuer).publicKey)),
   ).length;
 
 describe('a secure ensemble', { timeout: 180_000 }, () => {

@@ -16,7 +16,7 @@ import {
 import { TLS_FILE } from '../../../../src/cluster/model/keys.js';
 import { DAY_MS } from '../../../../src/cluster/model/security.js';
 import { ZkdError } from '../../../../src/errors.js';
-import { pemBlocks } from '../../../../src/runtime/text/pem.js';
+import { findPemBlocks } from '../../../../src/runtime/text/pem.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { copiesRecord, interceptEngine } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
@@ -43,7 +43,7 @@ const warningsOf = async (world: World): Promise<string[] | undefined> =>
   (await readStatus(world.engine, 'zk', world.zooKeeper.probe)).warnings?.map(String);
 
 async function isTrusted(world: World, key: string): Promise<boolean> {
-  const issuers = pemBlocks(String(await world.engine.readFile('zkd-zk-1', TLS_FILE.users)), 'CERTIFICATE');
+  const issuers = findPemBlocks(String(await world.engine.readFile('zkd-zk-1', TLS_FILE.users)), 'CERTIFICATE');
   return issuers.some((issuer) => new X509Certificate(key).verify(new X509Certificate(issuer).publicKey));
 }
 
