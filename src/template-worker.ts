@@ -1,10 +1,10 @@
 /** The worker thread of `configuration/templates/template-limits.ts`: renders one template and posts the result. */
 import { parentPort, workerData } from 'node:worker_threads';
-import type { TemplateAnswer } from './configuration/templates/template-limits.js';
+import type { WorkerResponse } from './configuration/templates/template-limits.js';
 import { prepareTask, type TemplateTask } from './configuration/templates/template-task.js';
 import { ZkdError } from './errors.js';
 
-async function answerTo(task: TemplateTask): Promise<TemplateAnswer> {
+async function runTask(task: TemplateTask): Promise<WorkerResponse> {
   try {
     const work = await prepareTask(task);
     return { result: work() };
@@ -15,4 +15,4 @@ async function answerTo(task: TemplateTask): Promise<TemplateAnswer> {
   }
 }
 
-void answerTo(workerData as TemplateTask).then((answer) => parentPort?.postMessage(answer));
+void runTask(workerData as TemplateTask).then((response) => parentPort?.postMessage(response));

@@ -42,7 +42,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
     const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     // A wrong name or file fails here. Servers that are away do not: the page shows that.
     await this.connection(flags);
-    const ground = {
+    const uiContext = {
       name: name ?? (flags.connect ? formatConnectString(flags.connect) : ''),
       own: name === undefined ? undefined : { name, engine: await this.engine(flags) },
       mayWrite: flags.write && !this.isDryRun,
@@ -58,12 +58,12 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
     await withCleanUp(async (defer) => {
       const onListen = async (url: string): Promise<void> => {
         await this.writePart({ url }, () => url);
-        this.printInfo(`Serving ${ground.name}${ground.mayWrite ? '' : ' read-only'} until Ctrl-C`);
+        this.printInfo(`Serving ${uiContext.name}${uiContext.mayWrite ? '' : ' read-only'} until Ctrl-C`);
         if (this.isDryRun) this.printWarning('--write has no effect in a dry run (--dry-run or ZKD_DRY_RUN)');
         if (this.terminal.interactive && !flags['no-open']) await openBrowser(url, this.context.env, defer);
       };
       await this.stream((signal) =>
-        serve(ground, { port: flags.port ?? 0, page: new URL('../page/', import.meta.url), signal, onListen }),
+        serve(uiContext, { port: flags.port ?? 0, page: new URL('../page/', import.meta.url), signal, onListen }),
       );
     });
     return {};

@@ -4,7 +4,7 @@
 export type { AfterDelivery } from './delivery/after-delivery.js';
 export type { RestartDrain, RestartDrainRequest } from './delivery/restart-drain.js';
 export { changeKeys, type ChangeResult } from './store/change.js';
-export { planDelivery, type WantedDelivery } from './delivery/plan-delivery.js';
+export { planDelivery, type DeliverySpec } from './delivery/plan-delivery.js';
 export { deliver, previewDelivery, type DeliveryOutcome, type DeliveryRules } from './delivery/deliver.js';
 export { templateSource, type DeliverySource } from './delivery/delivery-source.js';
 export {
@@ -14,8 +14,8 @@ export {
   readDeliveryStatus,
   type TargetStatus,
 } from './delivery/delivery-status.js';
-export { failedRollbackOf, type KeptBackups } from './delivery/rollback.js';
-export { parseFilePath, parseTarget, type NamedTarget, type WantedTargets } from './delivery/delivery-targets.js';
+export { failedRollbackOf, type FailedRollback } from './delivery/rollback.js';
+export { parseFilePath, parseTarget, type NamedTarget, type TargetSelector } from './delivery/delivery-targets.js';
 export {
   changesOf,
   compareWithFile,
@@ -27,8 +27,8 @@ export {
   type KeyDifference,
 } from './formats/differences.js';
 export type { KeyEvent } from './store/events.js';
-export { checkFile, runAfter, signalAfter } from './files/file-commands.js';
-export { findOwner } from './files/file-owner.js';
+export { checkFile, runReloadCommand, sendReloadSignal } from './files/file-commands.js';
+export { resolveOwner } from './files/file-owner.js';
 export { followConfiguration, type FollowRequest } from './store/follow.js';
 export { formatYaml } from './formats/format-yaml.js';
 export { getKey } from './store/get-key.js';
@@ -38,8 +38,8 @@ export { parseKey } from './store/keys.js';
 export { appsOfReadings, chooseReading } from './formats/choose-reading.js';
 export { FILE_FORMATS, type ConfigurationFile } from './formats/configuration-file.js';
 export { parseFile, type FileOptions, type Readings } from './formats/parse-file.js';
-export { copyDelivered, moveDelivered } from './delivery/hand-over.js';
-export { isReloadDue, placeFile, previewFile, type Placement } from './files/place-file.js';
+export { copyDeliveredFiles, moveDeliveryRecords } from './delivery/hand-over.js';
+export { isReloadDue, updateFile, previewFileUpdate, type OutputFile } from './files/place-file.js';
 export type { ChangedKey, KeyChange } from './store/plan.js';
 export { previewKeys } from './store/preview.js';
 export { readConfiguration, type Configuration, type ConfigurationKey, type KeyRange } from './store/read.js';
@@ -49,7 +49,7 @@ export { runWithKeys, type OnChange } from './files/run-with-keys.js';
 export { findSecrets } from './store/secrets.js';
 export { followSources, readSources } from './templates/sources.js';
 export type { Sources } from './templates/template-data.js';
-export { TEMPLATE_FILE } from './templates/template-limits.js';
+export { TEMPLATE_SIZE_LIMIT } from './templates/template-limits.js';
 export { watchKeys } from './store/watch-keys.js';
 
 /** The default root of the configuration. */

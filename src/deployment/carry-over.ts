@@ -1,6 +1,6 @@
 /** Gives a new container what its specification cannot hold: the other networks and the files of the old one. */
 import { copyUserFolder } from '../cluster/index.js';
-import { copyDelivered } from '../configuration/index.js';
+import { copyDeliveredFiles } from '../configuration/index.js';
 import { chosenAliases, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../engine/index.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { copyHistory } from './history.js';
@@ -18,7 +18,7 @@ export async function copyNetworksAndFiles(
     if (!firstNetworks.includes(name)) await engine.connectNetwork(name, next.id, chosenAliases(old, name));
   await copyUserFolder(engine, old.id, next.id);
   await copyHistory(engine, old.id, next.id);
-  await copyDelivered(context, view.engine, old, next);
+  await copyDeliveredFiles(context, view.engine, old, next);
 }
 
 /** Returns a warning for each thing that the new container does not get. */

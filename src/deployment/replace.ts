@@ -1,5 +1,5 @@
 /** Replaces one container of a service. The new one is called `NAME.next` until the old one is gone. */
-import { moveDelivered } from '../configuration/index.js';
+import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import { findLeaseHolder, agentLeasePath, nextName, ORDER_LABEL, readMarks } from '../registry/index.js';
@@ -135,7 +135,7 @@ export async function renameToFinalName(
   name: string,
   { engine, session }: DeploymentContext,
 ): Promise<void> {
-  await moveDelivered(session, await engine.identify(), nextName(name), name);
+  await moveDeliveryRecords(session, await engine.identify(), nextName(name), name);
   await engine.renameContainer(id, name);
 }
 
@@ -191,6 +191,6 @@ async function removeNewContainer(
   nextId: string,
   { engine, session }: DeploymentContext,
 ): Promise<void> {
-  await moveDelivered(session, await engine.identify(), nextName(old.name), null);
+  await moveDeliveryRecords(session, await engine.identify(), nextName(old.name), null);
   await engine.removeContainer(nextId, { force: true, anonymousVolumes: true });
 }

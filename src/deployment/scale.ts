@@ -1,5 +1,5 @@
 /** Adds a replica to a service, or removes one. */
-import { moveDelivered } from '../configuration/index.js';
+import { moveDeliveryRecords } from '../configuration/index.js';
 import type { ContainerDetails, ContainerSpec, ContainerSummary } from '../engine/index.js';
 import { withRollback } from '../runtime/rollback.js';
 import { acceptsConnections, awaitServing } from './await-serving.js';
@@ -46,6 +46,6 @@ export async function removeReplica(
 ): Promise<void> {
   const { engine, session } = context;
   await drainAndStop(id, stopTimeoutMs, context);
-  await moveDelivered(session, await engine.identify(), name, null);
+  await moveDeliveryRecords(session, await engine.identify(), name, null);
   await engine.removeContainer(id, { force: true });
 }

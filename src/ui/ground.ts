@@ -4,7 +4,7 @@ import type { Engine } from '../engine/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerProbe } from '../zookeeper/index.js';
 
-export interface Ground {
+export interface UiContext {
   /** The ensemble's name, or its connection string. */
   readonly name: string;
   /** Set for an ensemble of zkd. */

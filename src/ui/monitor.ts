@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events';
 import { checkServers, checkStatus, watchStatus, type StatusCheck, type StatusResult } from '../cluster/index.js';
 import { retryUntilAborted } from '../runtime/async/outlast.js';
-import type { Ground } from './ground.js';
+import type { UiContext } from './ground.js';
 
 export interface Sample {
   readonly timeMs: number;
@@ -12,10 +12,10 @@ export interface Sample {
   readonly members: Readonly<Record<number, Readonly<Record<'latency' | 'requests' | 'connections', number | null>>>>;
 }
 
-const INTERVAL_MS = 1000;
-const MOST_SAMPLES = 900;
+const POLL_INTERVAL_MS = 1000;
+const MAX_SAMPLES = 900;
 
-export class Monitor {
+export class StatusMonitor {
   readonly samples: Sample[] = [];
   /** Grows when more than a counter has changed. */
   revision = 0;
@@ -24,7 +24,7 @@ export class Monitor {
   #received = new Map<number, number | undefined>();
   #epoch: number | null = null;
 
-  async run({ own, probe, connection }: Ground, signal: AbortSignal): Promise<void> {
+  async run({ own, probe, connection }: UiContext, signal: AbortSignal): Promise<void> {
     let view: StatusCheck['view'] = { members: [] };
     const check = async (after?: StatusCheck['view']): Promise<StatusCheck> => {
       const checked = await (own
@@ -38,12 +38,12 @@ export class Monitor {
       this.#events.emit('update');
     };
     await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
-      for await (const update of watchStatus(check, { intervalMs: INTERVAL_MS, signal, until: signal })) {
+      for await (const update of watchStatus(check, { intervalMs: POLL_INTERVAL_MS, signal, until: signal })) {
         recovered();
         if (update.kind === 'back') continue;
         this.#latest = update;
         if (update.kind === 'status') {
-          this.#sample(update.status, view);
+          this.#addSample(update.status, view);
           if (update.isNew) this.revision += 1;
         }
         this.#events.emit('update');
@@ -61,11 +61,11 @@ export class Monitor {
     await once(this.#events, 'update', { signal });
   }
 
-  #sample({ cluster: { epoch, members } }: StatusResult, view: StatusCheck['view']): void {
+  #addSample({ cluster: { epoch, members } }: StatusResult, view: StatusCheck['view']): void {
     const timeMs = Date.now();
     const seconds = (timeMs - (this.samples.at(-1)?.timeMs ?? 0)) / 1000;
     const received = new Map(view.members.map(({ id, health }) => [id, health.status?.received]));
-    const figures = members.map(({ id, latencyMs, connections }) => {
+    const metrics = members.map(({ id, latencyMs, connections }) => {
       // A server counts from 0 after each election.
       const count = (received.get(id) ?? NaN) - (this.#received.get(id) ?? NaN);
       return [
@@ -74,7 +74,7 @@ export class Monitor {
       ] as const;
     });
     const newEpoch = this.#epoch !== null && epoch !== this.#epoch ? epoch : null;
-    if (this.samples.push({ timeMs, newEpoch, members: Object.fromEntries(figures) }) > MOST_SAMPLES)
+    if (this.samples.push({ timeMs, newEpoch, members: Object.fromEntries(metrics) }) > MAX_SAMPLES)
       this.samples.shift();
     this.#received = received;
     this.#epoch = epoch ?? this.#epoch;

@@ -2,7 +2,7 @@
  * What page and server send to each other. Each request is a POST of JSON with the token.
  * - `/api/tab` stays open, and answers with a `Greeting` and then with `Update`s, one in each line.
  * - `/api/subscribe` sets the feeds of a tab. A feed's key is its name, a space, and what it is about.
- * - `/api/create`, `/api/set` and `/api/remove` take a `Write`.
+ * - `/api/create`, `/api/set` and `/api/remove` take a `WriteRequest`.
  */
 import type { Feed } from './feeds/feed.js';
 import { leaders, locks, sessions } from './feeds/holders.js';
@@ -37,7 +37,7 @@ export interface Greeting {
   readonly name: string;
   /** The flags that lead a command to this ensemble, after a space. */
   readonly target: string;
-  readonly isOwn: boolean;
+  readonly isManaged: boolean;
   readonly mayWrite: boolean;
 }
 
@@ -56,7 +56,7 @@ export interface Update<Data = unknown> {
   readonly problem?: Problem | null;
 }
 
-export interface Write {
+export interface WriteRequest {
   readonly path: string;
   readonly text?: string;
   /** As they were read. */

@@ -8,12 +8,12 @@ import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { parseStoredObject } from '../runtime/stored-format.js';
 import { readAtMost } from '../runtime/streams/read-at-most.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import type { Ground } from './ground.js';
-import { Monitor } from './monitor.js';
+import type { UiContext } from './ground.js';
+import { StatusMonitor } from './monitor.js';
 import { trackSessions } from './own-sessions.js';
 import type { Greeting } from './protocol.js';
-import { problemOf, Tab, type Shared } from './tab.js';
-import { write, WRITES } from './write.js';
+import { problemOf, Tab, type ServerContext } from './tab.js';
+import { applyWrite, WRITE_ACTIONS } from './write.js';
 
 interface ServeOptions {
   /** 0: any that is free. */
@@ -24,32 +24,32 @@ interface ServeOptions {
   readonly onListen: (address: string) => Promise<void>;
 }
 
-const REQUEST = { label: 'Therequest', maxKilobytes: 4096 };
+const REQUEST_LIMIT = { label: 'Therequest', maxKilobytes: 4096 };
 /**
  * The names in the printed address and at the end of an SSH tunnel, which may have any port. This is narrower than
  * `isLoopback` on purpose: the server listens only on 127.0.0.1, and an allowlist should not grow with a shared helper.
  */
 const ALLOWED_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/;
-const MOST_FEEDS = 500;
-const FILES = new Map([
+const MAX_FEEDS = 500;
+const STATIC_FILES = new Map([
   ['/', { file: 'index.html', type: 'text/html' }],
   ['/page.mjs', { file: 'page.mjs', type: 'text/javascript' }],
   ['/page.css', { file: 'page.css', type: 'text/css' }],
   ['/icon.svg', { file: 'icon.svg', type: 'image/svg+xml' }],
 ]);
-const POLICY = [
+const CONTENT_SECURITY_POLICY = [
   ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((kind) => `${kind} 'none'`),
   ...['script', 'style', 'img', 'connect'].map((kind) => `${kind}-src 'self'`),
   "require-trusted-types-for 'script'",
 ];
 const HEADERS = {
-  'content-security-policy': POLICY.join('; '),
+  'content-security-policy': CONTENT_SECURITY_POLICY.join('; '),
   'cross-origin-resource-policy': 'same-origin',
   'x-content-type-options': 'nosniff',
   'cache-control': 'no-store',
   'content-type': 'application/json',
 };
-const STATUS: Readonly<Record<string, number>> = {
+const HTTP_STATUS_BY_CODE: Readonly<Record<string, number>> = {
   usage: 400,
   denied: 403,
   refused: 403,
@@ -58,11 +58,11 @@ const STATUS: Readonly<Record<string, number>> = {
 };
 
 /** Runs until the signal aborts. Rejects with `conflict` if the port is taken. */
-export async function serve(ground: Ground, { port, page, signal, onListen }: ServeOptions): Promise<void> {
-  const monitor = new Monitor();
+export async function serve(context: UiContext, { port, page, signal, onListen }: ServeOptions): Promise<void> {
+  const monitor = new StatusMonitor();
   const token = randomBytes(24).toString('base64url');
   const site = {
-    shared: { ...ground, ...trackSessions(ground), monitor },
+    context: { ...context, ...trackSessions(context), monitor },
     token,
     page,
     tabs: new Map<string, Tab>(),
@@ -76,7 +76,7 @@ export async function serve(ground: Ground, { port, page, signal, onListen }: Se
   });
   try {
     await onListen(`http://127.0.0.1:${(server.address() as AddressInfo).port}/#token=${token}`);
-    await monitor.run(ground, signal);
+    await monitor.run(context, signal);
   } finally {
     server.close().closeAllConnections();
     await Promise.all(Array.from(site.tabs.values(), (tab) => tab.close()));
@@ -84,7 +84,7 @@ export async function serve(ground: Ground, { port, page, signal, onListen }: Se
 }
 
 export interface Site {
-  readonly shared: Shared;
+  readonly context: ServerContext;
   readonly token: string;
   readonly page: URL;
   readonly tabs: Map<string, Tab>;
@@ -93,10 +93,10 @@ export interface Site {
 /** Responds to one request. An error becomes a JSON response with the matching status. */
 export async function handleRequest(request: IncomingMessage, response: ServerResponse, site: Site): Promise<void> {
   try {
-    await answer(request, response, site);
+    await routeRequest(request, response, site);
   } catch (error) {
-    const problem = problemOf(error, site.shared);
-    const status = hasReason(error, 'too-large') ? 413 : (STATUS[problem.code] ?? 503);
+    const problem = problemOf(error, site.context);
+    const status = hasReason(error, 'too-large') ? 413 : (HTTP_STATUS_BY_CODE[problem.code] ?? 503);
     response.writeHead(status, HEADERS).end(JSON.stringify(problem));
   }
 }
@@ -116,39 +116,39 @@ function checkToken({ authorization = '' }: IncomingHttpHeaders, token: string):
 }
 
 function checkContentLength(headers: IncomingHttpHeaders): void {
-  if (Number(headers['content-length']) > REQUEST.maxKilobytes * 1024)
-    throw new ZkdError('usage', `A request can have ${REQUEST.maxKilobytes / 1024} MB at most`, {
+  if (Number(headers['content-length']) > REQUEST_LIMIT.maxKilobytes * 1024)
+    throw new ZkdError('usage', `A request can have ${REQUEST_LIMIT.maxKilobytes / 1024} MB at most`, {
       details: { reason: 'too-large' },
     });
 }
 
-async function answer(request: IncomingMessage, response: ServerResponse, site: Site): Promise<void> {
+async function routeRequest(request: IncomingMessage, response: ServerResponse, site: Site): Promise<void> {
   const { url = '', method, headers } = request;
   checkHostAndOrigin(headers);
-  const served = method === 'GET' || method === 'HEAD' ? FILES.get(url) : undefined;
-  if (served) {
-    const content = await readFile(new URL(served.file, site.page));
-    response.writeHead(200, { ...HEADERS, 'content-type': `${served.type}; charset=utf-8` }).end(content);
+  const staticFile = method === 'GET' || method === 'HEAD' ? STATIC_FILES.get(url) : undefined;
+  if (staticFile) {
+    const content = await readFile(new URL(staticFile.file, site.page));
+    response.writeHead(200, { ...HEADERS, 'content-type': `${staticFile.type}; charset=utf-8` }).end(content);
     return;
   }
   checkToken(headers, site.token);
   checkContentLength(headers);
-  const body = parseStoredObject(await readAtMost(request, REQUEST)) ?? {};
-  const call = method === 'POST' ? url.replace(/^\/api\//, '') : '';
-  if (call === 'tab') return openTab(response, site);
-  const kind = WRITES.find((one) => one === call);
+  const body = parseStoredObject(await readAtMost(request, REQUEST_LIMIT)) ?? {};
+  const action = method === 'POST' ? url.replace(/^\/api\//, '') : '';
+  if (action === 'tab') return openTab(response, site);
+  const kind = WRITE_ACTIONS.find((one) => one === action);
   const tab = site.tabs.get(String(body['tab']));
   const { keys } = body;
-  if (kind) await write(kind, body, site.shared);
-  else if (call === 'subscribe' && tab && Array.isArray(keys)) tab.subscribe(keys.slice(0, MOST_FEEDS).map(String));
+  if (kind) await applyWrite(kind, body, site.context);
+  else if (action === 'subscribe' && tab && Array.isArray(keys)) tab.subscribe(keys.slice(0, MAX_FEEDS).map(String));
   else throw new ZkdError('not-found', 'There is nothing at this address');
   response.writeHead(200, HEADERS).end('{}');
 }
 
-async function openTab(response: ServerResponse, { shared, tabs }: Site): Promise<void> {
+async function openTab(response: ServerResponse, { context, tabs }: Site): Promise<void> {
   const send = (line: string) => new Promise((resolve) => response.write(`${line}\n`, resolve));
   const id = randomUUID();
-  const tab = new Tab(shared, send);
+  const tab = new Tab(context, send);
   tabs.set(id, tab);
   response.writeHead(200, HEADERS).once('close', () => {
     tabs.delete(id);
@@ -157,13 +157,13 @@ async function openTab(response: ServerResponse, { shared, tabs }: Site): Promis
   await send(
     JSON.stringify({
       tab: id,
-      name: shared.name,
-      target: shared
+      name: context.name,
+      target: context
         .renderSuggestions([cmd`zkd doctor`])
         .join()
         .replace('zkd doctor', ''),
-      isOwn: shared.own !== undefined,
-      mayWrite: shared.mayWrite,
+      isManaged: context.own !== undefined,
+      mayWrite: context.mayWrite,
     } satisfies Greeting),
   );
 }

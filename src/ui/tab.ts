@@ -2,44 +2,44 @@
 import type { Connected } from '../connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/outlast.js';
-import { closeWhenBack, type Feed, type FeedContext } from './feeds/feed.js';
-import type { Ground } from './ground.js';
+import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';
+import type { UiContext } from './ground.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
 
-export type Shared = Omit<FeedContext, 'inquire' | 'signal'>;
+export type ServerContext = Omit<FeedContext, 'inquire' | 'signal'>;
 
-export const problemOf = (error: unknown, { renderSuggestions }: Ground): Problem => ({
+export const problemOf = (error: unknown, { renderSuggestions }: UiContext): Problem => ({
   code: error instanceof ZkdError ? error.code : 'failure',
   message: messageOf(error),
   suggestions: error instanceof ZkdError ? renderSuggestions(error.suggestions) : [],
 });
 
-const BY_NAME: ReadonlyMap<string, Feed<unknown>> = new Map(Object.entries(FEEDS));
+const FEEDS_BY_NAME: ReadonlyMap<string, Feed<unknown>> = new Map(Object.entries(FEEDS));
 
 export class Tab {
-  readonly #shared: Shared;
+  readonly #context: ServerContext;
   readonly #send: (line: string) => Promise<unknown>;
-  readonly #running = new Map<string, AbortController>();
+  readonly #runningFeeds = new Map<string, AbortController>();
   #connecting: Promise<Connected> | undefined;
 
-  constructor(shared: Shared, send: (line: string) => Promise<unknown>) {
-    this.#shared = shared;
+  constructor(context: ServerContext, send: (line: string) => Promise<unknown>) {
+    this.#context = context;
     this.#send = send;
   }
 
   subscribe(keys: readonly string[]): void {
-    for (const [key, over] of this.#running) {
+    for (const [key, controller] of this.#runningFeeds) {
       if (keys.includes(key)) continue;
-      over.abort();
-      this.#running.delete(key);
+      controller.abort();
+      this.#runningFeeds.delete(key);
     }
     for (const key of keys) {
       const [name = ''] = key.split(' ', 1);
-      const feed = BY_NAME.get(name);
-      if (!feed || this.#running.has(key)) continue;
-      const over = new AbortController();
-      this.#running.set(key, over);
-      void this.#run(key, feed, key.slice(name.length + 1), over.signal);
+      const feed = FEEDS_BY_NAME.get(name);
+      if (!feed || this.#runningFeeds.has(key)) continue;
+      const controller = new AbortController();
+      this.#runningFeeds.set(key, controller);
+      void this.#runFeed(key, feed, key.slice(name.length + 1), controller.signal);
     }
   }
 
@@ -48,20 +48,20 @@ export class Tab {
     await (await this.#connecting?.catch(() => undefined))?.session.close();
   }
 
-  async #run(key: string, feed: Feed<unknown>, about: string, signal: AbortSignal): Promise<void> {
-    const shared = this.#shared;
+  async #runFeed(key: string, feed: Feed<unknown>, argument: string, signal: AbortSignal): Promise<void> {
+    const context = this.#context;
     const warnings = new Set<string>();
-    const insight = { ...shared.insight, warn: (text: string) => void warnings.add(text) };
+    const insight = { ...context.insight, warn: (text: string) => void warnings.add(text) };
     const inquire = async () => ({ ...(await this.#connect(signal)), ...insight, signal, onPartial() {} });
-    const [command = ''] = shared.renderSuggestions([feed.command(about, shared)]);
-    let last = '';
+    const [command = ''] = context.renderSuggestions([feed.command(argument, context)]);
+    let lastLine = '';
     const send = async (update: Omit<Update, 'key'>): Promise<void> => {
       const line = JSON.stringify({ key, command, ...update });
-      if (line !== last && !signal.aborted) await this.#send((last = line));
+      if (line !== lastLine && !signal.aborted) await this.#send((lastLine = line));
     };
-    const onOutage = (error: unknown): void => void send({ problem: problemOf(error, shared) });
+    const onOutage = (error: unknown): void => void send({ problem: problemOf(error, context) });
     await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
-      for await (const data of feed.follow(about, { ...shared, insight, inquire, signal })) {
+      for await (const data of feed.follow(argument, { ...context, insight, inquire, signal })) {
         recovered();
         await send({ data, warnings: [...warnings], problem: null });
         warnings.clear();
@@ -71,12 +71,12 @@ export class Tab {
 
   async #connect(signal: AbortSignal): Promise<Connected> {
     const earlier = this.#connecting;
-    const known = await earlier?.catch(() => undefined);
+    const existing = await earlier?.catch(() => undefined);
     signal.throwIfAborted();
-    if (known?.session.state === 'connected') return known;
+    if (existing?.session.state === 'connected') return existing;
     // It holds nothing, and the ensemble may be at other addresses by now.
-    if (known) void closeWhenBack(known.session);
-    if (!this.#connecting || this.#connecting === earlier) this.#connecting = this.#shared.connect();
+    if (existing) void closeWhenReconnected(existing.session);
+    if (!this.#connecting || this.#connecting === earlier) this.#connecting = this.#context.connect();
     return this.#connecting;
   }
 }

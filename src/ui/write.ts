@@ -2,21 +2,21 @@
 import { ZkdError } from '../errors.js';
 import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
 import { checkPath, isWholeAcl, parentPath } from '../zookeeper/index.js';
-import type { Ground } from './ground.js';
+import type { UiContext } from './ground.js';
 
-export const WRITES = ['create', 'set', 'remove'] as const;
+export const WRITE_ACTIONS = ['create', 'set', 'remove'] as const;
 
-export async function write(
-  kind: (typeof WRITES)[number],
+export async function applyWrite(
+  action: (typeof WRITE_ACTIONS)[number],
   { path, text = '', version, czxid }: Readonly<Record<string, unknown>>,
-  ground: Ground,
+  context: UiContext,
 ): Promise<void> {
-  if (!ground.mayWrite) throw new ZkdError('denied', 'This page is read-only: start "zkd ui" with --write');
+  if (!context.mayWrite) throw new ZkdError('denied', 'This page is read-only: start "zkd ui" with --write');
   if (typeof path !== 'string' || typeof text !== 'string')
     throw new ZkdError('usage', 'A write needs a path and a text');
-  const { session } = await ground.connect();
+  const { session } = await context.connect();
   try {
-    if (kind === 'create') {
+    if (action === 'create') {
       // As "config set" does: a new secret must not be readable by everybody.
       const { acl } = await session.getAcl(parentPath(checkPath(path)) ?? '/');
       if (!isWholeAcl(acl))
@@ -28,7 +28,7 @@ export async function write(
     if (typeof version !== 'number' || version !== (version | 0) || version === -1 || typeof czxid !== 'string')
       throw new ZkdError('usage', 'A change needs the version that was read');
     await checkSameNode(session, checkPath(path), czxid);
-    if (kind === 'set')
+    if (action === 'set')
       await session.set(path, decompress(path, (await session.get(path)).data).compress(Buffer.from(text)), {
         version,
       });

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import { openSession, parseConnectString } from '../../src/zookeeper/index.js';
 import { at, useBalancedServices } from '../support/stories/balanced-services.js';
-import { deliveriesOf, LASTING, letGo } from '../support/stories/deliveries.js';
+import { createDeliveryHelpers, BLOCKING_COMMAND, unblockCommand } from '../support/stories/deliveries.js';
 import { httpServerImage } from '../support/http-server.js';
 import { docker } from '../support/story.js';
 
 const here = useBalancedServices();
-const { awaitFile, containerName, deliver, deliverIn, fileIn, set, startShell } = deliveriesOf(here);
+const { awaitFile, containerName, deliver, deliverIn, fileIn, set, startShell } = createDeliveryHelpers(here);
 
 it('goes from container to container as they are well: without a shell, by their health checks', async () => {
   const image = await httpServerImage('checked');
@@ -35,10 +35,10 @@ it('stops where the ensemble is lost in the middle, and goes on from there when 
   const targets = names.map((name) => `${name}:/tmp/lost.env`);
   await set('trouble/x', 'lost');
   const member = `zkd-${here.cluster.name}-1`;
-  const delivering = deliver({ after: LASTING }, ...targets);
+  const delivering = deliver({ after: BLOCKING_COMMAND }, ...targets);
   await awaitFile(at(names, 0), '/tmp/begun');
   await docker('pause', member);
-  await letGo(at(names, 0));
+  await unblockCommand(at(names, 0));
   const outcomes = await Promise.allSettled([delivering]);
   await docker('unpause', member);
   expect(outcomes).toEqual([

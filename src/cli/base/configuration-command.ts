@@ -106,7 +106,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     return { ...compareWithFile(configuration, file), file };
   }
 
-  private warnAboutFile({ apps, values, doubts, warnings }: ConfigurationFile, app: string | undefined): void {
+  private warnAboutFile({ apps, values, ambiguities, warnings }: ConfigurationFile, app: string | undefined): void {
     for (const warning of warnings.slice(0, MAX_WARNINGS)) this.printWarning(warning);
     if (warnings.length > MAX_WARNINGS) this.printWarning(`and ${warnings.length - MAX_WARNINGS} more about this file`);
     if (app === undefined && apps.has('spring')) {
@@ -115,7 +115,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
         `the file looks like Spring's application.yml, whose top level names no applications: use --app ${asShellWord(name)}`,
       );
     }
-    for (const line of new Set(doubts.map((doubt) => doubt.line)))
+    for (const line of new Set(ambiguities.map((ambiguity) => ambiguity.line)))
       this.printWarning(`line ${line} is read as text: if it is a key, put a space after its colon`);
   }
 

@@ -9,7 +9,7 @@ import {
   type DeliveryRules,
   type MaxUnavailable,
   type NamedTarget,
-  type WantedTargets,
+  type TargetSelector,
 } from '../../configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import { parseSignal } from './hold.js';
@@ -109,7 +109,7 @@ export interface DeliveryFlagValues {
   readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
 }
 
-export function desiredTargetsOf({ target, service, path }: DeliveryFlagValues): WantedTargets {
+export function desiredTargetsOf({ target, service, path }: DeliveryFlagValues): TargetSelector {
   if (service !== undefined && path !== undefined) return { kind: 'service', service, path };
   const targets = repeatedValues(target);
   if (targets.length > 0) return { kind: 'named', targets };

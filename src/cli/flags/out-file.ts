@@ -1,6 +1,12 @@
 /** Flags for writing a file: its permissions and owner, and the commands to run before and after. */
 import { custom, string } from '@oclif/core/flags';
-import { checkFile, findOwner, runAfter, signalAfter, type Placement } from '../../configuration/index.js';
+import {
+  checkFile,
+  resolveOwner,
+  runReloadCommand,
+  sendReloadSignal,
+  type OutputFile,
+} from '../../configuration/index.js';
 import { ZkdError } from '../../errors.js';
 import { parseSignal } from './hold.js';
 
@@ -51,17 +57,17 @@ export async function filePlacementOf(
   path: string,
   { mode, owner, check, exec, signal: name, 'pid-file': pidFile }: OutFileFlagValues,
   context: { readonly env: NodeJS.ProcessEnv; readonly signal: AbortSignal },
-): Promise<Placement> {
+): Promise<OutputFile> {
   if (name !== undefined && pidFile === undefined) {
     throw new ZkdError('usage', '--signal needs --pid-file FILE, the file with the process ID');
   }
   return {
     path,
     mode,
-    owner: owner === undefined ? undefined : await findOwner(owner),
+    owner: owner === undefined ? undefined : await resolveOwner(owner),
     ...(check !== undefined && { check: (staged) => checkFile(staged, path, { ...context, command: check }) }),
-    ...(exec !== undefined && { reload: () => runAfter(path, { ...context, command: exec }) }),
-    ...(name !== undefined && pidFile !== undefined && { reload: () => signalAfter(path, { name, pidFile }) }),
+    ...(exec !== undefined && { reload: () => runReloadCommand(path, { ...context, command: exec }) }),
+    ...(name !== undefined && pidFile !== undefined && { reload: () => sendReloadSignal(path, { name, pidFile }) }),
   };
 }
 

@@ -53,11 +53,11 @@ Keys that are not in the file stay. With --prune they are removed from the appli
         this.printWarning(
           `--prune keeps ${formatKeyCount(ephemeral.length)}, such as "${ephemeral[0]}": it never removes ephemeral znodes or their parents`,
         );
-      const applied = differences.filter((each) => prune || !isExtra(each));
+      const applied = differences.filter((difference) => prune || !isExtra(difference));
       const keptCount = differences.length - applied.length;
       if (keptCount > 0) this.printInfo(`${formatKeyCount(keptCount)} not in the file; --prune removes such keys`);
       // So many values are not useful to read, and finding the secret ones takes as long as writing them all.
-      const isBrief = changes.length > MOST_VALUES;
+      const isBrief = changes.length > MAX_PRINTED_VALUES;
       // Make this call even without changes: an interrupted call may have committed changes that are not written to all
       // nodes yet.
       const result = await this.change(session, {
@@ -75,7 +75,7 @@ Keys that are not in the file stay. With --prune they are removed from the appli
   }
 }
 
-const MOST_VALUES = 1000;
+const MAX_PRINTED_VALUES = 1000;
 
 function summaryOf({ changed, version, dryRun }: ChangeDocument): string {
   if (changed.length === 0) return 'Nothing to do';

@@ -44,7 +44,7 @@ A key is secret if it is below a znode that not everybody may read. Secret value
     const different = await this.inSession(flags, async (session) => {
       const comparison = await this.compare(session, flags.root, readings);
       this.reportDenied(comparison.denied);
-      const differences = comparison.differences.filter((each) => !flags['ignore-extra'] || !isExtra(each));
+      const differences = comparison.differences.filter((difference) => !flags['ignore-extra'] || !isExtra(difference));
       this.print(await this.describeDifferences(session, differences, flags));
       if (differences.length > 0 && differences.every(isExtra))
         this.printInfo('Only keys that are not in the file differ; --ignore-extra ignores such keys');

@@ -102,13 +102,13 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
     await this.childReport.open(flags.result);
     rejectOnWindows(this.context.platform, '"zkd config exec"', 'process-tree');
     this.childReport.failureFields = { prefix };
-    const over = new AbortController();
-    const signal = AbortSignal.any([this.interruption(), over.signal]);
-    const onConnection = (isThere: boolean): void =>
-      this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the command stays as it is');
-    const followed =
+    const finished = new AbortController();
+    const signal = AbortSignal.any([this.interruption(), finished.signal]);
+    const onConnection = (isConnected: boolean): void =>
+      this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the command stays as it is');
+    const configurations =
       onChange === 'ignore'
-        ? this.#once(flags, prefix)
+        ? this.#readOnce(flags, prefix)
         : followConfiguration({ open: this.sessionOpener(flags), signal, onConnection }, { root, prefix, settleMs });
     const { context } = this;
     try {
@@ -122,14 +122,14 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
           graceMs,
           onChange: onChange === 'ignore' ? 'restart' : onChange,
         },
-        followed,
+        configurations,
         {
           onStart: () => {
             this.handOverSignals();
-            this.#running = over;
+            this.#running = finished;
             this.childReport.isStarted = true;
           },
-          onForeign: (processes) =>
+          onOtherUser: (processes) =>
             this.printWarning(
               `zkd has no permission to signal ${describeOtherUserProcesses(processes)}, and cannot stop or restart it: start zkd as ${processes[0]?.user}`,
             ),
@@ -137,7 +137,7 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
             this.printInfo(
               `The keys have changed: ${onChange === 'restart' ? 'restarting the command' : `sending ${onChange}`}`,
             ),
-          onTrouble: (message) => this.printWarning(`the command keeps running as it is: ${message}`),
+          onError: (message) => this.printWarning(`the command keeps running as it is: ${message}`),
         },
       );
       if (end.startError !== null)
@@ -145,11 +145,11 @@ zkd ends with the command's exit code. It passes signals on to the command; the 
       const { exitCode: code, revision, restarts } = end;
       return await this.childReport.exitAsChild({ prefix, revision, restarts, source: 'child', code });
     } finally {
-      over.abort();
+      finished.abort();
     }
   }
 
-  async *#once(
+  async *#readOnce(
     flags: Parameters<ConfigExec['session']>[0] & { readonly root: string },
     prefix: string,
   ): AsyncGenerator<Configuration> {

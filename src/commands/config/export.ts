@@ -31,11 +31,11 @@ export default class ConfigExport extends ConfigurationCommand<ExportResult> {
 
   async run(): Promise<ExportResult> {
     const { args, flags } = await this.parse(ConfigExport);
-    const { root, 'show-secrets': isShown } = flags;
+    const { root, 'show-secrets': showsSecrets } = flags;
     const { keys, revision, secrets } = await this.inSession(flags, async (session) => {
       const configuration = await this.read(session, { root, prefix: args.prefix });
       const known = configuration.keys;
-      const secrets = isShown ? new Set() : await findSecrets(session, { root, keys: [...known.keys()], known });
+      const secrets = showsSecrets ? new Set() : await findSecrets(session, { root, keys: [...known.keys()], known });
       return { ...configuration, secrets };
     });
     const values = Array.from(keys.values(), ({ key, value }) => [key, secrets.has(key) ? null : value] as const);

@@ -36,12 +36,12 @@ While a large "config apply" is being written, this command already prints the n
     const { key, value, version, mtime } = await this.inSession(flags, (session, signal) =>
       getKey(session, { root, key: args.key, signal }),
     );
-    if (!this.jsonEnabled()) await this.#show(value);
+    if (!this.jsonEnabled()) await this.#printValue(value);
     const { data, base64 } = dataDocument(value);
     return { key, value: data, base64, version, mtime };
   }
 
-  async #show(value: Buffer): Promise<void> {
+  async #printValue(value: Buffer): Promise<void> {
     const { stdout } = this.context;
     if (stdout.isTTY === true && !isPrintable(value)) {
       this.print(renderHex(value));

@@ -11,12 +11,12 @@ import { SessionCommand } from '../../cli/base/session-command.js';
 import {
   followSources,
   isReloadDue,
-  placeFile,
-  previewFile,
+  updateFile,
+  previewFileUpdate,
   readSources,
   renderTemplate,
-  TEMPLATE_FILE,
-  type Placement,
+  TEMPLATE_SIZE_LIMIT,
+  type OutputFile,
   type Sources,
 } from '../../configuration/index.js';
 import { rejectOnWindows, warnIfUnprotected } from '../../cli/native-windows.js';
@@ -24,7 +24,7 @@ import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { asUtf8 } from '../../runtime/text/decode-text.js';
 
-interface Rendered extends Partial<DataDocument> {
+interface RenderResult extends Partial<DataDocument> {
   readonly out: string | null;
   /** Whether the file has changed, or would change in a dry run; null without `--out`. */
   readonly changed: boolean | null;
@@ -33,12 +33,12 @@ interface Rendered extends Partial<DataDocument> {
   readonly dryRun: boolean;
 }
 
-type Write = (sources: Sources) => Promise<Rendered>;
+type RenderFunction = (sources: Sources) => Promise<RenderResult>;
 
 /** These flags would have no effect without --out, so they are refused. */
-const OF_A_FILE = ['mode', 'owner', 'check', 'exec', 'signal', 'pid-file', 'dry-run'];
+const FLAGS_THAT_REQUIRE_OUT = ['mode', 'owner', 'check', 'exec', 'signal', 'pid-file', 'dry-run'];
 
-export default class ConfigRender extends SessionCommand<Rendered> {
+export default class ConfigRender extends SessionCommand<RenderResult> {
   static override exits: readonly ExitCodeName[] = [
     'not-found',
     'zookeeper-unavailable',
@@ -77,32 +77,33 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     ...ignoredYesFlag,
   };
 
-  async run(): Promise<Rendered> {
+  async run(): Promise<RenderResult> {
     const { args, flags } = await this.parse(ConfigRender);
     const { out, watch, root, registry, settle: settleMs } = flags;
     if (watch && out === undefined) throw new ZkdError('usage', '--watch needs a file: give it with --out');
-    const loose = out === undefined ? OF_A_FILE.find((name) => this.isExplicit(name)) : undefined;
-    if (loose !== undefined) throw new ZkdError('usage', `--${loose} needs a file: give it with --out`);
+    const unusableFlag = out === undefined ? FLAGS_THAT_REQUIRE_OUT.find((name) => this.isExplicit(name)) : undefined;
+    if (unusableFlag !== undefined) throw new ZkdError('usage', `--${unusableFlag} needs a file: give it with --out`);
     if (out !== undefined) this.#checkPlatform(out, flags);
-    const template = asUtf8(await readInput(args.template, this.context.stdin, TEMPLATE_FILE));
+    const template = asUtf8(await readInput(args.template, this.context.stdin, TEMPLATE_SIZE_LIMIT));
     const { env } = this.context;
     const signal = this.interruption();
     const request = { templates: [template], root, registry, env };
     const placement = out === undefined ? undefined : await filePlacementOf(out, flags, { env, signal });
-    const write: Write = async (sources) => {
+    const write: RenderFunction = async (sources) => {
       const { revision } = sources.configuration;
       const content = await renderTemplate(template, sources, { signal, timeoutMs: flags.timeout });
       const { isDryRun: dryRun } = this;
-      if (placement) return { out: placement.path, changed: await this.#place(content, placement), revision, dryRun };
+      if (placement)
+        return { out: placement.path, changed: await this.#updateOutFile(content, placement), revision, dryRun };
       if (!this.jsonEnabled()) await this.writeFile(content);
       return { out: null, changed: null, revision, dryRun, ...dataDocument(content) };
     };
     if (!watch || this.isDryRun)
-      return this.#once(
+      return this.#reportResult(
         await this.inSession(flags, async (session) => write(await readSources(session, request, signal))),
       );
-    const onConnection = (isThere: boolean): void =>
-      this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the file stays as it is');
+    const onConnection = (isConnected: boolean): void =>
+      this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the file stays as it is');
     const isUnfinished = placement && (() => isReloadDue(placement));
     const following = { ...request, settleMs, isUnfinished };
     return this.#watch(followSources({ open: this.sessionOpener(flags), signal, onConnection }, following), write);
@@ -117,48 +118,52 @@ With --dry-run zkd reports once whether it would write the file. It does not pri
     warnIfUnprotected(platform, out, (text) => this.printWarning(text));
   }
 
-  #place(content: Uint8Array, placement: Placement): Promise<boolean> {
+  #updateOutFile(content: Uint8Array, placement: OutputFile): Promise<boolean> {
     const preview = async (): Promise<boolean> => {
-      const isChanged = await previewFile(content, placement);
+      const isChanged = await previewFileUpdate(content, placement);
       if (isChanged && placement.check) this.print('Would check the new file with --check');
       const needsReload = isChanged ? placement.reload !== undefined : await isReloadDue(placement);
       if (needsReload) this.print('Would notify the program with --exec or --signal');
       return isChanged;
     };
-    return this.execute({ preview, apply: () => placeFile(content, placement) });
+    return this.execute({ preview, apply: () => updateFile(content, placement) });
   }
 
-  #once(rendered: Rendered): Rendered {
+  #reportResult(rendered: RenderResult): RenderResult {
     const { out, changed, dryRun } = rendered;
     if (changed === true) this.summarize(`${out}: ${dryRun ? 'would be written' : 'written'}`);
     if (changed === false) this.printInfo(this.withTarget(`${out}: nothing changed, nothing written`));
     return rendered;
   }
 
-  async #watch(followed: AsyncIterable<Sources>, write: Write): Promise<Rendered> {
+  async #watch(updates: AsyncIterable<Sources>, write: RenderFunction): Promise<RenderResult> {
     this.isStream = true;
     const signal = this.interruption();
     let isFirst = true;
-    let trouble = '';
+    let lastErrorMessage = '';
     await this.stream(async () => {
-      for await (const sources of followed) {
+      for await (const sources of updates) {
         const rendered = await write(sources).catch((error: unknown) => {
           if (isFirst || signal.aborted) throw error;
           // Report the same problem only once, not at every retry.
-          if (messageOf(error) !== trouble) this.printWarning(messageOf(error));
-          trouble = messageOf(error);
+          if (messageOf(error) !== lastErrorMessage) this.printWarning(messageOf(error));
+          lastErrorMessage = messageOf(error);
         });
         if (!rendered) continue;
-        if ((isFirst || trouble !== '' || rendered.changed === true) && !(await this.#tell(rendered, isFirst))) break;
+        if (
+          (isFirst || lastErrorMessage !== '' || rendered.changed === true) &&
+          !(await this.#writeEvent(rendered, isFirst))
+        )
+          break;
         isFirst = false;
-        trouble = '';
+        lastErrorMessage = '';
       }
     });
-    return {} as Rendered;
+    return {} as RenderResult;
   }
 
   /** Returns false if the reader has gone. */
-  #tell(rendered: Rendered, isFirst: boolean): Promise<boolean> {
+  #writeEvent(rendered: RenderResult, isFirst: boolean): Promise<boolean> {
     const document = { time: new Date().toISOString(), ...rendered };
     const line = `${rendered.out}: ${rendered.changed === true ? 'written' : 'up to date'}`;
     return this.writePart(document, () => (isFirst ? this.withTarget(line) : line));

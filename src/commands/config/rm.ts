@@ -69,10 +69,10 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
   }
 
   async #removeBelow(session: ZooKeeperSession, root: string, prefix: string): Promise<RmResult> {
-    const keys = await this.#below(session, root, prefix);
+    const keys = await this.#readKeysBelow(session, root, prefix);
     const ephemeral = keys.filter(({ isEphemeral }) => isEphemeral);
-    const counted = `${formatKeyCount(keys.length)} below "${prefix}"`;
-    const subject = ephemeral.length === 0 ? counted : `${counted} (${ephemeral.length} ephemeral)`;
+    const description = `${formatKeyCount(keys.length)} below "${prefix}"`;
+    const subject = ephemeral.length === 0 ? description : `${description} (${ephemeral.length} ephemeral)`;
     const result = await this.change(session, {
       root,
       changes: keys.map(removalOf),
@@ -94,7 +94,7 @@ export default class ConfigRm extends ConfigurationCommand<RmResult> {
     );
   }
 
-  async #below(session: ZooKeeperSession, root: string, prefix: string): Promise<ConfigurationKey[]> {
+  async #readKeysBelow(session: ZooKeeperSession, root: string, prefix: string): Promise<ConfigurationKey[]> {
     const { keys, denied } = await this.read(session, { root, prefix });
     // Without permission to read the keys, it is unknown whether there are any.
     if (keys.size === 0 && denied.length > 0) {

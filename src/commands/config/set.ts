@@ -36,25 +36,29 @@ With --version nothing is written if somebody else has changed the key in the me
 
   async run(): Promise<ChangeDocument> {
     const { args, flags } = await this.parse(ConfigSet);
-    const { key, value: typed } = args;
+    const { key, value: argument } = args;
     const { root, version } = flags;
-    const kept = keptFlags(flags);
-    const given = await readData(
-      { data: typed, file: flags.file, isFileExplicit: this.isExplicit('file', 'f') },
+    const repeatedFlags = flagsToRepeat(flags);
+    const input = await readData(
+      { data: argument, file: flags.file, isFileExplicit: this.isExplicit('file', 'f') },
       this.context.stdin,
     );
-    if (given === undefined) {
+    if (input === undefined) {
       throw new ZkdError('usage', 'No value given: give VALUE, - for stdin, or --file', {
-        suggestions: [cmd`zkd config set ${key} VALUE ${kept}`, cmd`zkd config set ${key} --file FILE ${kept}`],
+        suggestions: [
+          cmd`zkd config set ${key} VALUE ${repeatedFlags}`,
+          cmd`zkd config set ${key} --file FILE ${repeatedFlags}`,
+        ],
       });
     }
-    const isRead = typed === undefined || typed === '-';
-    const value = isRead && flags.trim ? withoutLineBreak(given) : given;
+    const isFromStream = argument === undefined || argument === '-';
+    const value = isFromStream && flags.trim ? withoutLineBreak(input) : input;
     // Files and "echo" end with one. Passwords rarely do, and a login then fails without a hint.
-    if (isRead && !flags.trim && isLine(given)) this.printInfo('The value ends with a line break; --trim removes it');
+    if (isFromStream && !flags.trim && isSingleLine(input))
+      this.printInfo('The value ends with a line break; --trim removes it');
     return this.inSession(flags, async (session) => {
-      if (typed !== undefined && typed !== '-' && (await findSecrets(session, { root, keys: [key] })).size > 0)
-        throw exposed(key, kept);
+      if (argument !== undefined && argument !== '-' && (await findSecrets(session, { root, keys: [key] })).size > 0)
+        throw exposedSecretError(key, repeatedFlags);
       const result = await this.change(session, { root, changes: [{ key, value, expected: version }] });
       const [changed] = result.changed;
       this.summarize(changed ? renderChangedKey(changed, result.dryRun) : `${key}: already has this value`);
@@ -69,22 +73,22 @@ const withoutLineBreak = (value: Buffer): Buffer => {
 };
 
 /** Whether this is one line of text with its end. Longer texts are files, which are meant to have it. */
-const isLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(10) === value.length - 1;
+const isSingleLine = (value: Buffer): boolean => value.length > 1 && value.indexOf(10) === value.length - 1;
 
 /** Returns the flags that a suggestion has to repeat, so that the command keeps its meaning. */
-function keptFlags(flags: { version?: number | undefined; trim: boolean }): string[] {
+function flagsToRepeat(flags: { version?: number | undefined; trim: boolean }): string[] {
   return [
     ...(flags.version === undefined ? [] : ['--version', String(flags.version)]),
     ...(flags.trim ? ['--trim'] : []),
   ];
 }
 
-function exposed(key: string, kept: readonly string[]): ZkdError {
+function exposedSecretError(key: string, repeatedFlags: readonly string[]): ZkdError {
   const why = 'other users can read the arguments of a command, and your shell may store them: choose a new value';
   return new ZkdError('refused', `"${key}" is secret, but its value was given as an argument; ${why}`, {
     suggestions: [
-      advice`${cmd`zkd config set ${key} - ${kept}`} <FILE`,
-      cmd`zkd config set ${key} --file FILE ${kept}`,
+      advice`${cmd`zkd config set ${key} - ${repeatedFlags}`} <FILE`,
+      cmd`zkd config set ${key} --file FILE ${repeatedFlags}`,
     ],
     details: { key, flag: '--file' },
   });

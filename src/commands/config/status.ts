@@ -61,15 +61,15 @@ With --dry-run, --prune and --forget remove no record, and the list is shown as 
     const { flags } = await this.parse(ConfigStatus);
     const { targets, denied, newer, forgotten } = await this.inSession(flags, async (session, signal) => {
       const view = await this.engineView(flags);
-      const named = repeatedValues(flags.forget);
-      const planned = named.length > 0 ? await findNamedTargets(session, named, view) : [];
-      if (flags.prune && view) planned.push(...(await findGoneTargets(session, view)));
-      await this.execute({ preview: () => undefined, apply: () => forgetTargets(session, planned) });
-      const names = [...new Set(planned.map(({ name }) => name))];
+      const namedTargets = repeatedValues(flags.forget);
+      const targetsToForget = namedTargets.length > 0 ? await findNamedTargets(session, namedTargets, view) : [];
+      if (flags.prune && view) targetsToForget.push(...(await findGoneTargets(session, view)));
+      await this.execute({ preview: () => undefined, apply: () => forgetTargets(session, targetsToForget) });
+      const names = [...new Set(targetsToForget.map(({ name }) => name))];
       const verb = this.isDryRun ? 'Would forget' : 'Forgotten';
       if (names.length > 0) this.printInfo(this.withTarget(`${verb}: ${names.join(', ')}`));
-      const asked = view && { engine: await this.engine(flags), view };
-      const status = await readDeliveryStatus(session, asked, signal, this.isDryRun ? planned : []);
+      const localEngine = view && { engine: await this.engine(flags), view };
+      const status = await readDeliveryStatus(session, localEngine, signal, this.isDryRun ? targetsToForget : []);
       return { ...status, forgotten: names };
     });
     for (const target of denied) this.printWarning(`no permission to read the record of "${target}": it is not shown`);

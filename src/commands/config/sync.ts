@@ -14,12 +14,12 @@ import {
   planDelivery,
   previewDelivery,
   reconcileDeliveries,
-  TEMPLATE_FILE,
+  TEMPLATE_SIZE_LIMIT,
   templateSource,
   type DeliveryOutcome,
   type DeliverySource,
-  type KeptBackups,
-  type WantedDelivery,
+  type FailedRollback,
+  type DeliverySpec,
 } from '../../configuration/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
@@ -33,7 +33,7 @@ interface SyncDocument {
   readonly outcome: DeliveryOutcome['outcome'];
   readonly error: string | null;
   /** Present if the container could not be returned to its old file. */
-  readonly failedRollback?: KeptBackups;
+  readonly failedRollback?: FailedRollback;
 }
 
 interface SyncResult {
@@ -92,12 +92,12 @@ With --dry-run zkd reports once which containers would get the file. It does not
 
   async run(): Promise<SyncResult> {
     const { args, flags } = await this.parse(ConfigSync);
-    const wanted = desiredTargetsOf(flags);
-    const source = await this.#source(args.prefix, flags);
+    const selector = desiredTargetsOf(flags);
+    const source = await this.#readSource(args.prefix, flags);
     const by = readDeclaration(declareSelf(this.context.env));
     const roots = { root: flags.root, registry: flags.registry };
-    const createDrain = wanted.kind === 'service' ? await loadDrain() : undefined;
-    const request: WantedDelivery = { ...deliveryRulesOf(flags), wanted, source, roots, by, createDrain };
+    const createDrain = selector.kind === 'service' ? await loadDrain() : undefined;
+    const request: DeliverySpec = { ...deliveryRulesOf(flags), selector, source, roots, by, createDrain };
     const engine = await this.engine(flags);
     if (flags.watch && !this.isDryRun) {
       this.isStream = true;
@@ -109,10 +109,12 @@ With --dry-run zkd reports once which containers would get the file. It does not
             open: this.sessionOpener(flags),
             signal,
             // After an interruption the command ends anyway, so ignore the rejection.
-            onContainer: (outcome) => void this.#tell(outcome).catch(() => undefined),
-            onTrouble: (error) => this.printWarning(messageOf(error)),
-            onConnection: (isThere) =>
-              this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the containers stay as they are'),
+            onContainer: (outcome) => void this.#writeEvent(outcome).catch(() => undefined),
+            onError: (error) => this.printWarning(messageOf(error)),
+            onConnection: (isConnected) =>
+              this.printInfo(
+                isConnected ? 'Connected again' : 'The connection is lost; the containers stay as they are',
+              ),
           },
         ),
       );
@@ -122,7 +124,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
       const plan = await planDelivery(session, engine, request, {
         signal,
         allowsMissing: flags.watch,
-        onContainer: (outcome) => this.#show(outcome),
+        onContainer: (outcome) => this.#printOutcome(outcome),
         onMissing: (why) => this.printWarning(messageOf(why)),
       });
       const apply = (): Promise<DeliveryOutcome[]> => {
@@ -135,7 +137,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
       return { version: plan.content.version, outcomes: await this.execute({ preview, apply }) };
     });
     const { isDryRun: dryRun } = this;
-    if (outcomes.some(({ outcome }) => outcome === 'failed')) throw stopped(version, outcomes, dryRun);
+    if (outcomes.some(({ outcome }) => outcome === 'failed')) throw deliveryFailedError(version, outcomes, dryRun);
     if (dryRun) this.print(outcomes.map((outcome) => renderPlannedDelivery(outcome, request.after, this.style.stdout)));
     const count = outcomes.filter(({ outcome }) => outcome === 'delivered').length;
     this.summarize(`${dryRun ? 'Would update' : 'Updated'} ${count} of ${outcomes.length} containers`);
@@ -143,7 +145,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
     return { version, containers: outcomes.map(documentOf), dryRun };
   }
 
-  async #source(
+  async #readSource(
     prefix: string | undefined,
     { template, format = 'dotenv' }: { template?: string | undefined; format?: Format },
   ): Promise<DeliverySource> {
@@ -151,18 +153,18 @@ With --dry-run zkd reports once which containers would get the file. It does not
       throw new ZkdError('usage', 'Too many things to deliver: give PREFIX or --template, not both');
     if (prefix !== undefined) return { kind: 'keys', prefix, format };
     if (template === undefined) throw new ZkdError('usage', 'Nothing to deliver: give PREFIX or --template FILE');
-    return templateSource(asUtf8(await readInput(template, this.context.stdin, TEMPLATE_FILE)));
+    return templateSource(asUtf8(await readInput(template, this.context.stdin, TEMPLATE_SIZE_LIMIT)));
   }
 
-  #show(outcome: DeliveryOutcome): void {
+  #printOutcome(outcome: DeliveryOutcome): void {
     // Failures are reported at the end.
     if (outcome.error === null) this.print(renderDelivery(outcome, this.style.stdout));
-    if (outcome.caution !== null) this.printWarning(`${outcome.container}: ${outcome.caution}`);
+    if (outcome.warning !== null) this.printWarning(`${outcome.container}: ${outcome.warning}`);
   }
 
   /** Returns false if the reader has gone. */
-  #tell(outcome: DeliveryOutcome): Promise<boolean> {
-    if (outcome.caution !== null) this.printWarning(`${outcome.container}: ${outcome.caution}`);
+  #writeEvent(outcome: DeliveryOutcome): Promise<boolean> {
+    if (outcome.warning !== null) this.printWarning(`${outcome.container}: ${outcome.warning}`);
     const document = { time: new Date().toISOString(), ...documentOf(outcome) };
     const delivery = renderDelivery(outcome, this.style.stdout);
     const line = this.#hasNamedTarget ? delivery : this.withTarget(delivery);
@@ -182,7 +184,7 @@ With --dry-run zkd reports once which containers would get the file. It does not
 
 type Format = Extract<DeliverySource, { kind: 'keys' }>['format'] | undefined;
 
-async function loadDrain(): Promise<WantedDelivery['createDrain']> {
+async function loadDrain(): Promise<DeliverySpec['createDrain']> {
   const { InstanceRestartDrain } = await import('../../deployment/index.js');
   return (request) => new InstanceRestartDrain(request);
 }
@@ -192,13 +194,13 @@ function documentOf({ container, paths, outcome, error }: DeliveryOutcome): Sync
   return { container, paths, outcome, error: error?.message ?? null, ...(failedRollback && { failedRollback }) };
 }
 
-function stopped(version: string, outcomes: readonly DeliveryOutcome[], isDryRun: boolean): ZkdError {
-  const done = outcomes.filter(({ outcome }) => outcome === 'delivered' || outcome === 'unchanged').length;
+function deliveryFailedError(version: string, outcomes: readonly DeliveryOutcome[], isDryRun: boolean): ZkdError {
+  const doneCount = outcomes.filter(({ outcome }) => outcome === 'delivered' || outcome === 'unchanged').length;
   const failed = outcomes.filter(({ outcome }) => outcome === 'failed');
   const why = failed.map(({ container, error }) => `${container}: ${error?.message ?? ''}`).join('\n  ');
   const details = { version, containers: outcomes.map(documentOf) };
   if (isDryRun) return new ZkdError('partial', `The delivery would fail\n  ${why}`, { details });
-  return new ZkdError('partial', `Stopped: ${done} of ${outcomes.length} containers have the new file\n  ${why}`, {
+  return new ZkdError('partial', `Stopped: ${doneCount} of ${outcomes.length} containers have the new file\n  ${why}`, {
     details,
     suggestions: ['Run the same command again: it continues from there'],
   });

@@ -30,21 +30,21 @@ Changes of one "config apply" are reported together. After a lost connection the
       {
         open: this.sessionOpener(flags),
         signal,
-        onConnection: (isThere) =>
-          this.printInfo(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
+        onConnection: (isConnected) =>
+          this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; waiting for it to return'),
         onDenied: (denied) => this.printWarning(`no permission to read "${denied}": it is not watched`),
         onStart: (count) => this.printInfo(`Watching: ${count} keys`),
       },
       { root: flags.root, prefix: args.prefix },
     );
     await this.stream(async () => {
-      for await (const event of events) if (!(await this.#tell(event))) break;
+      for await (const event of events) if (!(await this.#writeEvent(event))) break;
     });
     return {};
   }
 
   /** Returns false if the reader has gone. */
-  #tell(event: KeyEvent): Promise<boolean> {
+  #writeEvent(event: KeyEvent): Promise<boolean> {
     return this.writePart(event, () => renderKeyEvent(event, this.style.stdout));
   }
 }

@@ -2,7 +2,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { versionOf } from './delivery-source.js';
-import { runInside } from './run-inside.js';
+import { runInContainer } from './run-inside.js';
 
 export type AfterDelivery =
   | { readonly kind: 'nothing' }
@@ -14,44 +14,44 @@ export type AfterDelivery =
 /**
  * Identifies the action without revealing a command, which may contain a secret. Null if the program is not notified.
  */
-export const markOf = (after: AfterDelivery): string | null =>
+export const notificationIdOf = (after: AfterDelivery): string | null =>
   after.kind === 'nothing' ? null : versionOf(Buffer.from(JSON.stringify(after)));
 
-export interface ActRequest {
+export interface NotifyOptions {
   readonly timeoutMs: number;
   /** Whether to keep a command's output out of errors, because it may contain secrets of the file. */
   readonly isSecret: boolean;
 }
 
 /** How long a program may take to end before its container is restarted. */
-const STOP_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 
 /**
  * Performs the action once. Returns a warning for the user, if there is one. Rejects with `failure` if a command ends
  * with another code than 0, with `timeout` if it does not end, and with the engine's `not-running` or
  * `no-such-container`.
  */
-export async function act(
+export async function notifyProgram(
   engine: Engine,
   container: ContainerDetails,
   after: AfterDelivery,
-  { timeoutMs, isSecret }: ActRequest,
+  { timeoutMs, isSecret }: NotifyOptions,
 ): Promise<string | undefined> {
   switch (after.kind) {
     case 'nothing':
       return undefined;
     case 'signal':
-      return signal(engine, container, after.signal, timeoutMs);
+      return sendSignal(engine, container, after.signal, timeoutMs);
     case 'restart':
-      await engine.restartContainer(container.id, { timeoutMs: STOP_MS });
+      await engine.restartContainer(container.id, { timeoutMs: STOP_TIMEOUT_MS });
       return undefined;
     case 'command': {
-      const { exitCode, output } = await runInside(engine, after.line, { containerId: container.id, timeoutMs });
+      const { exitCode, output } = await runInContainer(engine, after.line, { containerId: container.id, timeoutMs });
       if (exitCode === 0) return undefined;
-      const words = isSecret ? '' : (output.split('\n').at(-1) ?? '');
+      const lastLine = isSecret ? '' : (output.split('\n').at(-1) ?? '');
       throw new ZkdError(
         'failure',
-        `"${after.line}" ended with exit code ${exitCode}${words === '' ? '' : `: ${words}`}`,
+        `"${after.line}" ended with exit code ${exitCode}${lastLine === '' ? '' : `: ${lastLine}`}`,
         {
           details: { exitCode, output: isSecret ? null : output },
         },
@@ -65,28 +65,28 @@ export async function act(
  * container any signal, the policy no longer restarts it after a crash (tried on Docker 20.10), until somebody starts
  * it again.
  */
-async function signal(
+async function sendSignal(
   engine: Engine,
   container: ContainerDetails,
   name: string,
   timeoutMs: number,
 ): Promise<string | undefined> {
   const hasPolicy = container.restartPolicy !== 'no';
-  if (hasPolicy && container.hasOwnProcesses && (await isSignalledInside(engine, container.id, name, timeoutMs)))
+  if (hasPolicy && container.hasOwnProcesses && (await trySignalFromInside(engine, container.id, name, timeoutMs)))
     return undefined;
   await engine.killContainer(container.id, name);
   if (!hasPolicy) return undefined;
   return `the engine sent ${name}, because the container has no shell: its restart policy has no effect until it is started again`;
 }
 
-async function isSignalledInside(
+async function trySignalFromInside(
   engine: Engine,
   containerId: string,
   name: string,
   timeoutMs: number,
 ): Promise<boolean> {
   try {
-    return (await runInside(engine, `kill -s ${name} 1`, { containerId, timeoutMs })).exitCode === 0;
+    return (await runInContainer(engine, `kill -s ${name} 1`, { containerId, timeoutMs })).exitCode === 0;
   } catch (error) {
     if (hasReason(error, 'not-running', 'no-such-container')) throw error;
     return false;

@@ -4,12 +4,12 @@ import { hasCode, hasReason, ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /**
  * How long a container without a health check must keep running. A program that fails because of its configuration
  * usually ends at once.
  */
-const STEADY_MS = 1000;
+const MIN_UPTIME_MS = 1000;
 
 /** A container that was notified of a new file. */
 export interface NotifiedContainer {
@@ -18,64 +18,64 @@ export interface NotifiedContainer {
   readonly wasRestarted: boolean;
 }
 
-export type Condition = 'healthy' | 'not-yet' | { readonly problem: string };
+export type HealthResult = 'healthy' | 'not-yet' | { readonly problem: string };
 
 /**
  * Judges the state of a container that was notified. With a health check, a check must succeed that began after the
  * notification (`notifiedAt`, by the engine's clock) or the restart. Without one, the container must keep running.
- * Pure. `now` is undefined if the container no longer exists.
+ * Pure. `current` is undefined if the container no longer exists.
  */
-export function judge(
+export function evaluateHealth(
   { container: before, wasRestarted }: NotifiedContainer,
-  now: ContainerDetails | undefined,
-  { sinceMs, notifiedAt }: { readonly sinceMs: number; readonly notifiedAt: number },
-): Condition {
-  if (!now) return { problem: 'it is gone' };
-  const { state, health, lastHealthCheck, restarts, exitCode, outOfMemory } = now;
+  current: ContainerDetails | undefined,
+  { elapsedMs, notifiedAt }: { readonly elapsedMs: number; readonly notifiedAt: number },
+): HealthResult {
+  if (!current) return { problem: 'it is gone' };
+  const { state, health, lastHealthCheck, restarts, exitCode, outOfMemory } = current;
   if (state === 'restarting' || restarts > (wasRestarted ? 0 : before.restarts))
     return { problem: 'it crashes and is restarted by its restart policy' };
   if (state !== 'running')
     return {
       problem: `its state is "${state}"${exitCode === null ? '' : ` (exit code ${exitCode}${outOfMemory ? ', out of memory' : ''})`}`,
     };
-  if (health === null) return sinceMs >= STEADY_MS ? 'healthy' : 'not-yet';
-  const isNew = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
-  if (health === 'unhealthy' && isNew && before.health !== 'unhealthy') return { problem: 'its health check fails' };
-  return health === 'healthy' && isNew && lastHealthCheck.isGood ? 'healthy' : 'not-yet';
+  if (health === null) return elapsedMs >= MIN_UPTIME_MS ? 'healthy' : 'not-yet';
+  const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
+  if (health === 'unhealthy' && hasNewCheck && before.health !== 'unhealthy')
+    return { problem: 'its health check fails' };
+  return health === 'healthy' && hasNewCheck && lastHealthCheck.isGood ? 'healthy' : 'not-yet';
 }
 
 /**
  * Resolves when the container is healthy. Rejects with `failure` as soon as it has certainly failed, and with
  * `timeout`.
  */
-export async function awaitHealthy(
+export async function waitUntilHealthy(
   engine: Engine,
   notified: NotifiedContainer,
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
   const { id, health } = notified.container;
-  const since = performance.now();
+  const startedAt = performance.now();
   // A health check that began before the notification says nothing about the new file.
   const notifiedAt = health === null ? 0 : await engine.readClock();
   const look = async (): Promise<true | undefined> => {
-    const condition = judge(notified, await engine.findContainer(id), {
-      sinceMs: performance.now() - since,
+    const result = evaluateHealth(notified, await engine.findContainer(id), {
+      elapsedMs: performance.now() - startedAt,
       notifiedAt,
     });
-    if (typeof condition === 'object')
-      throw new ZkdError('failure', condition.problem, { details: { reason: 'unwell' } });
-    return condition === 'healthy' ? true : undefined;
+    if (typeof result === 'object') throw new ZkdError('failure', result.problem, { details: { reason: 'unwell' } });
+    return result === 'healthy' ? true : undefined;
   };
-  if (await retryUntil(look, { timeoutMs, intervalMs: LOOK_EVERY_MS, signal })) return;
-  const what = health === null ? 'it does not run steadily' : 'no health check succeeds';
-  throw new ZkdError('timeout', `${what} within ${formatDurationMs(timeoutMs)}`, { details: { reason: 'unwell' } });
+  if (await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  const problem = health === null ? 'it does not run steadily' : 'no health check succeeds';
+  throw new ZkdError('timeout', `${problem} within ${formatDurationMs(timeoutMs)}`, { details: { reason: 'unwell' } });
 }
 
 /**
  * Runs a wait for a container. If it fails because the engine was asked to stop the container, rejects with the reason
  * `not-running`: the file is not to blame.
  */
-export async function unlessStopped(
+export async function detectExternalStop(
   engine: Engine,
   { containerId, signal }: { readonly containerId: string; readonly signal: AbortSignal },
   wait: () => Promise<void>,

@@ -6,13 +6,13 @@ import type { Engine, EngineIdentity } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { DeclaredOwner } from '../../sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { markOf } from './after-delivery.js';
-import type { Content, SourceRoots, DeliverySource } from './delivery-source.js';
+import { notificationIdOf } from './after-delivery.js';
+import type { RenderedContent, SourceRoots, DeliverySource } from './delivery-source.js';
 import { readRecord, recordPath, writeRecord, type TargetRecord } from './delivery-records.js';
 import type { Target } from './delivery-targets.js';
-import { deliverInto, isDelivered, type ContainerDelivery } from './into-container.js';
+import { deliverIntoContainer, isDelivered, type ContainerDelivery } from './into-container.js';
 import type { RestartDrain, RestartDrainRequest } from './restart-drain.js';
-import { mostOf, nextTargets, type MaxUnavailable, type RolloutTarget } from './rolling.js';
+import { resolveMaxUnavailable, nextTargets, type MaxUnavailable, type RolloutTarget } from './rolling.js';
 
 /** Delivery settings that do not depend on the content. */
 export interface DeliveryRules extends Pick<ContainerDelivery, 'owner' | 'after' | 'timeoutMs'> {
@@ -27,13 +27,13 @@ export interface DeliveryRequest extends DeliveryRules {
   readonly targets: readonly Target[];
   readonly roots: SourceRoots;
   readonly source: DeliverySource;
-  readonly content: Content;
+  readonly content: RenderedContent;
   readonly isSecret: boolean;
   /**
    * The version that each container has taken, by container id, even if it could not be recorded in ZooKeeper. Updated
    * during the delivery.
    */
-  readonly taken?: Map<string, string>;
+  readonly appliedVersions?: Map<string, string>;
   readonly signal: AbortSignal;
   /** Called for each container when it is done. */
   readonly onContainer?: (outcome: DeliveryOutcome) => void;
@@ -49,16 +49,16 @@ export interface DeliveryOutcome {
   readonly outcome: 'delivered' | 'unchanged' | 'failed' | 'waiting';
   readonly error: ZkdError | null;
   /** A warning for the user. */
-  readonly caution: string | null;
+  readonly warning: string | null;
 }
 
-interface Rollout extends RolloutTarget {
+interface ContainerRollout extends RolloutTarget {
   progress: RolloutTarget['progress'];
   readonly container: string;
   readonly records: readonly TargetRecord[];
   /** The records that differ from the stored ones. */
   readonly unsaved: readonly TargetRecord[];
-  readonly isAside: boolean;
+  readonly isOutOfService: boolean;
   outcome: DeliveryOutcome;
 }
 
@@ -77,26 +77,26 @@ export async function deliver(
   // The targets are recorded before the delivery, so that everybody can see what is wanted.
   const unsaved = rollouts.flatMap((rollout) => rollout.unsaved);
   await Promise.all(unsaved.map((record) => writeRecord(session, record, { isNew: true })));
-  const inTurn = rollouts.filter(({ isAside }) => !isAside);
-  const most = mostOf(maxUnavailable, inTurn.length);
-  const hasDeparted = ({ records, outcome }: Rollout): boolean =>
-    isInstance(records) && hasReason(outcome.error, 'gone');
-  const underWay = new Set<Promise<void>>();
-  const begin = (rollout: Rollout): void => {
-    rollout.progress = 'under-way';
+  const inService = rollouts.filter(({ isOutOfService }) => !isOutOfService);
+  const limit = resolveMaxUnavailable(maxUnavailable, inService.length);
+  const hasDeparted = ({ records, outcome }: ContainerRollout): boolean =>
+    isServiceInstance(records) && hasReason(outcome.error, 'gone');
+  const inFlight = new Set<Promise<void>>();
+  const start = (rollout: ContainerRollout): void => {
+    rollout.progress = 'in-flight';
     const work = deliverToContainer(session, engine, request, rollout).then((outcome) => {
       rollout.outcome = outcome;
       rollout.progress = outcome.outcome === 'failed' && !hasDeparted(rollout) ? 'failed' : 'done';
-      underWay.delete(work);
+      inFlight.delete(work);
       if (!signal.aborted && !hasDeparted(rollout)) onContainer?.(outcome);
     });
-    underWay.add(work);
+    inFlight.add(work);
   };
-  for (const rollout of rollouts) if (rollout.isAside && !signal.aborted) begin(rollout);
+  for (const rollout of rollouts) if (rollout.isOutOfService && !signal.aborted) start(rollout);
   for (;;) {
-    if (!signal.aborted) for (const rollout of nextTargets(inTurn, most)) begin(rollout);
-    if (underWay.size === 0) break;
-    await Promise.race(underWay);
+    if (!signal.aborted) for (const rollout of nextTargets(inService, limit)) start(rollout);
+    if (inFlight.size === 0) break;
+    await Promise.race(inFlight);
   }
   signal.throwIfAborted();
   return rollouts.filter((rollout) => !hasDeparted(rollout)).map(({ outcome }) => outcome);
@@ -108,7 +108,7 @@ export async function previewDelivery(
   engine: Engine,
   request: DeliveryRequest,
 ): Promise<DeliveryOutcome[]> {
-  const preview = async (rollout: Rollout): Promise<DeliveryOutcome> => {
+  const preview = async (rollout: ContainerRollout): Promise<DeliveryOutcome> => {
     try {
       const isCurrent = await isDelivered(engine, deliveryOf(request, rollout));
       return { ...rollout.outcome, outcome: isCurrent ? 'unchanged' : 'delivered' };
@@ -120,10 +120,11 @@ export async function previewDelivery(
   return Promise.all(rollouts.map(preview));
 }
 
-const isInstance = (records: readonly TargetRecord[]): boolean => records.some(({ service }) => service !== null);
+const isServiceInstance = (records: readonly TargetRecord[]): boolean =>
+  records.some(({ service }) => service !== null);
 
 /** Groups the targets by container: several files of one container are a single delivery. */
-function groupsOf(targets: readonly Target[]): (readonly [Target, ...Target[]])[] {
+function groupByContainer(targets: readonly Target[]): (readonly [Target, ...Target[]])[] {
   const groups = new Map<string, [Target, ...Target[]]>();
   for (const target of targets) {
     const group = groups.get(target.container);
@@ -133,22 +134,22 @@ function groupsOf(targets: readonly Target[]): (readonly [Target, ...Target[]])[
   return [...groups.values()];
 }
 
-const readRollouts = (session: ZooKeeperSession, request: DeliveryRequest): Promise<Rollout[]> =>
-  Promise.all(groupsOf(request.targets).map((group) => readRollout(session, request, group)));
+const readRollouts = (session: ZooKeeperSession, request: DeliveryRequest): Promise<ContainerRollout[]> =>
+  Promise.all(groupByContainer(request.targets).map((group) => readRollout(session, request, group)));
 
 async function readRollout(
   session: ZooKeeperSession,
   { engine, roots, source, isSecret }: DeliveryRequest,
   group: readonly [Target, ...Target[]],
-): Promise<Rollout> {
-  const [{ container, isHealthy, isAside = false }] = group;
+): Promise<ContainerRollout> {
+  const [{ container, isHealthy, isOutOfService = false }] = group;
   const unsaved: TargetRecord[] = [];
   const records = await Promise.all(
     group.map(async ({ path, service }) => {
-      const wanted = { engine, container, path, service, isSecret, ...roots, source };
-      const known = await readRecord(session, recordPath(wanted));
-      const record: TargetRecord = { ...known, ...wanted, applied: known?.applied ?? null };
-      if (JSON.stringify(record) !== JSON.stringify(known)) unsaved.push(record);
+      const desired = { engine, container, path, service, isSecret, ...roots, source };
+      const stored = await readRecord(session, recordPath(desired));
+      const record: TargetRecord = { ...stored, ...desired, applied: stored?.applied ?? null };
+      if (JSON.stringify(record) !== JSON.stringify(stored)) unsaved.push(record);
       return record;
     }),
   );
@@ -156,11 +157,11 @@ async function readRollout(
   return {
     container,
     isHealthy,
-    isAside,
+    isOutOfService,
     records,
     unsaved,
     progress: 'waiting',
-    outcome: { container, paths, outcome: 'waiting', error: null, caution: null },
+    outcome: { container, paths, outcome: 'waiting', error: null, warning: null },
   };
 }
 
@@ -168,13 +169,17 @@ async function readRollout(
 const isRecorded = (records: readonly TargetRecord[], containerId: string, version: string): boolean =>
   records.every(({ applied }) => applied?.containerId === containerId && applied.version === version);
 
-function deliveryOf(request: DeliveryRequest, { container, records, outcome, isAside }: Rollout): ContainerDelivery {
-  const { content, taken, owner, after, timeoutMs, isSecret, signal } = request;
-  const told = markOf(after);
+function deliveryOf(
+  request: DeliveryRequest,
+  { container, records, outcome, isOutOfService }: ContainerRollout,
+): ContainerDelivery {
+  const { content, appliedVersions, owner, after, timeoutMs, isSecret, signal } = request;
+  const notificationId = notificationIdOf(after);
   // A container whose program was notified in another way, or not at all, must be notified again.
-  const isNotified = told === null || records.every(({ applied }) => applied?.told === told);
-  const hasTaken = (containerId: string): boolean =>
-    taken?.get(containerId) === content.version || (isRecorded(records, containerId, content.version) && isNotified);
+  const isNotified = notificationId === null || records.every(({ applied }) => applied?.told === notificationId);
+  const hasApplied = (containerId: string): boolean =>
+    appliedVersions?.get(containerId) === content.version ||
+    (isRecorded(records, containerId, content.version) && isNotified);
   return {
     container,
     paths: outcome.paths,
@@ -182,10 +187,10 @@ function deliveryOf(request: DeliveryRequest, { container, records, outcome, isA
     owner,
     after,
     timeoutMs,
-    mayDepart: isInstance(records),
-    isAside,
+    isServiceInstance: isServiceInstance(records),
+    isOutOfService,
     isSecret,
-    hasTaken,
+    hasApplied,
     signal,
   };
 }
@@ -194,9 +199,9 @@ async function deliverToContainer(
   session: ZooKeeperSession,
   engine: Engine,
   request: DeliveryRequest,
-  rollout: Rollout,
+  rollout: ContainerRollout,
 ): Promise<DeliveryOutcome> {
-  const { content, after, by, taken } = request;
+  const { content, after, by, appliedVersions } = request;
   const { records, outcome } = rollout;
   const { roots, timeoutMs, signal } = request;
   const context = { session, engine, engineId: request.engine.id, root: roots.registry, timeoutMs, signal };
@@ -204,12 +209,18 @@ async function deliverToContainer(
     request.createDrain?.({ ...context, containerId, paths: outcome.paths });
   try {
     const delivery = { ...deliveryOf(request, rollout), drainOf };
-    const { containerId, isChanged, caution = null } = await deliverInto(engine, delivery);
-    taken?.set(containerId, content.version);
+    const { containerId, isChanged, warning = null } = await deliverIntoContainer(engine, delivery);
+    appliedVersions?.set(containerId, content.version);
     if (isRecorded(records, containerId, content.version) && !isChanged) return { ...outcome, outcome: 'unchanged' };
-    const applied = { version: content.version, at: new Date().toISOString(), containerId, told: markOf(after), by };
+    const applied = {
+      version: content.version,
+      at: new Date().toISOString(),
+      containerId,
+      told: notificationIdOf(after),
+      by,
+    };
     await Promise.all(records.map((record) => writeRecord(session, { ...record, applied }, { isNew: false })));
-    return { ...outcome, outcome: 'delivered', caution };
+    return { ...outcome, outcome: 'delivered', warning };
   } catch (error) {
     return { ...outcome, outcome: 'failed', error: asZkdError(error) };
   }

@@ -20,7 +20,7 @@ export interface TargetFile {
 }
 
 /** The last file that a container has taken. */
-export interface Applied {
+export interface AppliedFile {
   readonly version: string;
   /** ISO 8601, UTC. */
   readonly at: string;
@@ -38,20 +38,20 @@ export interface TargetRecord extends TargetFile, SourceRoots {
   /** Whether the file may contain values that not everybody may read. */
   readonly isSecret: boolean;
   /** Null before the first delivery. */
-  readonly applied: Applied | null;
+  readonly applied: AppliedFile | null;
 }
 
-export const TARGETS = '/zkd/config/targets';
+export const TARGETS_PATH = '/zkd/config/targets';
 /** Version of the record format. */
-const VERSION = 1;
+const FORMAT_VERSION = 1;
 
-const CLOSED_ACL: readonly AclEntry[] = [
+const CREATOR_ONLY_ACL: readonly AclEntry[] = [
   { scheme: 'auth', id: '', permissions: ['read', 'write', 'create', 'delete', 'admin'] },
 ];
 
 /** The engine's id comes last, because people look for the container's name. */
 export const recordPath = ({ engine, container, path }: TargetFile): string =>
-  joinPath(TARGETS, `${container}:${path}@${engine.id}`.replaceAll('%', '%25').replaceAll('/', '%2F'));
+  joinPath(TARGETS_PATH, `${container}:${path}@${engine.id}`.replaceAll('%', '%25').replaceAll('/', '%2F'));
 
 /** Returns `container:path` for a record's node name, which is available even if the record may not be read. */
 export const targetName = (node: string): string =>
@@ -76,32 +76,37 @@ export async function writeRecord(
   record: TargetRecord,
   { isNew }: { readonly isNew: boolean },
 ): Promise<void> {
-  const data = Buffer.from(JSON.stringify({ ...record, version: VERSION }));
+  const data = Buffer.from(JSON.stringify({ ...record, version: FORMAT_VERSION }));
   const path = recordPath(record);
-  const acl = record.isSecret ? CLOSED_ACL : OPEN_ACL;
+  const acl = record.isSecret ? CREATOR_ONLY_ACL : OPEN_ACL;
   try {
     // Set the ACL before there is anything to read.
     if (isNew) await session.setAcl(path, acl);
     await session.set(path, data);
   } catch (error) {
-    if (hasReason(error, 'invalid-acl')) throw noCredentials(error);
+    if (hasReason(error, 'invalid-acl')) throw missingCredentialsError(error);
     if (!hasReason(error, 'no-node')) throw error;
-    await create(session, path, data, acl);
+    await createRecord(session, path, data, acl);
   }
 }
 
-async function create(session: ZooKeeperSession, path: string, data: Buffer, acl: readonly AclEntry[]): Promise<void> {
+async function createRecord(
+  session: ZooKeeperSession,
+  path: string,
+  data: Buffer,
+  acl: readonly AclEntry[],
+): Promise<void> {
   try {
     await createNode(session, { path, data, acl, parents: true });
   } catch (error) {
-    if (hasReason(error, 'invalid-acl')) throw noCredentials(error);
+    if (hasReason(error, 'invalid-acl')) throw missingCredentialsError(error);
     // Another process has created the record at the same time; the last write wins.
     if (!hasReason(error, 'node-exists')) throw error;
     await session.set(path, data);
   }
 }
 
-const noCredentials = (cause: unknown): ZkdError =>
+const missingCredentialsError = (cause: unknown): ZkdError =>
   new ZkdError(
     'denied',
     'To deliver secret keys you need credentials: zkd uses them to protect its record of the delivery',
@@ -115,21 +120,21 @@ function parseRecord(path: string, data: Uint8Array): TargetRecord | undefined {
   const fields = parseStoredObject(data) ?? {};
   const newer = newerFormatError(
     `The record of target "${targetName(nodeName(path))}"`,
-    { version: fields['version'], known: VERSION },
+    { version: fields['version'], known: FORMAT_VERSION },
     { path },
   );
   if (newer) throw newer;
   const record = fields as Partial<TargetRecord>;
-  const isOurs =
+  const isValid =
     record.container !== undefined &&
     record.path !== undefined &&
     record.engine &&
     record.source &&
     record.root !== undefined;
-  return isOurs ? (record as TargetRecord) : undefined;
+  return isValid ? (record as TargetRecord) : undefined;
 }
 
-export async function forgetRecord(session: ZooKeeperSession, path: string): Promise<void> {
+export async function deleteRecord(session: ZooKeeperSession, path: string): Promise<void> {
   await session.delete(path).catch((error: unknown) => {
     if (!hasReason(error, 'no-node')) throw error;
   });
@@ -137,7 +142,7 @@ export async function forgetRecord(session: ZooKeeperSession, path: string): Pro
 
 export async function listRecordNodes(session: ZooKeeperSession): Promise<readonly string[]> {
   try {
-    return (await session.children(TARGETS)).children;
+    return (await session.children(TARGETS_PATH)).children;
   } catch (error) {
     if (hasReason(error, 'no-node')) return [];
     throw error;

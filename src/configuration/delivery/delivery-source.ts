@@ -27,7 +27,7 @@ export interface SourceRoots {
   readonly registry: string;
 }
 
-export interface Content {
+export interface RenderedContent {
   readonly bytes: Buffer;
   /** A short hash of the bytes. */
   readonly version: string;
@@ -36,12 +36,16 @@ export interface Content {
 /**
  * Returns what must be read for a source. It includes no environment variables, because they differ between machines.
  */
-export function sourcesFor(source: DeliverySource, { root, registry }: SourceRoots): SourcesRequest {
+export function sourcesRequestOf(source: DeliverySource, { root, registry }: SourceRoots): SourcesRequest {
   return { templates: [templateOf(source)], root, registry, env: {} };
 }
 
 /** Rejects like `renderTemplate` and `formatKeys`. */
-export async function makeContent(source: DeliverySource, sources: Sources, signal?: AbortSignal): Promise<Content> {
+export async function renderContent(
+  source: DeliverySource,
+  sources: Sources,
+  signal?: AbortSignal,
+): Promise<RenderedContent> {
   const bytes =
     source.kind === 'template'
       ? await renderTemplate(source.template, sources, { signal })

@@ -8,21 +8,21 @@ import type { EngineView } from '../../registry/index.js';
 import { compare } from '../../runtime/compare.js';
 import type { DeclaredOwner } from '../../sessions/index.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { makeContent, sourcesFor, versionOf } from './delivery-source.js';
+import { renderContent, sourcesRequestOf, versionOf } from './delivery-source.js';
 import {
-  forgetRecord,
+  deleteRecord,
   listRecordNodes,
   readRecord,
   recordPath,
   targetName,
-  TARGETS,
+  TARGETS_PATH,
   type TargetRecord,
 } from './delivery-records.js';
 import type { NamedTarget } from './delivery-targets.js';
-import { findWithBackup } from './backup.js';
+import { readWithBackup } from './backup.js';
 import { readSources } from '../templates/sources.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { compareWithLiving } from './living-instances.js';
+import { compareWithRunningInstances } from './living-instances.js';
 
 export interface TargetStatus {
   readonly container: string;
@@ -53,7 +53,7 @@ export interface DeliveryStatus {
 }
 
 /** An engine and the containers that it reports. */
-export interface AskedEngine {
+export interface LocalEngine {
   readonly engine: Engine;
   readonly view: EngineView;
 }
@@ -73,25 +73,25 @@ export interface RecordedTarget {
  */
 export async function readDeliveryStatus(
   session: ZooKeeperSession,
-  asked: AskedEngine | undefined,
+  localEngine: LocalEngine | undefined,
   signal?: AbortSignal,
   forgotten: readonly RecordedTarget[] = [],
 ): Promise<DeliveryStatus> {
   const { records: stored, names, ...unread } = await readRecords(session, forgotten);
-  const { departed, lacking } = await compareWithLiving(session, stored, asked?.view);
+  const { departed, unrecorded } = await compareWithRunningInstances(session, stored, localEngine?.view);
   const isUnread = (record: TargetRecord): boolean =>
-    names.has(nameOf(record)) && stored.every((one) => nameOf(one) !== nameOf(record));
+    names.has(nameOf(record)) && stored.every((other) => nameOf(other) !== nameOf(record));
   const records = [
     ...stored.filter((record) => !departed.includes(record)),
-    ...lacking.filter((record) => !isUnread(record)),
+    ...unrecorded.filter((record) => !isUnread(record)),
   ].sort((a, b) => compare(nameOf(a), nameOf(b)));
-  const wanted = new Map<string, Promise<Wanted>>();
+  const desired = new Map<string, Promise<DesiredVersion>>();
   const targets = records.map(async (record): Promise<TargetStatus> => {
     const { root, registry, source } = record;
     const key = JSON.stringify([root, registry, source]);
-    const making = wanted.get(key) ?? makeWanted(session, record, signal);
-    wanted.set(key, making);
-    return describe(record, await making, await lookInside(record, await making, asked));
+    const computing = desired.get(key) ?? computeDesiredVersion(session, record, signal);
+    desired.set(key, computing);
+    return statusOf(record, await computing, await findProblemInContainer(record, await computing, localEngine));
   });
   return { targets: await Promise.all(targets), ...unread };
 }
@@ -106,21 +106,24 @@ export async function findNamedTargets(
   view: EngineView | undefined,
 ): Promise<RecordedTarget[]> {
   const { records } = await readRecords(session);
-  const { departed, lacking } = await compareWithLiving(session, records, view);
+  const { departed, unrecorded } = await compareWithRunningInstances(session, records, view);
   const known = await listRecordNodes(session);
   return targets.map(({ container, path }) => {
     const name = `${container}:${path}`;
-    const paths = known.filter((node) => targetName(node) === name).map((node) => joinPath(TARGETS, node));
+    const paths = known.filter((node) => targetName(node) === name).map((node) => joinPath(TARGETS_PATH, node));
     // Records of departed instances are not shown, but would keep the file due.
-    const service = [...records, ...lacking].find((record) => nameOf(record) === name)?.service;
+    const service = [...records, ...unrecorded].find((record) => nameOf(record) === name)?.service;
     const hidden = departed.filter((record) => record.service === service && record.path === path).map(recordPath);
     if (paths.length === 0 && service === undefined)
       throw new ZkdError('not-found', `There is no target "${name}"`, {
         details: { container, path },
         suggestions: [cmd`zkd config status`],
       });
-    const own = view && recordPath({ engine: view.engine, container, path });
-    return { name, paths: [...hidden, ...(own !== undefined && paths.includes(own) ? [own] : paths)] };
+    const localPath = view && recordPath({ engine: view.engine, container, path });
+    return {
+      name,
+      paths: [...hidden, ...(localPath !== undefined && paths.includes(localPath) ? [localPath] : paths)],
+    };
   });
 }
 
@@ -135,7 +138,7 @@ export async function findGoneTargets(session: ZooKeeperSession, view: EngineVie
 
 /** Removes the records of these targets. Their files stay. */
 export async function forgetTargets(session: ZooKeeperSession, targets: readonly RecordedTarget[]): Promise<void> {
-  await Promise.all(targets.flatMap(({ paths }) => paths).map((path) => forgetRecord(session, path)));
+  await Promise.all(targets.flatMap(({ paths }) => paths).map((path) => deleteRecord(session, path)));
 }
 
 async function readRecords(
@@ -147,12 +150,12 @@ async function readRecords(
     readonly names: ReadonlySet<string>;
   }
 > {
-  await session.sync(TARGETS);
+  await session.sync(TARGETS_PATH);
   const denied: string[] = [];
   const newer: string[] = [];
   const read = async (node: string): Promise<TargetRecord | undefined> => {
     try {
-      return await readRecord(session, joinPath(TARGETS, node));
+      return await readRecord(session, joinPath(TARGETS_PATH, node));
     } catch (error) {
       if (hasReason(error, 'no-auth')) denied.push(targetName(node));
       else if (hasReason(error, 'newer-format')) newer.push(messageOf(error));
@@ -163,7 +166,7 @@ async function readRecords(
   // Sorted by node name: by container, then by path.
   const listed = await listRecordNodes(session);
   const skipped = new Set(forgotten.flatMap(({ paths }) => paths));
-  const nodes = listed.filter((node) => !skipped.has(joinPath(TARGETS, node)));
+  const nodes = listed.filter((node) => !skipped.has(joinPath(TARGETS_PATH, node)));
   const records = await Promise.all(nodes.map(read));
   return {
     records: records.filter((record) => record !== undefined),
@@ -173,17 +176,17 @@ async function readRecords(
   };
 }
 
-type Wanted = { readonly version: string } | { readonly problem: string };
+type DesiredVersion = { readonly version: string } | { readonly problem: string };
 
-async function makeWanted(
+async function computeDesiredVersion(
   session: ZooKeeperSession,
   { source, ...roots }: TargetRecord,
   signal?: AbortSignal,
-): Promise<Wanted> {
+): Promise<DesiredVersion> {
   try {
-    const { version } = await makeContent(
+    const { version } = await renderContent(
       source,
-      await readSources(session, sourcesFor(source, roots), signal),
+      await readSources(session, sourcesRequestOf(source, roots), signal),
       signal,
     );
     return { version };
@@ -193,41 +196,41 @@ async function makeWanted(
   }
 }
 
-const UNPROVEN = 'it has the new file, but is not confirmed healthy yet';
+const NOT_VERIFIED = 'it has the new file, but is not confirmed healthy yet';
 
 /**
  * Compares the record with the container and returns the problem, if there is one. Undefined also if the container's
  * engine was not asked.
  */
-async function lookInside(
+async function findProblemInContainer(
   { engine: { id }, container, path, applied }: TargetRecord,
-  wanted: Wanted,
-  asked: AskedEngine | undefined,
+  desired: DesiredVersion,
+  localEngine: LocalEngine | undefined,
 ): Promise<string | undefined> {
-  if (!asked || asked.view.engine.id !== id) return undefined;
-  const found = asked.view.containers.find(({ name }) => name === container);
+  if (!localEngine || localEngine.view.engine.id !== id) return undefined;
+  const found = localEngine.view.containers.find(({ name }) => name === container);
   if (!found) return 'the container is gone';
   if (!applied) return undefined;
   if (found.id !== applied.containerId) return 'the container was replaced since';
-  const file = await asked.engine.readFile(found.id, path).catch(() => null);
+  const file = await localEngine.engine.readFile(found.id, path).catch(() => null);
   if (file === null) return undefined;
   if (!file) return 'the file is gone';
   const version = versionOf(file);
   if (version === applied.version) return undefined;
   // A delivery is running or was killed, and the wanted version may have changed since.
-  if ('version' in wanted && version === wanted.version) return UNPROVEN;
+  if ('version' in desired && version === desired.version) return NOT_VERIFIED;
   try {
-    if ((await findWithBackup(asked.engine, found.id, path)).unproven.length > 0) return UNPROVEN;
+    if ((await readWithBackup(localEngine.engine, found.id, path)).unproven.length > 0) return NOT_VERIFIED;
   } catch (error) {
     if (hasReason(error, 'newer-format')) return messageOf(error);
   }
   return 'the file was changed by somebody else';
 }
 
-function describe(record: TargetRecord, wanted: Wanted, objection: string | undefined): TargetStatus {
+function statusOf(record: TargetRecord, desired: DesiredVersion, containerProblem: string | undefined): TargetStatus {
   const { container, path, engine, service, applied } = record;
-  const version = 'version' in wanted ? wanted.version : null;
-  const problem = 'problem' in wanted ? wanted.problem : objection;
+  const version = 'version' in desired ? desired.version : null;
+  const problem = 'problem' in desired ? desired.problem : containerProblem;
   return {
     container,
     path,

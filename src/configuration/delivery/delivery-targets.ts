@@ -6,9 +6,9 @@ import type { EngineView, Registration } from '../../registry/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { compare } from '../../runtime/compare.js';
 
-export type WantedTargets = { readonly kind: 'named'; readonly targets: readonly NamedTarget[] } | ServiceTargets;
+export type TargetSelector = { readonly kind: 'named'; readonly targets: readonly NamedTarget[] } | ServiceSelector;
 
-export interface ServiceTargets {
+export interface ServiceSelector {
   readonly kind: 'service';
   readonly service: string;
   readonly path: string;
@@ -25,15 +25,15 @@ export interface Target extends NamedTarget {
   /** Whether the engine reports it as running, and as healthy if it has a health check. */
   readonly isHealthy: boolean;
   /** An instance that is not in service yet. It takes no turn, and its failure stops no other. */
-  readonly isAside?: boolean;
+  readonly isOutOfService?: boolean;
 }
 
 /** `web-1:/etc/app.conf`. Throws `usage` for anything else. */
 export function parseTarget(input: string): NamedTarget {
-  const cut = input.indexOf(':');
-  const container = input.slice(0, cut);
-  const path = input.slice(cut + 1);
-  if (cut < 1 || !/^[\w.-]+$/.test(container))
+  const colonIndex = input.indexOf(':');
+  const container = input.slice(0, colonIndex);
+  const path = input.slice(colonIndex + 1);
+  if (colonIndex < 1 || !/^[\w.-]+$/.test(container))
     throw new ZkdError(
       'usage',
       `Target ${JSON.stringify(input)} is not valid: use CONTAINER:PATH, as web-1:/etc/app.conf`,
@@ -64,28 +64,28 @@ export interface FoundTargets {
  * Finds the named containers on an engine: `not-found` for one that does not exist, `conflict` for one that does not
  * run. Pure.
  */
-export function findNamed(wanted: readonly NamedTarget[], { containers }: EngineView): FoundTargets {
+export function findNamedContainers(named: readonly NamedTarget[], { containers }: EngineView): FoundTargets {
   const targets = new Map<string, Target>();
   const missing = new Map<string, ZkdError>();
-  for (const { container, path } of wanted) {
+  for (const { container, path } of named) {
     const found = containers.find(
       ({ name, id }) => name === container || (container.length >= 12 && id.startsWith(container)),
     );
     // A file that is named several times is delivered once.
     if (found?.state === 'running')
       targets.set(`${found.name}:${path}`, { container: found.name, path, service: null, isHealthy: isHealthy(found) });
-    else missing.set(container, found ? notRunning(container, found.state) : notThere(container));
+    else missing.set(container, found ? notRunningError(container, found.state) : noSuchContainerError(container));
   }
   return { targets: [...targets.values()], missing: [...missing.values()] };
 }
 
-const notThere = (container: string): ZkdError =>
+const noSuchContainerError = (container: string): ZkdError =>
   new ZkdError('not-found', `There is no container "${container}"`, {
     details: { container },
     suggestions: [cmd`docker ps`],
   });
 
-const notRunning = (container: string, state: string): ZkdError =>
+const notRunningError = (container: string, state: string): ZkdError =>
   new ZkdError('conflict', `Container "${container}" does not run: its state is "${state}"`, {
     details: { container, state },
     // The engine refuses to start a paused container.
@@ -97,12 +97,12 @@ const notRunning = (container: string, state: string): ZkdError =>
  * instance, or a single one if nothing is registered. Pure.
  */
 export function findInstances(
-  { service, path }: ServiceTargets,
+  { service, path }: ServiceSelector,
   registrations: readonly Registration[],
   { containers }: EngineView,
   candidates: readonly Candidate[] = [],
 ): FoundTargets {
-  if (registrations.length + candidates.length === 0) return { targets: [], missing: [notRegistered(service)] };
+  if (registrations.length + candidates.length === 0) return { targets: [], missing: [notRegisteredError(service)] };
   const targets = new Map<string, Target>();
   for (const one of candidates)
     targets.set(one.name, {
@@ -110,25 +110,25 @@ export function findInstances(
       path,
       service,
       isHealthy: isHealthy(one),
-      isAside: one.isHeld === true || !isHealthy(one),
+      isOutOfService: one.isHeld === true || !isHealthy(one),
     });
   const missing: ZkdError[] = [];
   for (const { id, container } of registrations) {
     const found = containers.find((own) => own.id === container?.id);
     if (found?.state === 'running')
       targets.set(found.name, { container: found.name, path, service, isHealthy: isHealthy(found) });
-    else missing.push(elsewhere(service, id));
+    else missing.push(remoteInstanceError(service, id));
   }
   return { targets: [...targets.values()].sort((one, other) => compare(one.container, other.container)), missing };
 }
 
-const notRegistered = (service: string): ZkdError =>
+const notRegisteredError = (service: string): ZkdError =>
   new ZkdError('not-found', `Service "${service}" has no registered instances`, {
     details: { service },
     suggestions: [cmd`zkd containers ls`],
   });
 
-const elsewhere = (service: string, id: string): ZkdError =>
+const remoteInstanceError = (service: string, id: string): ZkdError =>
   new ZkdError('not-found', `Instance "${id}" of service "${service}" is not a running container on this engine`, {
     details: { service, id },
   });

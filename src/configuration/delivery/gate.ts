@@ -2,11 +2,11 @@
 import { gateMark, labelledService, passMark, removeMark, setMark, type EngineView } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
-export class Gate {
+export class RegistrationGate {
   readonly #root: string;
   readonly #service: string;
-  readonly #passed = new Set<string>();
-  #closedBy: string | undefined;
+  readonly #admitted = new Set<string>();
+  #closedBySession: string | undefined;
 
   constructor(root: string, service: string) {
     this.#root = root;
@@ -15,27 +15,29 @@ export class Gate {
 
   /** Safe to repeat. Containers that run at the first call of a session may be serving, so they pass. */
   async close(session: ZooKeeperSession, view: EngineView): Promise<void> {
-    const own = view.containers.filter(({ labels }) => labelledService(labels) === this.#service);
-    if (this.#closedBy !== session.id) {
-      this.#passed.clear();
-      await Promise.all(own.filter(({ state }) => state === 'running').map(({ id }) => this.pass(session, view, id)));
+    const instances = view.containers.filter(({ labels }) => labelledService(labels) === this.#service);
+    if (this.#closedBySession !== session.id) {
+      this.#admitted.clear();
+      await Promise.all(
+        instances.filter(({ state }) => state === 'running').map(({ id }) => this.pass(session, view, id)),
+      );
       await setMark(session, view.engine.id, gateMark(this.#root, this.#service, session.id), 'ephemeral');
-      this.#closedBy = session.id;
+      this.#closedBySession = session.id;
     }
-    for (const id of this.#passed) {
-      if (view.containers.some((one) => one.id === id)) continue;
+    for (const id of this.#admitted) {
+      if (view.containers.some((container) => container.id === id)) continue;
       await removeMark(session, view.engine.id, passMark(session.id, id));
-      this.#passed.delete(id);
+      this.#admitted.delete(id);
     }
   }
 
   holds(containerId: string): boolean {
-    return !this.#passed.has(containerId);
+    return !this.#admitted.has(containerId);
   }
 
   async pass(session: ZooKeeperSession, { engine }: EngineView, containerId: string): Promise<void> {
     if (!this.holds(containerId)) return;
     await setMark(session, engine.id, passMark(session.id, containerId), 'ephemeral');
-    this.#passed.add(containerId);
+    this.#admitted.add(containerId);
   }
 }

@@ -2,18 +2,18 @@
 import type { ContainerSummary, Engine, EngineIdentity } from '../../engine/index.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import {
-  forgetRecord,
+  deleteRecord,
   listRecordNodes,
   readRecord,
   recordPath,
-  TARGETS,
+  TARGETS_PATH,
   writeRecord,
   type TargetRecord,
 } from './delivery-records.js';
 
-type Named = Pick<ContainerSummary, 'id' | 'name'>;
+type ContainerRef = Pick<ContainerSummary, 'id' | 'name'>;
 
-async function recordsOf(
+async function readRecordsOf(
   session: ZooKeeperSession,
   { id }: EngineIdentity,
   container: string,
@@ -21,25 +21,25 @@ async function recordsOf(
   const nodes = (await listRecordNodes(session)).filter(
     (node) => node.startsWith(`${container}:`) && node.endsWith(`@${id}`),
   );
-  return (await Promise.all(nodes.map((node) => readRecord(session, joinPath(TARGETS, node))))).filter(
+  return (await Promise.all(nodes.map((node) => readRecord(session, joinPath(TARGETS_PATH, node))))).filter(
     (record) => record !== undefined,
   );
 }
 
 /** For a container that has not run yet, so that its program needs no notice. */
-export async function copyDelivered(
+export async function copyDeliveredFiles(
   { engine, session }: { readonly engine: Engine; readonly session: ZooKeeperSession },
   identity: EngineIdentity,
-  from: Named,
-  to: Named,
+  from: ContainerRef,
+  to: ContainerRef,
 ): Promise<void> {
-  for (const record of await recordsOf(session, identity, from.name)) {
+  for (const record of await readRecordsOf(session, identity, from.name)) {
     const { applied, path } = record;
     if (applied?.containerId !== from.id) continue;
-    const [file, there] = await Promise.all([engine.readEntry(from.id, path), engine.readFile(to.id, path)]);
+    const [file, existing] = await Promise.all([engine.readEntry(from.id, path), engine.readFile(to.id, path)]);
     if (!file) continue;
     // It may be in a volume of both.
-    if (!there?.equals(file.content)) await engine.writeFiles(to.id, [file]);
+    if (!existing?.equals(file.content)) await engine.writeFiles(to.id, [file]);
     await writeRecord(
       session,
       { ...record, container: to.name, applied: { ...applied, containerId: to.id } },
@@ -49,14 +49,14 @@ export async function copyDelivered(
 }
 
 /** For a container that gets another name, or with null is removed. */
-export async function moveDelivered(
+export async function moveDeliveryRecords(
   session: ZooKeeperSession,
   identity: EngineIdentity,
   from: string,
   to: string | null,
 ): Promise<void> {
-  for (const record of await recordsOf(session, identity, from)) {
+  for (const record of await readRecordsOf(session, identity, from)) {
     if (to !== null) await writeRecord(session, { ...record, container: to }, { isNew: true });
-    await forgetRecord(session, recordPath(record));
+    await deleteRecord(session, recordPath(record));
   }
 }

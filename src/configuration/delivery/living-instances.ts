@@ -16,7 +16,7 @@ import { compare } from '../../runtime/compare.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { TargetRecord } from './delivery-records.js';
 
-export const labelledAs = (service: string, { containers }: EngineView): ContainerSummary[] =>
+export const listRunningInstances = (service: string, { containers }: EngineView): ContainerSummary[] =>
   containers.filter(({ labels, state }) => state === 'running' && labelledService(labels) === service);
 
 /** Running containers that the agent registers when they are ready. Without one, they may be of another registry. */
@@ -26,7 +26,7 @@ export async function findCandidates(
   service: string,
   view: EngineView,
 ): Promise<ContainerSummary[]> {
-  const labelled = labelledAs(service, view);
+  const labelled = listRunningInstances(service, view);
   const path = agentLeasePath(view.engine.id, root);
   if (labelled.length === 0 || !(await session.exists(path))) return [];
   const cluster = await readAgentCluster(session, path);
@@ -42,24 +42,24 @@ function isOnOtherNetwork(labels: Labels, cluster: string | undefined, { contain
   return ensembles.some((other) => other !== cluster && labels[SERVICE_LABEL.network] === networkName(other));
 }
 
-interface Changed {
+interface InstanceChanges {
   readonly departed: readonly TargetRecord[];
   /** For instances without a record. */
-  readonly lacking: readonly TargetRecord[];
+  readonly unrecorded: readonly TargetRecord[];
 }
 
-export async function compareWithLiving(
+export async function compareWithRunningInstances(
   session: ZooKeeperSession,
   records: readonly TargetRecord[],
   view: EngineView | undefined,
-): Promise<Changed> {
+): Promise<InstanceChanges> {
   const keyOf = ({ registry, service, path }: TargetRecord): string => JSON.stringify([registry, service, path]);
   const byAge = records.toSorted((a, b) => compare(a.applied?.at ?? '', b.applied?.at ?? ''));
   const latest = new Map(byAge.map((record) => [keyOf(record), record]));
   const found = await Promise.all(
-    Array.from(latest, async ([key, model]): Promise<Changed> => {
-      const { registry: root, service, path } = model;
-      if (service === null) return { departed: [], lacking: [] };
+    Array.from(latest, async ([key, latestRecord]): Promise<InstanceChanges> => {
+      const { registry: root, service, path } = latestRecord;
+      if (service === null) return { departed: [], unrecorded: [] };
       const { registrations, denied } = await listRegistrations(session, { root, service }, Promise.resolve(view));
       const candidates = view
         ? (await findCandidates(session, root, service, view)).map(({ id, name }) => ({
@@ -72,20 +72,28 @@ export async function compareWithLiving(
         ...candidates,
         ...registrations.flatMap(({ container, stale }) => (container && !stale ? [container] : [])),
       ];
-      const living = [...new Map(all.map((one) => [one.id, one])).values()];
-      const isOf = (record: TargetRecord, { name, host }: (typeof all)[number]): boolean =>
+      const running = [...new Map(all.map((instance) => [instance.id, instance])).values()];
+      const belongsTo = (record: TargetRecord, { name, host }: (typeof all)[number]): boolean =>
         record.container === name && record.engine.name === host;
-      const lives = (record: TargetRecord): boolean =>
+      const isRunning = (record: TargetRecord): boolean =>
         record.engine.id === view?.engine.id
-          ? view.containers.some((one) => one.name === record.container && isUp(one))
-          : denied.length > 0 || living.some((one) => isOf(record, one));
+          ? view.containers.some((instance) => instance.name === record.container && isUp(instance))
+          : denied.length > 0 || running.some((instance) => belongsTo(record, instance));
       return {
-        departed: records.filter((record) => keyOf(record) === key && !lives(record)),
-        lacking: living
-          .filter((one) => !records.some((record) => record.path === path && isOf(record, one)))
-          .map(({ name, host }) => ({ ...model, container: name, engine: { id: '', name: host }, applied: null })),
+        departed: records.filter((record) => keyOf(record) === key && !isRunning(record)),
+        unrecorded: running
+          .filter((instance) => !records.some((record) => record.path === path && belongsTo(record, instance)))
+          .map(({ name, host }) => ({
+            ...latestRecord,
+            container: name,
+            engine: { id: '', name: host },
+            applied: null,
+          })),
       };
     }),
   );
-  return { departed: found.flatMap(({ departed }) => departed), lacking: found.flatMap(({ lacking }) => lacking) };
+  return {
+    departed: found.flatMap(({ departed }) => departed),
+    unrecorded: found.flatMap(({ unrecorded }) => unrecorded),
+  };
 }

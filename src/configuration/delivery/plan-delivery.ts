@@ -3,14 +3,14 @@ import type { Engine } from '../../engine/index.js';
 import { listRegistrations, viewEngine, type EngineView } from '../../registry/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { DeliveryOutcome, DeliveryRequest, DeliveryRules } from './deliver.js';
-import { makeContent, sourcesFor, type SourceRoots, type DeliverySource } from './delivery-source.js';
-import { findInstances, findNamed, type FoundTargets, type WantedTargets } from './delivery-targets.js';
+import { renderContent, sourcesRequestOf, type SourceRoots, type DeliverySource } from './delivery-source.js';
+import { findInstances, findNamedContainers, type FoundTargets, type TargetSelector } from './delivery-targets.js';
 import { hasSecrets } from '../store/secrets.js';
 import { readSources } from '../templates/sources.js';
 import { findCandidates } from './living-instances.js';
 
-export interface WantedDelivery extends DeliveryRules {
-  readonly wanted: WantedTargets;
+export interface DeliverySpec extends DeliveryRules {
+  readonly selector: TargetSelector;
   readonly roots: SourceRoots;
   readonly source: DeliverySource;
 }
@@ -22,7 +22,7 @@ export interface DeliveryContext {
   /** Whether missing targets are only reported, because they may appear later. */
   readonly allowsMissing: boolean;
   /** Called for instances of the service that are not running containers of this engine. */
-  readonly onMissing: (why: Error) => void;
+  readonly onMissing: (error: Error) => void;
 }
 
 /**
@@ -33,15 +33,15 @@ export interface DeliveryContext {
 export async function planDelivery(
   session: ZooKeeperSession,
   engine: Engine,
-  { wanted, ...request }: WantedDelivery,
+  { selector, ...request }: DeliverySpec,
   { allowsMissing, onMissing, ...context }: DeliveryContext,
 ): Promise<DeliveryRequest> {
   const view = await viewEngine(engine);
-  const { targets, missing } = await findTargets(session, request.roots, wanted, view);
-  if (missing[0] && !allowsMissing && (wanted.kind === 'named' || targets.length === 0)) throw missing[0];
-  for (const why of missing) onMissing(why);
-  const sources = await readSources(session, sourcesFor(request.source, request.roots), context.signal);
-  const content = await makeContent(request.source, sources, context.signal);
+  const { targets, missing } = await findTargets(session, request.roots, selector, view);
+  if (missing[0] && !allowsMissing && (selector.kind === 'named' || targets.length === 0)) throw missing[0];
+  for (const error of missing) onMissing(error);
+  const sources = await readSources(session, sourcesRequestOf(request.source, request.roots), context.signal);
+  const content = await renderContent(request.source, sources, context.signal);
   const isSecret = await hasSecrets(session, sources.configuration);
   return { ...request, ...context, engine: view.engine, targets, content, isSecret };
 }
@@ -49,10 +49,14 @@ export async function planDelivery(
 async function findTargets(
   session: ZooKeeperSession,
   { registry: root }: SourceRoots,
-  wanted: WantedTargets,
+  selector: TargetSelector,
   view: EngineView,
 ): Promise<FoundTargets> {
-  if (wanted.kind === 'named') return findNamed(wanted.targets, view);
-  const { registrations } = await listRegistrations(session, { root, service: wanted.service }, Promise.resolve(view));
-  return findInstances(wanted, registrations, view, await findCandidates(session, root, wanted.service, view));
+  if (selector.kind === 'named') return findNamedContainers(selector.targets, view);
+  const { registrations } = await listRegistrations(
+    session,
+    { root, service: selector.service },
+    Promise.resolve(view),
+  );
+  return findInstances(selector, registrations, view, await findCandidates(session, root, selector.service, view));
 }

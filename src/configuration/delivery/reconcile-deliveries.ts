@@ -19,17 +19,17 @@ import {
 import { retryDuringOutage } from '../../runtime/async/outlast.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { deliver, type DeliveryOutcome } from './deliver.js';
-import type { WantedDelivery } from './plan-delivery.js';
-import { makeContent, sourcesFor, type Content } from './delivery-source.js';
-import { findInstances, findNamed, type FoundTargets, type Target } from './delivery-targets.js';
+import type { DeliverySpec } from './plan-delivery.js';
+import { renderContent, sourcesRequestOf, type RenderedContent } from './delivery-source.js';
+import { findInstances, findNamedContainers, type FoundTargets, type Target } from './delivery-targets.js';
 import { hasSecrets } from '../store/secrets.js';
 import { followSources } from '../templates/sources.js';
 import { ReconcileLoop, RETRY_MS } from '../../runtime/async/reconcile-loop.js';
 import type { Sources } from '../templates/template-data.js';
-import { Gate } from './gate.js';
-import { findCandidates, labelledAs } from './living-instances.js';
+import { RegistrationGate } from './gate.js';
+import { findCandidates, listRunningInstances } from './living-instances.js';
 
-export interface ReconcileRequest extends WantedDelivery {
+export interface ReconcileRequest extends DeliverySpec {
   /** How long nothing must have changed before the delivery starts. */
   readonly settleMs: number;
 }
@@ -39,7 +39,7 @@ export interface ReconcileContext extends SessionSource {
   /** Called for each container that has received a file or could not receive it. */
   readonly onContainer: (outcome: DeliveryOutcome) => void;
   /** Called when nothing can be delivered, once for each reason until the problem is solved. */
-  readonly onTrouble: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /**
@@ -47,8 +47,8 @@ export interface ReconcileContext extends SessionSource {
  * be followed.
  */
 export async function reconcileDeliveries(request: ReconcileRequest, context: ReconcileContext): Promise<void> {
-  const over = new AbortController();
-  const signal = AbortSignal.any([context.signal, over.signal]);
+  const finished = new AbortController();
+  const signal = AbortSignal.any([context.signal, finished.signal]);
   const reconciler = new Reconciler(request, { ...context, signal });
   const following = reconciler.follow();
   try {
@@ -56,26 +56,26 @@ export async function reconcileDeliveries(request: ReconcileRequest, context: Re
   } catch (error) {
     if (!context.signal.aborted) throw error;
   } finally {
-    over.abort();
+    finished.abort();
     await Promise.allSettled([...following, reconciler.delivering]);
   }
 }
 
 interface Pass {
   readonly targets: readonly Target[];
-  readonly content: Content;
+  readonly content: RenderedContent;
   readonly isSecret: boolean;
   readonly view: EngineView;
   /** A warning for the containers that get this content. */
-  readonly caution?: string;
+  readonly warning?: string;
 }
 
-interface Proven extends Pick<Pass, 'content' | 'isSecret'> {
+interface GoodContent extends Pick<Pass, 'content' | 'isSecret'> {
   /** Ids of later containers that were not healthy with it. */
-  readonly refusedBy: Set<string | undefined>;
+  readonly rejectedBy: Set<string | undefined>;
 }
 
-interface Refusal {
+interface Rejection {
   readonly version: string;
   readonly container: string;
   readonly containerId: string | undefined;
@@ -85,40 +85,41 @@ class Reconciler {
   readonly #request: ReconcileRequest;
   readonly #context: ReconcileContext;
   readonly #observer: ContainerObserver;
-  readonly #gate: Gate | undefined;
+  readonly #gate: RegistrationGate | undefined;
   /** The last start seen of each target container, by container name. */
-  readonly #starts = new Map<string, string>();
+  readonly #lastStarts = new Map<string, string>();
   /** The latest delivery. */
   delivering: Promise<unknown> = Promise.resolve();
   #sources: Sources | undefined;
   #registry: RegistryView | undefined;
   #session: ZooKeeperSession | undefined;
-  readonly #taken = new Map<string, string>();
+  readonly #appliedVersions = new Map<string, string>();
   /** The version with which each container was healthy, by container name. */
-  readonly #healthy = new Map<string, string>();
+  readonly #healthyVersions = new Map<string, string>();
   #identity: EngineIdentity | undefined;
-  #refusal: Refusal | undefined;
+  #rejection: Rejection | undefined;
   /** The last content with which all containers were healthy. */
-  #proven: Proven | undefined;
-  #trouble = '';
+  #lastGood: GoodContent | undefined;
+  #lastErrorMessage = '';
   #retryAtMs = Infinity;
   readonly #loop = new ReconcileLoop();
 
   constructor(request: ReconcileRequest, context: ReconcileContext) {
     this.#request = request;
     this.#context = context;
-    if (request.wanted.kind === 'service') this.#gate = new Gate(request.roots.registry, request.wanted.service);
+    if (request.selector.kind === 'service')
+      this.#gate = new RegistrationGate(request.roots.registry, request.selector.service);
     this.#observer = new ContainerObserver(context.engine, {
-      onChange: (id) => this.#see(id),
+      onChange: (id) => this.#onContainerChange(id),
       stopGraceMs: STOP_GRACE_MS,
     });
-    if (request.wanted.kind === 'named')
-      for (const { container } of request.wanted.targets) this.#starts.set(container, '');
+    if (request.selector.kind === 'named')
+      for (const { container } of request.selector.targets) this.#lastStarts.set(container, '');
   }
 
   /** These promises settle only on a failure or an abort. */
   follow(): Promise<void>[] {
-    const { wanted } = this.#request;
+    const { selector } = this.#request;
     return [
       this.#followSources(),
       observeContainers(this.#context.engine, this.#observer, {
@@ -126,58 +127,60 @@ class Reconciler {
         onRefresh: () => undefined,
         onAvailabilityChange: () => this.#loop.wake(),
       }),
-      ...(wanted.kind === 'service' ? [this.#followService(wanted.service)] : []),
+      ...(selector.kind === 'service' ? [this.#followService(selector.service)] : []),
     ];
   }
 
   run(): Promise<void> {
     const pass = async (): Promise<void> => {
       this.#retryAtMs = Infinity;
-      if (!this.#sources || (this.#request.wanted.kind === 'service' && !this.#registry)) return;
-      if (await this.#pass(this.#sources)) this.#tryAgain();
+      if (!this.#sources || (this.#request.selector.kind === 'service' && !this.#registry)) return;
+      if (await this.#runPass(this.#sources)) this.#scheduleRetry();
     };
     return this.#loop.run({ pass, nextPassAtMs: () => this.#retryAtMs }, this.#context.signal);
   }
 
-  #tryAgain(): void {
+  #scheduleRetry(): void {
     this.#retryAtMs = Date.now() + RETRY_MS;
   }
 
   /** Returns true if the pass failed for a reason that may disappear without a change. */
-  async #pass(sources: Sources): Promise<boolean> {
+  async #runPass(sources: Sources): Promise<boolean> {
     const { signal } = this.#context;
     try {
       const [view, content, isSecret] = await Promise.all([
-        this.#view(),
-        makeContent(this.#request.source, sources, signal),
-        this.#open().then((session) => hasSecrets(session, sources.configuration)),
+        this.#viewEngine(),
+        renderContent(this.#request.source, sources, signal),
+        this.#openSession().then((session) => hasSecrets(session, sources.configuration)),
       ]);
-      const isRefused = this.#isRefused(content, view);
-      const { targets: all, missing } = await this.#find(view);
-      for (const { container } of all) if (!this.#starts.has(container)) this.#starts.set(container, '');
+      const isRejected = this.#isStillRejected(content, view);
+      const { targets: all, missing } = await this.#findTargets(view);
+      for (const { container } of all) if (!this.#lastStarts.has(container)) this.#lastStarts.set(container, '');
       // A refused content is delivered only to containers that were healthy with it, because they may have been
       // replaced since.
-      const targets = isRefused ? all.filter(({ container }) => this.#healthy.get(container) === content.version) : all;
+      const targets = isRejected
+        ? all.filter(({ container }) => this.#healthyVersions.get(container) === content.version)
+        : all;
       const pass = { targets, content, isSecret, view };
       const outcomes = await this.#deliver(pass);
-      this.#reportTrouble(missing[0]);
+      this.#reportError(missing[0]);
       const failed = outcomes.find(({ outcome }) => outcome === 'failed');
       if (hasReason(failed?.error, 'gone')) return false;
       if (isUnavailable(failed?.error)) return true;
-      if (failed) this.#healthy.delete(failed.container);
-      if (failed && !isRefused) {
-        this.#refusal = {
+      if (failed) this.#healthyVersions.delete(failed.container);
+      if (failed && !isRejected) {
+        this.#rejection = {
           version: content.version,
           container: failed.container,
           containerId: idOf(failed.container, view),
         };
       }
-      if (this.#refusal) return await this.#deliverLastGood({ ...pass, targets: all });
-      if (outcomes.length > 0) this.#proven = { content, isSecret, refusedBy: new Set() };
+      if (this.#rejection) return await this.#deliverLastGood({ ...pass, targets: all });
+      if (outcomes.length > 0) this.#lastGood = { content, isSecret, rejectedBy: new Set() };
       return false;
     } catch (error) {
       if (signal.aborted) throw error;
-      this.#reportTrouble(error);
+      this.#reportError(error);
       return isUnavailable(error);
     }
   }
@@ -187,49 +190,50 @@ class Reconciler {
    * Returns true if some containers still need it.
    */
   async #deliverLastGood({ targets, content: { version }, isSecret, view }: Pass): Promise<boolean> {
-    const proven = this.#proven;
-    if (!proven || proven.content.version === version) return false;
+    const lastGood = this.#lastGood;
+    if (!lastGood || lastGood.content.version === version) return false;
     const outcomes = await this.#deliver({
       targets: targets.filter(
-        ({ container }) => this.#healthy.get(container) !== version && !proven.refusedBy.has(idOf(container, view)),
+        ({ container }) =>
+          this.#healthyVersions.get(container) !== version && !lastGood.rejectedBy.has(idOf(container, view)),
       ),
-      content: proven.content,
-      isSecret: isSecret || proven.isSecret,
+      content: lastGood.content,
+      isSecret: isSecret || lastGood.isSecret,
       view,
-      caution: 'it has the previous file, because the newest one was rejected',
+      warning: 'it has the previous file, because the newest one was rejected',
     });
     const failed = outcomes.find(({ outcome }) => outcome === 'failed');
     if (!failed || hasReason(failed.error, 'gone')) return false;
-    if (!isUnavailable(failed.error)) proven.refusedBy.add(idOf(failed.container, view));
+    if (!isUnavailable(failed.error)) lastGood.rejectedBy.add(idOf(failed.container, view));
     return true;
   }
 
   /** Caches the engine's identity, which takes longer to read than all its containers and does not change. */
-  async #view(): Promise<EngineView> {
+  async #viewEngine(): Promise<EngineView> {
     const { engine } = this.#context;
     const [identity, containers] = await Promise.all([this.#identity ?? engine.identify(), engine.listContainers({})]);
     this.#identity = identity;
     return { engine: identity, containers };
   }
 
-  async #deliver({ targets, content, isSecret, view, caution = '' }: Pass): Promise<DeliveryOutcome[]> {
+  async #deliver({ targets, content, isSecret, view, warning = '' }: Pass): Promise<DeliveryOutcome[]> {
     const { engine, signal } = this.#context;
-    const session = await this.#open();
-    const passes: Promise<void>[] = [];
+    const session = await this.#openSession();
+    const admissions: Promise<void>[] = [];
     const onContainer = (outcome: DeliveryOutcome): void => {
       if (outcome.outcome === 'delivered' || outcome.outcome === 'unchanged') {
-        this.#healthy.set(outcome.container, content.version);
+        this.#healthyVersions.set(outcome.container, content.version);
         if (this.#gate)
-          passes.push(
-            this.#gate.pass(session, view, idOf(outcome.container, view) ?? '').catch(() => this.#tryAgain()),
+          admissions.push(
+            this.#gate.pass(session, view, idOf(outcome.container, view) ?? '').catch(() => this.#scheduleRetry()),
           );
       }
       if (outcome.outcome !== 'unchanged')
-        this.#context.onContainer({ ...outcome, caution: outcome.caution ?? (caution || null) });
+        this.#context.onContainer({ ...outcome, warning: outcome.warning ?? (warning || null) });
     };
     const delivering = deliver(session, engine, {
       ...this.#request,
-      taken: this.#taken,
+      appliedVersions: this.#appliedVersions,
       targets,
       content,
       isSecret,
@@ -239,48 +243,52 @@ class Reconciler {
     });
     this.delivering = delivering;
     const outcomes = await delivering;
-    await Promise.all(passes);
-    const aside = targets.filter(({ isAside }) => isAside).map(({ container }) => container);
-    const counting = outcomes.filter(({ container, outcome }) => outcome !== 'failed' || !aside.includes(container));
-    if (counting.length < outcomes.length) this.#tryAgain();
-    return counting;
+    await Promise.all(admissions);
+    const outOfService = targets.filter(({ isOutOfService }) => isOutOfService).map(({ container }) => container);
+    const relevant = outcomes.filter(
+      ({ container, outcome }) => outcome !== 'failed' || !outOfService.includes(container),
+    );
+    if (relevant.length < outcomes.length) this.#scheduleRetry();
+    return relevant;
   }
 
   /** Whether the container that was not healthy with this content still exists. */
-  #isRefused({ version }: Content, view: EngineView): boolean {
-    const refusal = this.#refusal;
+  #isStillRejected({ version }: RenderedContent, view: EngineView): boolean {
+    const rejection = this.#rejection;
     const isSame =
-      refusal !== undefined && refusal.version === version && refusal.containerId === idOf(refusal.container, view);
-    if (!isSame) this.#refusal = undefined;
+      rejection !== undefined &&
+      rejection.version === version &&
+      rejection.containerId === idOf(rejection.container, view);
+    if (!isSame) this.#rejection = undefined;
     return isSame;
   }
 
-  async #find(view: EngineView): Promise<FoundTargets> {
-    const { wanted, roots } = this.#request;
-    if (wanted.kind === 'named') return findNamed(wanted.targets, view);
-    const session = await this.#open();
+  async #findTargets(view: EngineView): Promise<FoundTargets> {
+    const { selector, roots } = this.#request;
+    if (selector.kind === 'named') return findNamedContainers(selector.targets, view);
+    const session = await this.#openSession();
     await this.#gate?.close(session, view);
-    const found = await findCandidates(session, roots.registry, wanted.service, view);
+    const found = await findCandidates(session, roots.registry, selector.service, view);
     const registrations = joinContainers(this.#registry?.instances ?? [], view);
     const isKnown = (id: string): boolean =>
       found.length > 0 || registrations.some(({ container }) => container?.id === id);
     // The first agent of this engine may start later.
-    if (!labelledAs(wanted.service, view).every(({ id }) => isKnown(id))) this.#tryAgain();
+    if (!listRunningInstances(selector.service, view).every(({ id }) => isKnown(id))) this.#scheduleRetry();
     const isStopping = (id: string): boolean =>
       this.#observer.find(id)?.state === 'running' && !this.#observer.isUp(id);
     const candidates = found
       .filter(({ id }) => !isStopping(id))
-      .map((one) => ({ ...one, isHeld: this.#gate?.holds(one.id) === true }));
-    return findInstances(wanted, registrations, view, candidates);
+      .map((candidate) => ({ ...candidate, isHeld: this.#gate?.holds(candidate.id) === true }));
+    return findInstances(selector, registrations, view, candidates);
   }
 
-  #reportTrouble(trouble: unknown): void {
-    const words = trouble === undefined ? '' : messageOf(trouble);
-    if (words !== '' && words !== this.#trouble) this.#context.onTrouble(trouble);
-    this.#trouble = words;
+  #reportError(error: unknown): void {
+    const message = error === undefined ? '' : messageOf(error);
+    if (message !== '' && message !== this.#lastErrorMessage) this.#context.onError(error);
+    this.#lastErrorMessage = message;
   }
 
-  async #open(): Promise<ZooKeeperSession> {
+  async #openSession(): Promise<ZooKeeperSession> {
     const isUsable = this.#session && this.#session.state !== 'expired' && this.#session.state !== 'closed';
     if (!this.#session || !isUsable) this.#session = await this.#context.open();
     return this.#session;
@@ -288,7 +296,7 @@ class Reconciler {
 
   async #followSources(): Promise<void> {
     const { roots, source, settleMs } = this.#request;
-    for await (const sources of followSources(this.#context, { ...sourcesFor(source, roots), settleMs })) {
+    for await (const sources of followSources(this.#context, { ...sourcesRequestOf(source, roots), settleMs })) {
       this.#sources = sources;
       this.#loop.wake();
     }
@@ -311,14 +319,15 @@ class Reconciler {
    * Starts a pass when a container has started: it may have lost the file, never had it, or missed an update while it
    * was paused.
    */
-  #see(id: string): void {
+  #onContainerChange(id: string): void {
     const found = this.#observer.find(id);
-    const { wanted } = this.#request;
-    const isInstance = found && wanted.kind === 'service' && labelledService(found.labels) === wanted.service;
-    const last = found && (this.#starts.get(found.name) ?? this.#starts.get(id) ?? (isInstance ? '' : undefined));
+    const { selector } = this.#request;
+    const isInstance = found && selector.kind === 'service' && labelledService(found.labels) === selector.service;
+    const last =
+      found && (this.#lastStarts.get(found.name) ?? this.#lastStarts.get(id) ?? (isInstance ? '' : undefined));
     if (!found || last === undefined) return;
     const start = found.state === 'running' ? `${id} ${found.startedAt ?? ''}` : '';
-    this.#starts.set(found.name, start);
+    this.#lastStarts.set(found.name, start);
     if (start !== '' && last !== start) this.#loop.wake();
   }
 }

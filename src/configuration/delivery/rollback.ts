@@ -5,27 +5,27 @@
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
-import { act, type AfterDelivery } from './after-delivery.js';
+import { notifyProgram, type AfterDelivery } from './after-delivery.js';
 import {
-  backupFile,
+  createBackupEntry,
   backupPathOf,
-  findWithBackup,
+  readWithBackup,
   isSameFile,
   removeBackups,
-  removeInside,
-  type FoundFile,
+  removeFilesInContainer,
+  type FileWithBackup,
 } from './backup.js';
 import { versionOf } from './delivery-source.js';
 
-export interface Replaced {
+export interface FileReplacement {
   readonly containerId: string;
   /** The files as they were before the delivery. */
-  readonly found: readonly FoundFile[];
+  readonly found: readonly FileWithBackup[];
   /** The version of the new content. */
   readonly version: string;
 }
 
-export interface KeptBackups {
+export interface FailedRollback {
   readonly error: string;
   /** The paths of the backups that remain in the container. */
   readonly backups: readonly string[];
@@ -34,46 +34,49 @@ export interface KeptBackups {
 /** What a rollback adds to the error of the delivery. */
 export interface RollbackReport {
   readonly summary: string;
-  readonly details: { readonly failedRollback?: KeptBackups };
+  readonly details: { readonly failedRollback?: FailedRollback };
 }
 
 const NOTIFY_TIMEOUT_MS = 10_000;
 
-export const failedRollbackOf = (error: ZkdError | null): KeptBackups | undefined =>
-  error?.details['failedRollback'] as KeptBackups | undefined;
+export const failedRollbackOf = (error: ZkdError | null): FailedRollback | undefined =>
+  error?.details['failedRollback'] as FailedRollback | undefined;
 
 /** Restores the old files. `notified`: how the program was notified of the new ones, which is then repeated. */
 export async function rollBack(
   engine: Engine,
-  replaced: Replaced,
+  replacement: FileReplacement,
   notified: AfterDelivery | undefined,
 ): Promise<RollbackReport> {
-  const { containerId, found } = replaced;
-  const restoreError = await restoreOldFiles(engine, replaced);
-  if (restoreError !== undefined) return reportFailure(engine, replaced, restoreError);
-  const removeError = await removeNewFiles(engine, replaced);
+  const { containerId, found } = replacement;
+  const restoreError = await restoreOldFiles(engine, replacement);
+  if (restoreError !== undefined) return reportFailure(engine, replacement, restoreError);
+  const removeError = await removeNewFiles(engine, replacement);
   const notifyError = notified && (await notifyAgain(engine, containerId, notified));
   const errors = [removeError, notifyError].filter((error) => error !== undefined);
-  if (errors.length > 0) return reportFailure(engine, replaced, errors.join(', and '));
+  if (errors.length > 0) return reportFailure(engine, replacement, errors.join(', and '));
   const summary = found.some(({ backup }) => backup) ? 'the old file is restored' : 'the new file is removed';
-  const cleanupError = await discardBackups(engine, replaced);
+  const cleanupError = await discardBackups(engine, replacement);
   return { summary: cleanupError === undefined ? summary : `${summary}, but ${cleanupError}`, details: {} };
 }
 
 /** Restores the old files after the new ones could not be written. Returns undefined if nothing went wrong. */
-export async function undoFailedWrite(engine: Engine, replaced: Replaced): Promise<RollbackReport | undefined> {
-  const error = (await restoreOldFiles(engine, replaced)) ?? (await removeNewFiles(engine, replaced));
-  if (error !== undefined) return reportFailure(engine, replaced, error);
+export async function undoFailedWrite(
+  engine: Engine,
+  replacement: FileReplacement,
+): Promise<RollbackReport | undefined> {
+  const error = (await restoreOldFiles(engine, replacement)) ?? (await removeNewFiles(engine, replacement));
+  if (error !== undefined) return reportFailure(engine, replacement, error);
   // The program may still use the file of an earlier, unfinished delivery. Only the backup records that.
-  if (replaced.found.some(({ unproven }) => unproven.length > 0)) return undefined;
-  const cleanupError = await discardBackups(engine, replaced);
+  if (replacement.found.some(({ unproven }) => unproven.length > 0)) return undefined;
+  const cleanupError = await discardBackups(engine, replacement);
   return cleanupError === undefined ? undefined : { summary: cleanupError, details: {} };
 }
 
 /** Runs a step, and returns a description of its failure. */
-async function errorOf(problem: string, step: () => Promise<void>): Promise<string | undefined> {
+async function describeFailure(problem: string, work: () => Promise<void>): Promise<string | undefined> {
   try {
-    await step();
+    await work();
     return undefined;
   } catch (error) {
     return `${problem}: ${messageOf(error)}`;
@@ -81,8 +84,8 @@ async function errorOf(problem: string, step: () => Promise<void>): Promise<stri
 }
 
 /** Skips intact files, because a write to a read-only file system fails without any damage. */
-function restoreOldFiles(engine: Engine, { containerId, found }: Replaced): Promise<string | undefined> {
-  return errorOf('the old file could not be restored', async () => {
+function restoreOldFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
+  return describeFailure('the old file could not be restored', async () => {
     for (const { path, backup } of found) {
       if (!backup || isSameFile(await engine.readEntry(containerId, path), backup)) continue;
       await engine.writeFiles(containerId, [backup]);
@@ -91,11 +94,11 @@ function restoreOldFiles(engine: Engine, { containerId, found }: Replaced): Prom
 }
 
 /** Removes the files that had no predecessor. */
-function removeNewFiles(engine: Engine, { containerId, found }: Replaced): Promise<string | undefined> {
-  return errorOf('the new file could not be removed', async () => {
+function removeNewFiles(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
+  return describeFailure('the new file could not be removed', async () => {
     const added = found.filter(({ backup }) => !backup).map(({ path }) => path);
     const written = await findExisting(engine, containerId, added);
-    if (written.length === 0 || (await removeInside(engine, containerId, written))) return;
+    if (written.length === 0 || (await removeFilesInContainer(engine, containerId, written))) return;
     throw new ZkdError('failure', '"rm" did not succeed in the container');
   });
 }
@@ -106,9 +109,9 @@ function notifyAgain(engine: Engine, containerId: string, after: AfterDelivery):
     const container = await engine.findContainer(containerId);
     if (!container || container.state === 'restarting') return;
     if (container.state === 'exited') await engine.startContainer(containerId);
-    else await act(engine, container, after, { timeoutMs: NOTIFY_TIMEOUT_MS, isSecret: true });
+    else await notifyProgram(engine, container, after, { timeoutMs: NOTIFY_TIMEOUT_MS, isSecret: true });
   };
-  return errorOf('the program could not be notified again', async () => {
+  return describeFailure('the program could not be notified again', async () => {
     try {
       await notify();
     } catch (error) {
@@ -119,8 +122,8 @@ function notifyAgain(engine: Engine, containerId: string, after: AfterDelivery):
   });
 }
 
-function discardBackups(engine: Engine, { containerId, found }: Replaced): Promise<string | undefined> {
-  return errorOf('the backup could not be removed', async () => {
+function discardBackups(engine: Engine, { containerId, found }: FileReplacement): Promise<string | undefined> {
+  return describeFailure('the backup could not be removed', async () => {
     for (const { path } of found)
       if (await engine.readEntry(containerId, backupPathOf(path))) await removeBackups(engine, containerId, [path]);
   });
@@ -131,12 +134,14 @@ async function findExisting(engine: Engine, containerId: string, paths: readonly
   return paths.filter((_, index) => entries[index] !== undefined);
 }
 
-async function reportFailure(engine: Engine, replaced: Replaced, error: string): Promise<RollbackReport> {
+async function reportFailure(engine: Engine, replacement: FileReplacement, error: string): Promise<RollbackReport> {
   const backups: string[] = [];
   const notes = [`the rollback failed: ${error}`];
-  for (const file of replaced.found) {
+  for (const file of replacement.found) {
     const backup = backupPathOf(file.path);
-    const problem = await errorOf(`the backup "${backup}" is not confirmed`, () => keepBackup(engine, replaced, file));
+    const problem = await describeFailure(`the backup "${backup}" is not confirmed`, () =>
+      keepBackup(engine, replacement, file),
+    );
     if (problem === undefined) backups.push(backup);
     notes.push(problem ?? `the backup stays in "${backup}"`);
   }
@@ -144,17 +149,21 @@ async function reportFailure(engine: Engine, replaced: Replaced, error: string):
 }
 
 /** Makes sure that the file has a backup, and that the next delivery uses it. */
-async function keepBackup(engine: Engine, { containerId, version }: Replaced, file: FoundFile): Promise<void> {
-  const { path, now, unproven } = await findWithBackup(engine, containerId, file.path);
+async function keepBackup(
+  engine: Engine,
+  { containerId, version }: FileReplacement,
+  file: FileWithBackup,
+): Promise<void> {
+  const { path, now, unproven } = await readWithBackup(engine, containerId, file.path);
   if (unproven.length > 0) return;
   const saved = await engine.readEntry(containerId, backupPathOf(path));
   if (!saved || parseStoredObject(saved.content) === undefined) {
     // A delivery that notifies no program starts without a backup.
-    await engine.writeFiles(containerId, [backupFile(file, now ? versionOf(now.content) : version)]);
+    await engine.writeFiles(containerId, [createBackupEntry(file, now ? versionOf(now.content) : version)]);
     return;
   }
   // The next delivery would take a partly written file for somebody's edit, and ignore the backup. The backup is not
   // rewritten, because that could lose it on a full disk.
-  if (await removeInside(engine, containerId, [path])) return;
+  if (await removeFilesInContainer(engine, containerId, [path])) return;
   throw new ZkdError('failure', `"${path}" is incomplete, and has to be removed before the next delivery`);
 }

@@ -14,7 +14,7 @@ export interface FileCommand {
 
 /** Rejects with `refused` if the command does not end with 0. Its output goes to stderr. */
 export async function checkFile(file: string, target: string, request: FileCommand): Promise<void> {
-  const exitCode = await runOn(file, request);
+  const exitCode = await runFileCommand(file, request);
   if (exitCode === 0) return;
   throw new ZkdError(
     'refused',
@@ -26,13 +26,14 @@ export async function checkFile(file: string, target: string, request: FileComma
 }
 
 /** Rejects with `partial` if the command does not end with 0. */
-export async function runAfter(file: string, request: FileCommand): Promise<void> {
-  const exitCode = await runOn(file, request);
-  if (exitCode !== 0) throw reloadFailed(file, `the command after it ended with exit code ${exitCode}`, { exitCode });
+export async function runReloadCommand(file: string, request: FileCommand): Promise<void> {
+  const exitCode = await runFileCommand(file, request);
+  if (exitCode !== 0)
+    throw reloadFailedError(file, `the command after it ended with exit code ${exitCode}`, { exitCode });
 }
 
 /** Sends a signal to the process whose id is in a file. Rejects with `partial` if that fails. */
-export async function signalAfter(
+export async function sendReloadSignal(
   file: string,
   { name, pidFile }: { readonly name: NodeJS.Signals; readonly pidFile: string },
 ): Promise<void> {
@@ -42,11 +43,11 @@ export async function signalAfter(
     if (!Number.isInteger(pid) || pid < 1) throw new Error(`"${pidFile}" does not contain a process id`);
     process.kill(pid, name);
   } catch (error) {
-    throw reloadFailed(file, `${name} was not sent: ${messageOf(error)}`, { signal: name });
+    throw reloadFailedError(file, `${name} was not sent: ${messageOf(error)}`, { signal: name });
   }
 }
 
-async function runOn(file: string, { command, env, signal }: FileCommand): Promise<number> {
+async function runFileCommand(file: string, { command, env, signal }: FileCommand): Promise<number> {
   const { exitCode } = await runChild({
     command: ['/bin/sh', '-c', command],
     env: { ...env, ZKD_RENDERED: file },
@@ -57,8 +58,8 @@ async function runOn(file: string, { command, env, signal }: FileCommand): Promi
   return exitCode;
 }
 
-function reloadFailed(file: string, why: string, details: Readonly<Record<string, unknown>>): ZkdError {
-  return new ZkdError('partial', `"${file}" is written, but ${why}`, {
+function reloadFailedError(file: string, reason: string, details: Readonly<Record<string, unknown>>): ZkdError {
+  return new ZkdError('partial', `"${file}" is written, but ${reason}`, {
     details: { file, ...details },
     suggestions: ['Run the same command again: it repeats this step, even if the file has not changed'],
   });

@@ -12,18 +12,21 @@ export interface FileOwner {
  * Resolves `USER` or `USER:GROUP`, given as numbers or as names in `/etc/passwd` and `/etc/group`. Rejects with `usage`
  * if there is no such user or group.
  */
-export async function findOwner(text: string): Promise<FileOwner> {
+export async function resolveOwner(text: string): Promise<FileOwner> {
   const [, user = '', group] = /^([^:]+)(?::([^:]+))?$/.exec(text) ?? [];
   if (user === '') throw new ZkdError('usage', `Owner ${JSON.stringify(text)} is not valid: use USER or USER:GROUP`);
-  const uid = isNumber(user) ? { id: Number(user), gid: null } : await lookUp('/etc/passwd', user);
-  if (group === undefined) return { uid: uid.id, gid: uid.gid };
-  return { uid: uid.id, gid: isNumber(group) ? Number(group) : (await lookUp('/etc/group', group)).id };
+  const account = isNumber(user) ? { id: Number(user), gid: null } : await readAccountEntry('/etc/passwd', user);
+  if (group === undefined) return { uid: account.id, gid: account.gid };
+  return { uid: account.id, gid: isNumber(group) ? Number(group) : (await readAccountEntry('/etc/group', group)).id };
 }
 
 const isNumber = (text: string): boolean => /^\d{1,9}$/.test(text);
 
 /** Format of passwd(5) and group(5): name, password, id, and for a user the group's id. */
-async function lookUp(file: string, name: string): Promise<{ readonly id: number; readonly gid: number | null }> {
+async function readAccountEntry(
+  file: string,
+  name: string,
+): Promise<{ readonly id: number; readonly gid: number | null }> {
   const lines = (await readFile(file, 'utf8').catch(() => '')).split('\n').map((line) => line.split(':'));
   const [, , id, gid] = lines.find(([first]) => first === name) ?? [];
   if (id === undefined) throw new ZkdError('usage', `"${name}" is not in ${file}: give a number`);

@@ -6,7 +6,7 @@ import { messageOf, ZkdError } from '../../errors.js';
 import { replaceFile, type ReplaceOptions } from '../../runtime/replace-file.js';
 import type { FileOwner } from './file-owner.js';
 
-export interface Placement {
+export interface OutputFile {
   readonly path: string;
   /**
    * Permissions, such as 0o640. Default: those of the existing file; a new file is readable by its owner only, because
@@ -29,52 +29,52 @@ export interface Placement {
  * link is kept, and its target replaced. Rejects with `failure` if the file cannot be written, and with the errors of
  * `check` and `reload`.
  */
-export async function placeFile(
+export async function updateFile(
   content: Uint8Array,
-  { path, mode, owner, check, reload }: Placement,
+  { path, mode, owner, check, reload }: OutputFile,
 ): Promise<boolean> {
   const target = await realpath(path).catch(() => path);
-  const before = await lookAt(target);
-  const due = siblingOf(target, 'due');
-  const isNew = !before || !isAsWanted(before, { content, mode, owner });
-  if (isNew) {
+  const before = await readExistingFile(target);
+  const reloadMarker = siblingOf(target, 'due');
+  const isChanged = !before || !isUpToDate(before, { content, mode, owner });
+  if (isChanged) {
     const replacement: ReplaceOptions = {
       temporaryPathOf: () => siblingOf(target, randomBytes(6).toString('hex')),
-      toWriteError: (error) => unwritable(target, error),
+      toWriteError: (error) => writeError(target, error),
       async beforeRename(staged) {
         await check?.(staged);
-        if (reload) await attempt(target, () => writeFile(due, ''));
+        if (reload) await withWriteError(target, () => writeFile(reloadMarker, ''));
       },
     };
     await replaceFile(target, replacement, async (write, handle) => {
       await write(content);
-      const wanted = owner ?? before;
-      if (wanted) await attempt(target, () => give(handle, wanted));
-      await attempt(target, () => handle.chmod(mode ?? before?.mode ?? 0o600));
+      const desiredOwner = owner ?? before;
+      if (desiredOwner) await withWriteError(target, () => changeOwner(handle, desiredOwner));
+      await withWriteError(target, () => handle.chmod(mode ?? before?.mode ?? 0o600));
     });
   }
-  if (reload && (isNew || (await isThere(due)))) {
+  if (reload && (isChanged || (await exists(reloadMarker)))) {
     await reload();
-    await rm(due, { force: true });
+    await rm(reloadMarker, { force: true });
   }
-  return isNew;
+  return isChanged;
 }
 
-/** Returns what {@link placeFile} would return, without writing or running anything. Rejects if it could not write. */
-export async function previewFile(content: Uint8Array, { path, mode, owner }: Placement): Promise<boolean> {
+/** Returns what {@link updateFile} would return, without writing or running anything. Rejects if it could not write. */
+export async function previewFileUpdate(content: Uint8Array, { path, mode, owner }: OutputFile): Promise<boolean> {
   const target = await realpath(path).catch(() => path);
-  const before = await lookAt(target);
-  if (before && isAsWanted(before, { content, mode, owner })) return false;
-  await attempt(target, () => access(dirname(target), constants.W_OK));
+  const before = await readExistingFile(target);
+  if (before && isUpToDate(before, { content, mode, owner })) return false;
+  await withWriteError(target, () => access(dirname(target), constants.W_OK));
   return true;
 }
 
 /** Whether the last reload hook was not completed. */
-export async function isReloadDue({ path, reload }: Placement): Promise<boolean> {
-  return reload !== undefined && (await isThere(siblingOf(await realpath(path).catch(() => path), 'due')));
+export async function isReloadDue({ path, reload }: OutputFile): Promise<boolean> {
+  return reload !== undefined && (await exists(siblingOf(await realpath(path).catch(() => path), 'due')));
 }
 
-interface Present extends FileOwner {
+interface ExistingFile extends FileOwner {
   readonly mode: number;
   readonly content: Buffer;
 }
@@ -82,48 +82,49 @@ interface Present extends FileOwner {
 /**
  * Path of a hidden file in the same folder. Its suffix keeps programs that load all files of the folder from using it.
  */
-const siblingOf = (target: string, end: string): string => join(dirname(target), `.${basename(target)}.zkd-${end}`);
+const siblingOf = (target: string, suffix: string): string =>
+  join(dirname(target), `.${basename(target)}.zkd-${suffix}`);
 
-const isThere = (path: string): Promise<boolean> =>
+const exists = (path: string): Promise<boolean> =>
   access(path).then(
     () => true,
     () => false,
   );
 
-async function lookAt(target: string): Promise<Present | undefined> {
+async function readExistingFile(target: string): Promise<ExistingFile | undefined> {
   const found = await stat(target).catch((error: unknown) => {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw unwritable(target, error);
+    throw writeError(target, error);
   });
   if (!found) return undefined;
   if (!found.isFile()) throw new ZkdError('usage', `"${target}" is not a regular file`);
-  const content = await attempt(target, () => readFile(target));
+  const content = await withWriteError(target, () => readFile(target));
   return { mode: found.mode & 0o7777, uid: found.uid, gid: found.gid, content };
 }
 
-function isAsWanted(
-  before: Present,
-  { content, mode, owner }: Pick<Placement, 'mode' | 'owner'> & { readonly content: Uint8Array },
+function isUpToDate(
+  before: ExistingFile,
+  { content, mode, owner }: Pick<OutputFile, 'mode' | 'owner'> & { readonly content: Uint8Array },
 ): boolean {
-  const isOwners =
+  const hasOwner =
     owner === undefined || (owner.uid === before.uid && (owner.gid === null || owner.gid === before.gid));
-  return isOwners && (mode === undefined || mode === before.mode) && before.content.equals(content);
+  return hasOwner && (mode === undefined || mode === before.mode) && before.content.equals(content);
 }
 
-async function give(handle: FileHandle, { uid, gid }: FileOwner): Promise<void> {
-  const own = await handle.stat();
-  if (own.uid !== uid || (gid !== null && own.gid !== gid)) await handle.chown(uid, gid ?? own.gid);
+async function changeOwner(handle: FileHandle, { uid, gid }: FileOwner): Promise<void> {
+  const current = await handle.stat();
+  if (current.uid !== uid || (gid !== null && current.gid !== gid)) await handle.chown(uid, gid ?? current.gid);
 }
 
-async function attempt<T>(target: string, work: () => Promise<T>): Promise<T> {
+async function withWriteError<T>(target: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw unwritable(target, error);
+    throw writeError(target, error);
   }
 }
 
-function unwritable(target: string, error: unknown): ZkdError {
+function writeError(target: string, error: unknown): ZkdError {
   const { code } = error as NodeJS.ErrnoException;
   if (code === 'ENOENT')
     return new ZkdError('usage', `The folder of "${target}" does not exist`, { details: { file: target } });

@@ -4,9 +4,9 @@
  */
 import { isUtf8 } from 'node:buffer';
 
-const SURROGATES = 0xdc00;
+const SURROGATE_BASE = 0xdc00;
 /** With the flag `u`, a surrogate pair is a single character and does not match. */
-const LONE = /[\uDC80-\uDCFF]+/gu;
+const ESCAPED_BYTES = /[\uDC80-\uDCFF]+/gu;
 
 /** Converts bytes to text; {@link bytesOf} is the inverse. */
 export function textOf(bytes: Uint8Array): string {
@@ -14,7 +14,7 @@ export function textOf(bytes: Uint8Array): string {
   if (isUtf8(buffer)) return buffer.toString('utf8');
   return buffer
     .toString('latin1')
-    .replace(/[\x80-\xff]/g, (byte) => String.fromCharCode(SURROGATES + byte.charCodeAt(0)));
+    .replace(/[\x80-\xff]/g, (byte) => String.fromCharCode(SURROGATE_BASE + byte.charCodeAt(0)));
 }
 
 /** Accepts a template as text or as bytes. */
@@ -26,15 +26,15 @@ export function bytesOf(text: string): Buffer {
   const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
   let length = 0;
   let from = 0;
-  for (const { 0: lone, index } of text.matchAll(LONE)) {
+  for (const { 0: escaped, index } of text.matchAll(ESCAPED_BYTES)) {
     length += bytes.write(text.slice(from, index), length);
     // `latin1` writes the low byte of each character.
-    length += bytes.write(lone, length, 'latin1');
-    from = index + lone.length;
+    length += bytes.write(escaped, length, 'latin1');
+    from = index + escaped.length;
   }
   length += bytes.write(text.slice(from), length);
   return bytes.subarray(0, length);
 }
 
 /** False if the text contains bytes that were not UTF-8. */
-export const isPlainText = (text: string): boolean => text.search(LONE) === -1;
+export const isPlainText = (text: string): boolean => text.search(ESCAPED_BYTES) === -1;

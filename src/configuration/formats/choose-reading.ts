@@ -20,7 +20,7 @@ type Evidence = Partial<Record<Origin, string>>;
 const REFERENCE = /\$\{(\w+)[^{}]*\}|\$(\w+)/g;
 const QUOTED = /^["']/;
 /** Syntax that one format interprets and another leaves in the value. */
-const SYNTAX: readonly RegExp[] = [QUOTED, /\s#/, /\\/, /\$/, /\s$/];
+const SYNTAX_PATTERNS: readonly RegExp[] = [QUOTED, /\s#/, /\\/, /\$/, /\s$/];
 
 /** Returns the applications whose keys {@link chooseReading} needs. */
 export function appsOfReadings({ current, earlier }: Readings): Set<string> {
@@ -39,19 +39,19 @@ export function chooseReading(readings: Readings, stored: StoredKeys): Configura
   if ('error' in current) {
     for (const reading of earlier) {
       const key = findAppliedKey(reading.file, stored);
-      if (key !== undefined) return keepEarlier(reading, key, source);
+      if (key !== undefined) return useEarlierReading(reading, key, source);
     }
     const { code, message, details, suggestions } = current.error;
     const choices = earlier.map((reading) => `--format ${reading.format} reads the file as ${releasesOf(reading)} did`);
     throw new ZkdError(code, message, { details, suggestions: [...suggestions, ...choices] });
   }
   let file = current.file;
-  for (const reading of earlier.filter((each) => !haveSameValues(each.file, current.file))) {
+  for (const reading of earlier.filter((candidate) => !haveSameValues(candidate.file, current.file))) {
     const evidence = findEvidence(current.file, reading.file, stored);
     if (evidence.earlier !== undefined && evidence.current === undefined)
-      return keepEarlier(reading, evidence.earlier, source);
+      return useEarlierReading(reading, evidence.earlier, source);
     const key = evidence.earlier ?? (evidence.current === undefined ? evidence.unclear : undefined);
-    if (key !== undefined) throw ambiguousFile(source, current, reading, key);
+    if (key !== undefined) throw ambiguousFileError(source, current, reading, key);
     if (evidence.current === undefined && file === current.file)
       file = withWarning(
         file,
@@ -72,14 +72,14 @@ function wasExpanded({ values }: ConfigurationFile, stored: StoredKeys): boolean
   });
 }
 
-function keepEarlier({ format, file }: Reading, key: string, source: string): ConfigurationFile {
+function useEarlierReading({ format, file }: Reading, key: string, source: string): ConfigurationFile {
   return withWarning(
     file,
     `${source} is read with --format ${format}, because the stored key "${key}" shows that an earlier release read it that way; pass --format to choose`,
   );
 }
 
-function ambiguousFile(source: string, current: Reading, earlier: Reading, key: string): ZkdError {
+function ambiguousFileError(source: string, current: Reading, earlier: Reading, key: string): ZkdError {
   const message = `Earlier releases read ${source} differently, and the stored keys, such as "${key}", fit both readings`;
   return new ZkdError('usage', `${message}: pass --format`, {
     suggestions: [
@@ -97,10 +97,10 @@ const withWarning = (file: ConfigurationFile, warning: string): ConfigurationFil
   warnings: [warning, ...file.warnings],
 });
 
-function haveSameValues(one: ConfigurationFile, other: ConfigurationFile): boolean {
-  if (one.values.size !== other.values.size) return false;
-  return [...one.values].every(([key, value]) => {
-    const otherValue = other.values.get(key);
+function haveSameValues(a: ConfigurationFile, b: ConfigurationFile): boolean {
+  if (a.values.size !== b.values.size) return false;
+  return [...a.values].every(([key, value]) => {
+    const otherValue = b.values.get(key);
     return value && otherValue ? value.equals(otherValue) : value === otherValue;
   });
 }
@@ -138,7 +138,7 @@ function originOfValue(stored: string, current: string, earlier: string): Origin
   if (stored === current) return 'current';
   if (stored === earlier) return 'earlier';
   // The value was edited. The stored one still shows whether its syntax was interpreted.
-  const syntax = SYNTAX.find((pattern) => pattern.test(current) !== pattern.test(earlier));
+  const syntax = SYNTAX_PATTERNS.find((pattern) => pattern.test(current) !== pattern.test(earlier));
   if (!syntax) return undefined;
   if (syntax.test(stored) === syntax.test(current)) return 'current';
   // A value without a comment or an escape may just not have had one.

@@ -1,7 +1,7 @@
 /** The keys of a file, in whatever format. */
 import { ZkdError } from '../../errors.js';
 import { parseKey } from '../store/keys.js';
-import type { Doubt } from './missing-spaces.js';
+import type { Ambiguity } from './missing-spaces.js';
 
 /** With `--app`, `yaml` and `json` are read as Spring reads them. `plain-yaml` gives no key a special meaning. */
 export const FILE_FORMATS = ['yaml', 'plain-yaml', 'json', 'properties', 'dotenv'] as const;
@@ -33,10 +33,10 @@ export interface ConfigurationFile {
   /** What is not stored as the format's own parser reads it. Never contains values. */
   readonly warnings: readonly string[];
   /** Where a space may be missing after a colon. */
-  readonly doubts: readonly Doubt[];
+  readonly ambiguities: readonly Ambiguity[];
 }
 
-export type FileKeys = Omit<ConfigurationFile, 'doubts'>;
+export type FileKeys = Omit<ConfigurationFile, 'ambiguities'>;
 
 export interface Assignment {
   readonly line: number;
@@ -44,13 +44,13 @@ export interface Assignment {
   readonly value: string;
 }
 
-export type Complain = (line: number, what: string) => void;
+export type ReportProblem = (line: number, problem: string) => void;
 
-export const MOST_KEYS = 100_000;
+export const MAX_KEYS = 100_000;
 /** After aliases and variables are expanded, because each can stand for much more text. */
-export const MOST_MEGABYTES = 64;
+export const MAX_MEGABYTES = 64;
 
-export const LONE_SURROGATE = String.raw`a \u escape is only half of a character, which UTF-8 cannot store`;
+export const LONE_SURROGATE_PROBLEM = String.raw`a \u escape is only half of a character, which UTF-8 cannot store`;
 export const hasLoneSurrogate = (text: string): boolean => /\p{Surrogate}/u.test(text);
 
 /** `path` starts with the application. Throws `usage` if it is no valid key. */

@@ -7,7 +7,7 @@ import type { KeyChange } from '../store/plan.js';
 import type { Configuration, ConfigurationKey } from '../store/read.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { appOf, type ConfigurationFile, type FileValue } from './configuration-file.js';
-import { mayBeMeant } from './missing-spaces.js';
+import { mayBeIntended } from './missing-spaces.js';
 import { compare } from '../../runtime/compare.js';
 
 /** `missing`: only the file has the key; `extra`: only ZooKeeper has it; `changed`: the values differ. */
@@ -22,15 +22,15 @@ export interface KeyDifference {
   readonly after: FileValue;
 }
 
-export interface Comparison extends Pick<ConfigurationFile, 'doubts'> {
+export interface Comparison extends Pick<ConfigurationFile, 'ambiguities'> {
   /** Sorted by key. */
   readonly differences: readonly KeyDifference[];
   /** Keys that need no change. */
-  readonly same: readonly ConfigurationKey[];
+  readonly unchanged: readonly ConfigurationKey[];
   /** Ephemeral keys and their parents that are not in the file. Live sessions need them, so they are no differences. */
   readonly ephemeral: readonly string[];
   /** Keys that have a value in the file but may not be read in ZooKeeper. */
-  readonly unread: readonly string[];
+  readonly unreadable: readonly string[];
   /** Unreadable nodes of the file's applications, which may contain more keys. */
   readonly denied: readonly string[];
 }
@@ -50,26 +50,26 @@ export function prefixOf(apps: ReadonlySet<string>): string | undefined {
  */
 export function compareWithFile(
   { root, keys, denied }: Configuration,
-  { apps, values, lists, doubts }: ConfigurationFile,
+  { apps, values, lists, ambiguities }: ConfigurationFile,
 ): Comparison {
   const isBeyondList = (key: string): boolean =>
     Array.from(key.matchAll(/\[(\d+)\]/g)).some(
       ({ 1: position, index }) => Number(position) >= (lists.get(key.slice(0, index)) ?? Infinity),
     );
   const differences: KeyDifference[] = [];
-  const same: ConfigurationKey[] = [];
-  const unread: string[] = [];
+  const unchanged: ConfigurationKey[] = [];
+  const unreadable: string[] = [];
   const ephemeral: string[] = [];
-  const closed = denied
+  const unreadableNodes = denied
     .map((path) => ({ path, above: keyOfPath(root, path) ?? '' }))
     .filter(({ above }) => apps.has(appOf(above)));
   for (const [key, after] of values) {
     const before = keys.get(key) ?? null;
-    if (before && (after === null || before.value.equals(after))) same.push(before);
+    if (before && (after === null || before.value.equals(after))) unchanged.push(before);
     else if (before) differences.push({ key, kind: 'changed', before, after, isBeyondList: false });
-    else if (!closed.some(({ above }) => isBelow(above, key)))
+    else if (!unreadableNodes.some(({ above }) => isBelow(above, key)))
       differences.push({ key, kind: 'missing', before, after, isBeyondList: false });
-    else if (after !== null) unread.push(key);
+    else if (after !== null) unreadable.push(key);
   }
   const inUse = ephemeralPaths(keys.values());
   for (const [key, before] of keys) {
@@ -78,12 +78,12 @@ export function compareWithFile(
     else differences.push({ key, kind: 'extra', before, after: null, isBeyondList: isBeyondList(key) });
   }
   return {
-    differences: differences.sort((one, other) => compare(one.key, other.key)),
-    same,
+    differences: differences.sort((a, b) => compare(a.key, b.key)),
+    unchanged,
     ephemeral,
-    unread,
-    doubts,
-    denied: closed.map(({ path }) => path),
+    unreadable,
+    ambiguities,
+    denied: unreadableNodes.map(({ path }) => path),
   };
 }
 
@@ -104,13 +104,13 @@ function ephemeralPaths(keys: Iterable<ConfigurationKey>): Set<string> {
  * only because a space is missing, and `denied` if one of its keys may not be read.
  */
 export function changesOf(
-  { differences, unread, doubts }: Comparison,
+  { differences, unreadable, ambiguities }: Comparison,
   { prune }: { readonly prune: boolean },
 ): KeyChange[] {
-  if (unread.length > 0) {
-    throw new ZkdError('denied', `Nothing is changed: no permission to read ${unread.join(', ')}`, {
+  if (unreadable.length > 0) {
+    throw new ZkdError('denied', `Nothing is changed: no permission to read ${unreadable.join(', ')}`, {
       suggestions: ['--auth-file FILE, or ZKD_AUTH'],
-      details: { reason: 'no-auth', keys: unread },
+      details: { reason: 'no-auth', keys: unreadable },
     });
   }
   const unknown = differences.filter(({ kind, after }) => kind === 'missing' && after === null).map(({ key }) => key);
@@ -125,9 +125,9 @@ export function changesOf(
     );
   }
   const applied = differences.filter((difference) => prune || !isExtra(difference));
-  const problems = doubts.flatMap((doubt) => {
-    const lost = applied.find(({ key, kind }) => kind === 'extra' && mayBeMeant(doubt, key));
-    return lost ? [`line ${doubt.line}: ${NO_SPACE_AFTER_COLON}; as it is, "${lost.key}" would be removed`] : [];
+  const problems = ambiguities.flatMap((ambiguity) => {
+    const lost = applied.find(({ key, kind }) => kind === 'extra' && mayBeIntended(ambiguity, key));
+    return lost ? [`line ${ambiguity.line}: ${NO_SPACE_AFTER_COLON}; as it is, "${lost.key}" would be removed`] : [];
   });
   if (problems.length > 0) throw invalidFileError('The file', problems);
   return applied.map(({ key, before, after }) => ({
@@ -142,8 +142,8 @@ export function changesOf(
  * Returns changes for the unchanged keys of the file. They write nothing, but require that these keys still have the
  * versions that were read.
  */
-export const conditionsOf = ({ same }: Comparison): KeyChange[] =>
-  same.map(({ key, value, version, identity }) => ({ key, value, expected: version, identity }));
+export const conditionsOf = ({ unchanged }: Comparison): KeyChange[] =>
+  unchanged.map(({ key, value, version, identity }) => ({ key, value, expected: version, identity }));
 
 /** Adds the line in the file to the error about an empty key that has keys below it. Returns other errors unchanged. */
 export function withLineOfKey(error: unknown, { origins }: ConfigurationFile): unknown {

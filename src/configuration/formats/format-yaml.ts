@@ -7,7 +7,7 @@ import { SECRET_TAG } from './parse-yaml.js';
 
 interface Branch {
   value?: FileValue;
-  readonly below: Map<string, Branch>;
+  readonly children: Map<string, Branch>;
 }
 
 /**
@@ -15,12 +15,12 @@ interface Branch {
  */
 export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promise<string> {
   const { Document, Scalar } = await import('yaml');
-  const root: Branch = { below: new Map() };
+  const root: Branch = { children: new Map() };
   for (const [key, value] of values) {
     let branch = root;
     for (const name of partsOf(key)) {
-      const next = branch.below.get(name) ?? { below: new Map() };
-      branch.below.set(name, next);
+      const next = branch.children.get(name) ?? { children: new Map() };
+      branch.children.set(name, next);
       branch = next;
     }
     branch.value = value;
@@ -31,7 +31,7 @@ export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promis
   /** Other readers reject a plain `=`, which YAML 1.1 reserves, and tabs outside of quotes. */
   const scalarOf = (value: FileValue): unknown => {
     if (value === null) return Object.assign(new Scalar(''), { tag: SECRET_TAG, type: Scalar.QUOTE_DOUBLE });
-    const plain = plainOf(value);
+    const plain = toYamlValue(value);
     if (plain === '=' || (typeof plain === 'string' && /^[^\n]*\t[^\n]*$/.test(plain))) return quoted(plain);
     if (typeof plain !== 'string' || !plain.includes('\n')) return plain;
     return Object.assign(new Scalar(plain), {
@@ -42,11 +42,11 @@ export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promis
    * A mapping cannot have both a value and keys below it. Then the keys are written next to the value: `db` and
    * `db.url`.
    */
-  const entries = ({ below }: Branch, prefix = ''): [unknown, unknown][] =>
-    Array.from(below).flatMap(([name, branch]) => {
-      const whole = `${prefix}${name}`;
-      if (branch.value === undefined) return [[nameOf(whole), new Map(entries(branch))]];
-      return [[nameOf(whole), scalarOf(branch.value)], ...entries(branch, `${whole}.`)];
+  const entries = ({ children }: Branch, prefix = ''): [unknown, unknown][] =>
+    Array.from(children).flatMap(([name, branch]) => {
+      const fullName = `${prefix}${name}`;
+      if (branch.value === undefined) return [[nameOf(fullName), new Map(entries(branch))]];
+      return [[nameOf(fullName), scalarOf(branch.value)], ...entries(branch, `${fullName}.`)];
     });
   const document = new Document(new Map(entries(root)), { compat: 'yaml-1.1', customTags: ['binary'] });
   return document.toString({ lineWidth: 0 });
@@ -59,7 +59,7 @@ export async function formatYaml(values: ReadonlyMap<string, FileValue>): Promis
 const NEEDS_QUOTES = /^\s|[ \t]\n|[ \t]$|\n\n$|\r/;
 
 /** Writes numbers and booleans without quotes only if every YAML reader returns the same text for them. */
-function plainOf(value: Buffer): unknown {
+function toYamlValue(value: Buffer): unknown {
   // Some characters cannot be written in YAML so that all readers accept them. Values with these are written as bytes.
   if (!isUtf8(value)) return value;
   const text = value.toString();

@@ -33,7 +33,7 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
     });
   if (format === 'dotenv') {
     const variables = variablesOf({ ...configuration, keys }, { prefix, upcase: true });
-    return linesOf([...variables].map(([name, value]) => `${name}=${quoted(textOf(value))}`));
+    return joinLines([...variables].map(([name, value]) => `${name}=${quoteForShell(textOf(value))}`));
   }
   const named = [...keys.values()].map(({ key, value }) => [nameBelow(prefix, key), value, key] as const);
   if (new Set(named.map(([name]) => name)).size < named.length)
@@ -42,15 +42,17 @@ export async function formatKeys(configuration: Configuration, { prefix, format 
     });
   if (format === 'yaml') return Buffer.from(await formatYaml(new Map(named.map(([name, value]) => [name, value]))));
   const texts = new Map(named.map(([name, value, key]) => [name, plainTextOf(key, value, format)]));
-  if (format === 'json') return linesOf([JSON.stringify(nested(texts), null, 2)]);
-  return linesOf([...texts].map(([name, text]) => `${escaped(name, /[ =:#!]/g)}=${escaped(text, /^ /g)}`));
+  if (format === 'json') return joinLines([JSON.stringify(nestKeys(texts), null, 2)]);
+  return joinLines(
+    [...texts].map(([name, text]) => `${escapeProperty(name, /[ =:#!]/g)}=${escapeProperty(text, /^ /g)}`),
+  );
 }
 
 /** If the prefix itself is a key, its name is its last part. */
 const nameBelow = (prefix: string, key: string): string =>
   key === prefix ? (partsOf(key).at(-1) ?? '') : key.slice(prefix.length + 1);
 
-const linesOf = (lines: readonly string[]): Buffer => bytesOf(lines.map((line) => `${line}\n`).join(''));
+const joinLines = (lines: readonly string[]): Buffer => bytesOf(lines.map((line) => `${line}\n`).join(''));
 
 function plainTextOf(key: string, value: Buffer, format: KeyFormat): string {
   const text = textOf(value);
@@ -65,7 +67,7 @@ function plainTextOf(key: string, value: Buffer, format: KeyFormat): string {
  * Adds quotes only if needed. In single quotes, shells and other readers take every character literally except the
  * single quote.
  */
-function quoted(text: string): string {
+function quoteForShell(text: string): string {
   if (/^[\w@%+:,./-]*$/.test(text)) return text;
   return text.includes("'") ? `"${text.replace(/[\\"$`]/g, '\\$&')}"` : `'${text}'`;
 }
@@ -74,33 +76,33 @@ function quoted(text: string): string {
  * An object cannot have both a value and keys below it. Then the keys are written next to the value: `db` and `db.url`.
  * The value comes first, because the keys are sorted.
  */
-function nested(texts: ReadonlyMap<string, string>): object {
+function nestKeys(texts: ReadonlyMap<string, string>): object {
   type Folder = { [name: string]: string | Folder };
-  const empty = (): Folder => Object.create(null) as Folder;
-  const root = empty();
+  const createFolder = (): Folder => Object.create(null) as Folder;
+  const root = createFolder();
   for (const [name, text] of texts) {
     const parts = partsOf(name);
     let folder = root;
-    let above = '';
+    let namePrefix = '';
     for (const part of parts.slice(0, -1)) {
-      const next = (folder[`${above}${part}`] ??= empty());
-      if (typeof next === 'string') above = `${above}${part}.`;
+      const next = (folder[`${namePrefix}${part}`] ??= createFolder());
+      if (typeof next === 'string') namePrefix = `${namePrefix}${part}.`;
       else {
         folder = next;
-        above = '';
+        namePrefix = '';
       }
     }
-    folder[`${above}${parts.at(-1) ?? ''}`] = text;
+    folder[`${namePrefix}${parts.at(-1) ?? ''}`] = text;
   }
   return root;
 }
 
-const NAMED: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\f': '\\f' };
+const NAMED_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\f': '\\f' };
 
 /** Escapes text for `java.util.Properties`. The result is ASCII, so it does not depend on the file's encoding. */
-function escaped(text: string, signs: RegExp): string {
+function escapeProperty(text: string, specialCharacters: RegExp): string {
   return text
     .replace(/\\/g, '\\\\')
-    .replace(signs, '\\$&')
-    .replace(/[^ -~]/g, (unit) => NAMED[unit] ?? `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    .replace(specialCharacters, '\\$&')
+    .replace(/[^ -~]/g, (unit) => NAMED_ESCAPES[unit] ?? `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

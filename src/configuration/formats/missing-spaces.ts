@@ -6,19 +6,19 @@ import { KEY_WITHOUT_SPACE } from '../../runtime/text/yaml-problems.js';
 import { foldersOf, partsOf } from '../store/keys.js';
 
 /** A value or the name of a key, as YAML has read it. */
-export interface DoubtfulText {
+export interface AmbiguousText {
   readonly line: number;
   readonly text: string;
   /** What stands before the colons. */
   readonly names: readonly string[];
 }
 
-export interface Doubt {
+export interface Ambiguity {
   readonly line: number;
   /** The key that the file has. */
   readonly key: string;
   /** The keys or folders that it would have with a space. */
-  readonly meant: readonly string[];
+  readonly intendedKeys: readonly string[];
 }
 
 /** `a:{b: 1}` is the key `a:{b`. */
@@ -29,23 +29,26 @@ export const nameWithoutSpace = (line: string): string | undefined =>
   KEY_WITHOUT_SPACE.test(line) ? /([^\s:]+):/.exec(line)?.[1] : undefined;
 
 /** Finds the keys that have these texts. With aliases there can be several for each. */
-export function doubtsAbout(values: ReadonlyMap<string, Buffer | null>, texts: readonly DoubtfulText[]): Doubt[] {
+export function findAmbiguities(
+  values: ReadonlyMap<string, Buffer | null>,
+  texts: readonly AmbiguousText[],
+): Ambiguity[] {
   if (texts.length === 0) return [];
-  const byText = new Map(texts.map((doubtful) => [doubtful.text, doubtful]));
-  return [...values].flatMap(([key, value]): Doubt[] => {
+  const byText = new Map(texts.map((ambiguous) => [ambiguous.text, ambiguous]));
+  return [...values].flatMap(([key, value]): Ambiguity[] => {
     const part = partsOf(key).find((name) => COLON_IN_NAME.test(name));
     const inName = part === undefined ? undefined : texts.find(({ text }) => text.includes(part));
-    if (inName) return [{ line: inName.line, key, meant: [key.slice(0, key.search(COLON_IN_NAME))] }];
+    if (inName) return [{ line: inName.line, key, intendedKeys: [key.slice(0, key.search(COLON_IN_NAME))] }];
     const inValue = byText.get(String(value));
     if (!inValue) return [];
-    const beside = foldersOf(key).slice(0, 1);
-    const meant = beside.flatMap((folder) => inValue.names.map((name) => `${folder}.${name}`));
-    return [{ line: inValue.line, key, meant: [key, ...meant] }];
+    const parentFolders = foldersOf(key).slice(0, 1);
+    const intendedKeys = parentFolders.flatMap((folder) => inValue.names.map((name) => `${folder}.${name}`));
+    return [{ line: inValue.line, key, intendedKeys: [key, ...intendedKeys] }];
   });
 }
 
 /** Whether a stored key may be missing in the file only because a space is. */
-export function mayBeMeant({ meant }: Doubt, stored: string): boolean {
+export function mayBeIntended({ intendedKeys }: Ambiguity, stored: string): boolean {
   const dotted = (key: string): string => `${key.replaceAll(/[/[]/g, '.')}.`;
-  return meant.some((key) => dotted(stored).startsWith(dotted(key)));
+  return intendedKeys.some((key) => dotted(stored).startsWith(dotted(key)));
 }

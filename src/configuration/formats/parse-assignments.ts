@@ -5,10 +5,10 @@ import {
   appOf,
   entryOf,
   hasLoneSurrogate,
-  LONE_SURROGATE,
-  MOST_KEYS,
+  LONE_SURROGATE_PROBLEM,
+  MAX_KEYS,
   type Assignment,
-  type Complain,
+  type ReportProblem,
   type ConfigurationFile,
   type FileEntry,
 } from './configuration-file.js';
@@ -30,18 +30,18 @@ export function parseAssignments(
 ): ConfigurationFile {
   const problems = new Set<string>();
   const warnings = new Set<string>();
-  const complain: Complain = (line, what) => void problems.add(`line ${line}: ${what}`);
-  const warn: Complain = (line, what) => void warnings.add(`line ${line}: ${what}`);
-  const parsed = format === 'properties' ? parseProperties(lines, complain) : parseDotenv(lines, complain, warn);
+  const report: ReportProblem = (line, problem) => void problems.add(`line ${line}: ${problem}`);
+  const warn: ReportProblem = (line, problem) => void warnings.add(`line ${line}: ${problem}`);
+  const parsed = format === 'properties' ? parseProperties(lines, report) : parseDotenv(lines, report, warn);
   const assignments = parsed.flat();
-  if (assignments.length > MOST_KEYS) throw invalidFileError(source, [`it has more than ${MOST_KEYS} keys`]);
-  const documents = parsed.filter(({ length }) => length > 0).map((each) => documentOf(each, app, complain));
+  if (assignments.length > MAX_KEYS) throw invalidFileError(source, [`it has more than ${MAX_KEYS} keys`]);
+  const documents = parsed.filter(({ length }) => length > 0).map((document) => documentOf(document, app, report));
   const [first, second] = documents;
   if (problems.size > 0) throw invalidFileError(source, [...problems]);
   if (!first) throw invalidFileError(source, ['line 1: it has no keys']);
   if (app !== undefined) {
     const keys = joinDocuments(documents, app, source);
-    return { ...keys, warnings: [...warnings, ...keys.warnings], doubts: [] };
+    return { ...keys, warnings: [...warnings, ...keys.warnings], ambiguities: [] };
   }
   const line = second?.line ?? assignments.find(({ name }) => !/[./]/.test(name))?.line;
   if (line !== undefined)
@@ -50,16 +50,16 @@ export function parseAssignments(
     });
   const keys = collectKeys(first.entries);
   const apps = new Set([...keys.values.keys()].map(appOf));
-  return { ...keys, apps, lists: first.lists, warnings: [...warnings, ...keys.warnings], doubts: [] };
+  return { ...keys, apps, lists: first.lists, warnings: [...warnings, ...keys.warnings], ambiguities: [] };
 }
 
-function documentOf(assignments: readonly Assignment[], app: string | undefined, complain: Complain): FileDocument {
+function documentOf(assignments: readonly Assignment[], app: string | undefined, report: ReportProblem): FileDocument {
   const entries: FileEntry[] = [];
   const lists = new Map<string, number>();
   for (const { line, name, value } of assignments) {
-    const problem = hasLoneSurrogate(name) || hasLoneSurrogate(value) ? LONE_SURROGATE : problemOfName(name);
+    const problem = hasLoneSurrogate(name) || hasLoneSurrogate(value) ? LONE_SURROGATE_PROBLEM : problemOfName(name);
     if (problem !== undefined) {
-      complain(line, problem);
+      report(line, problem);
       continue;
     }
     const entry = entryOf(app === undefined ? name : `${app}/${name}`, line, Buffer.from(value));

@@ -3,8 +3,8 @@
  * meaning and gets a warning. Pure.
  */
 import { messageOf } from '../../errors.js';
-import type { Assignment, Complain } from './configuration-file.js';
-import { expandReferences, MAX_LENGTH, TOO_LARGE } from './dotenv-references.js';
+import type { Assignment, ReportProblem } from './configuration-file.js';
+import { expandReferences, MAX_LENGTH, VALUES_TOO_LARGE } from './dotenv-references.js';
 
 const ASSIGNMENT = /^\s*(?:export\s+)?([\p{L}\p{N}_.[\]-]+)\s*[=:](.*)$/su;
 const BLANK_OR_COMMENT = /^\s*(#|$)/;
@@ -25,9 +25,9 @@ const COMMENT_DIFFERS = 'the comment is left out, but compose reads it as a part
 const ESCAPE_DIFFERS = 'compose reads a backslash in this value differently: put the value in single quotes';
 const QUOTE_DIFFERS = String.raw`the value ends with a backslash, but compose reads \' as a quote: use "...\\"`;
 
-type Report = (what: string) => void;
+type Warn = (warning: string) => void;
 
-export function parseDotenv(lines: readonly string[], complain: Complain, warn: Complain): Assignment[][] {
+export function parseDotenv(lines: readonly string[], report: ReportProblem, warn: ReportProblem): Assignment[][] {
   const assignments: Assignment[] = [];
   const variables = new Map<string, string>();
   let totalLength = 0;
@@ -37,20 +37,20 @@ export function parseDotenv(lines: readonly string[], complain: Complain, warn: 
     if (BLANK_OR_COMMENT.test(text)) continue;
     const [, name, rest = ''] = ASSIGNMENT.exec(text) ?? [];
     if (name === undefined) {
-      complain(line, 'this is neither NAME=VALUE nor a comment');
+      report(line, 'this is neither NAME=VALUE nor a comment');
       continue;
     }
-    const warnHere: Report = (what) => warn(line, what);
+    const warnHere: Warn = (warning) => warn(line, warning);
     const nextLine = (): string | undefined => lines[(index += 1)];
     let value = '';
     try {
       value = readValue(rest, { nextLine, variables, warn: warnHere });
     } catch (error) {
-      complain(line, messageOf(error));
+      report(line, messageOf(error));
     }
     totalLength += value.length;
     if (totalLength > MAX_LENGTH) {
-      complain(line, TOO_LARGE);
+      report(line, VALUES_TOO_LARGE);
       break;
     }
     variables.set(name, value);
@@ -63,7 +63,7 @@ interface ValueContext {
   /** Consumes the next line, for a value that continues there. */
   readonly nextLine: () => string | undefined;
   readonly variables: ReadonlyMap<string, string>;
-  readonly warn: Report;
+  readonly warn: Warn;
 }
 
 /** Reads the value that starts after the name's `=` or `:`. Throws if it is invalid. */
@@ -100,7 +100,7 @@ function readQuoted(text: string, { nextLine, warn }: ValueContext): string {
   throw new Error('the text that begins here has no quote at its end');
 }
 
-function unescape(text: string, warn: Report): string {
+function unescape(text: string, warn: Warn): string {
   return text.replace(/\\(.)/gs, (pair: string, character: string) => {
     if (DIFFERENT_ESCAPE.test(character)) warn(ESCAPE_DIFFERS);
     return ESCAPES[character] ?? pair;

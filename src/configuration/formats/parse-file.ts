@@ -83,7 +83,7 @@ function readByName(input: Input): Promise<Reading | Rejection> {
 async function readNamedProperties(input: Input): Promise<Reading | Rejection> {
   if (!ASSIGNMENT.test(input.text) && NESTED_YAML.test(input.text)) {
     const yaml = await read(input, 'yaml');
-    if ('file' in yaml) return warnOfYaml(yaml, 'the file is nested');
+    if ('file' in yaml) return withYamlWarning(yaml, 'the file is nested');
   }
   return read(input, 'properties');
 }
@@ -92,24 +92,24 @@ async function readNamedDotenv(input: Input): Promise<Reading | Rejection> {
   const { text } = input;
   const hasAssignment = ASSIGNMENT.test(text);
   const content = text.slice(text.search(FIRST_CONTENT));
-  if (STARTS_WITH_NESTED_YAML.test(content)) return warnOfYaml(await read(input, 'yaml'), 'the file is nested');
+  if (STARTS_WITH_NESTED_YAML.test(content)) return withYamlWarning(await read(input, 'yaml'), 'the file is nested');
   const dotenv = await read(input, 'dotenv');
   if (hasAssignment || ('file' in dotenv && !YAML_SYNTAX.test(text))) return dotenv;
   const yaml = await read(input, 'yaml');
   if ('error' in yaml) return dotenv;
   const reason = 'file' in dotenv ? 'the file has the syntax of YAML' : 'the file is not valid dotenv';
   const consequence = text.includes('$') ? ', and expands no references' : '';
-  return warnOfYaml({ ...yaml, asDotenv: rejectCollisions(dotenv, input.source) }, reason, consequence);
+  return withYamlWarning({ ...yaml, asDotenv: rejectCollisions(dotenv, input.source) }, reason, consequence);
 }
 
 async function readNamedJson(input: Input): Promise<Reading | Rejection> {
   const yaml = await read(input, 'yaml');
   const line = findJsonErrorLine(input.text);
-  return line === undefined ? yaml : warnOfYaml(yaml, `line ${line} is not valid JSON`);
+  return line === undefined ? yaml : withYamlWarning(yaml, `line ${line} is not valid JSON`);
 }
 
 /** Adds a warning that the file is not read in the format of its name. */
-function warnOfYaml(reading: Reading | Rejection, reason: string, consequence = ''): Reading | Rejection {
+function withYamlWarning(reading: Reading | Rejection, reason: string, consequence = ''): Reading | Rejection {
   if ('error' in reading) return reading;
   const warning = `${reason}, so zkd reads YAML despite the file's name${consequence}; pass --format to choose`;
   return { ...reading, file: { ...reading.file, warnings: [warning, ...reading.file.warnings] } };

@@ -1,19 +1,20 @@
 /** Reads a `.properties` file by the rules of `java.util.Properties`, with Spring's `#---` between documents. Pure. */
-import type { Assignment, Complain } from './configuration-file.js';
+import type { Assignment, ReportProblem } from './configuration-file.js';
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 
-export function parseProperties(lines: readonly string[], complain: Complain): Assignment[][] {
+export function parseProperties(lines: readonly string[], report: ReportProblem): Assignment[][] {
   const documents: Assignment[][] = [[]];
-  const at = (index: number): string => (lines[index] ?? '').replace(/^[ \t\f]+/, '');
+  const trimmedLine = (index: number): string => (lines[index] ?? '').replace(/^[ \t\f]+/, '');
   for (let index = 0; index < lines.length; index += 1) {
     const line = index + 1;
-    let text = at(index);
-    if (/^[#!]---\s*$/.test(lines[index] ?? '') && !at(index - 1).startsWith(text.charAt(0))) documents.push([]);
+    let text = trimmedLine(index);
+    if (/^[#!]---\s*$/.test(lines[index] ?? '') && !trimmedLine(index - 1).startsWith(text.charAt(0)))
+      documents.push([]);
     if (/^([#!]|\s*$)/.test(text)) continue;
     // A comment can follow a continued line that is still empty.
-    if (text === '\\' && /^[#!\\]/.test(at(index + 1))) continue;
-    for (let part = text; isContinued(part); text = text.slice(0, -1) + part) part = at((index += 1));
+    if (text === '\\' && /^[#!\\]/.test(trimmedLine(index + 1))) continue;
+    for (let part = text; isContinued(part); text = text.slice(0, -1) + part) part = trimmedLine((index += 1));
     const [head = '', name = ''] = /^((?:\\.|[^\\=: \t\f]){0,4096})[ \t\f]*[=:]?[ \t\f]*/s.exec(text) ?? [];
     // Java would take these for keys.
     if (
@@ -21,12 +22,12 @@ export function parseProperties(lines: readonly string[], complain: Complain): A
       /[\u00a0：＝]/.test(name) ||
       name.length >= 4096
     )
-      complain(line, 'this is neither KEY=VALUE nor a comment');
-    else if (name.endsWith('[]')) complain(line, 'number the elements of this list: KEY[0], KEY[1]');
+      report(line, 'this is neither KEY=VALUE nor a comment');
+    else if (name.endsWith('[]')) report(line, 'number the elements of this list: KEY[0], KEY[1]');
     else {
-      const plain = (written: string): string =>
-        unescape(written, () => complain(line, String.raw`\u needs four hex digits; a backslash is \\`));
-      documents.at(-1)?.push({ line, name: plain(name), value: plain(text.slice(head.length)) });
+      const decode = (escaped: string): string =>
+        unescape(escaped, () => report(line, String.raw`\u needs four hex digits; a backslash is \\`));
+      documents.at(-1)?.push({ line, name: decode(name), value: decode(text.slice(head.length)) });
     }
   }
   return documents;
@@ -38,8 +39,10 @@ function isContinued(text: string): boolean {
   return count % 2 === 1;
 }
 
-const unescape = (text: string, onWrong: () => void): string =>
-  text.replace(/\\(u[\da-fA-F]{4}|.)/gs, (_, what: string) => {
-    if (what === 'u') onWrong();
-    return what.length === 5 ? String.fromCharCode(parseInt(what.slice(1), 16)) : (ESCAPES[what] ?? what);
+const unescape = (text: string, onInvalid: () => void): string =>
+  text.replace(/\\(u[\da-fA-F]{4}|.)/gs, (_, sequence: string) => {
+    if (sequence === 'u') onInvalid();
+    return sequence.length === 5
+      ? String.fromCharCode(parseInt(sequence.slice(1), 16))
+      : (ESCAPES[sequence] ?? sequence);
   });

@@ -14,9 +14,15 @@ import {
   withoutQuotedText,
   invalidFileError,
 } from '../../runtime/text/yaml-problems.js';
-import { appOf, checkApp, hasLoneSurrogate, LONE_SURROGATE, type ConfigurationFile } from './configuration-file.js';
+import {
+  appOf,
+  checkApp,
+  hasLoneSurrogate,
+  LONE_SURROGATE_PROBLEM,
+  type ConfigurationFile,
+} from './configuration-file.js';
 import { collectKeys } from './key-collector.js';
-import { COLON_IN_NAME, doubtsAbout, nameWithoutSpace, type DoubtfulText } from './missing-spaces.js';
+import { COLON_IN_NAME, findAmbiguities, nameWithoutSpace, type AmbiguousText } from './missing-spaces.js';
 import { joinDocuments, problemOfName } from './spring-documents.js';
 import { flattenDocument, SECRET, type FlatDocument, type FlattenContext } from './yaml-entries.js';
 
@@ -63,82 +69,84 @@ export async function parseYaml(
       {
         tag: BINARY_TAG,
         resolve: (encoded: string, onError: (message: string) => void) =>
-          bytesOf(encoded) ?? onError('not valid base64'),
+          decodeBase64(encoded) ?? onError('not valid base64'),
       },
     ],
   };
   const used = { count: 0, size: 0 };
-  const reading: Reading = { yaml, text, lines, source, app, isSpring, doubtful: [], warnings: [], used };
+  const context: ParseContext = { yaml, text, lines, source, app, isSpring, ambiguousTexts: [], warnings: [], used };
   const parsed = isSpring ? yaml.parseAllDocuments(text, options) : [yaml.parseDocument(text, options)];
-  const documents = Array.from(parsed).flatMap((document) => readDocument(document, reading) ?? []);
+  const documents = Array.from(parsed).flatMap((document) => readDocument(document, context) ?? []);
   const [first] = documents;
   if (!first) throw invalidFileError(source, [`line 1: ${NO_MAPPING}`], text);
   const keys = isSpring
     ? joinDocuments(documents, app, source)
     : { ...collectKeys(first.entries), apps: first.apps, lists: first.lists };
-  const doubts = doubtsAbout(keys.values, reading.doubtful);
+  const ambiguities = findAmbiguities(keys.values, context.ambiguousTexts);
   // An application has keys, and no such text as its value.
-  const certain = doubts.find(({ key }) => key === appOf(key));
-  if (certain) throw invalidFileError(source, [`line ${certain.line}: ${NO_SPACE_AFTER_COLON}`]);
-  return { ...keys, warnings: [...reading.warnings, ...keys.warnings], doubts };
+  const atTopLevel = ambiguities.find(({ key }) => key === appOf(key));
+  if (atTopLevel) throw invalidFileError(source, [`line ${atTopLevel.line}: ${NO_SPACE_AFTER_COLON}`]);
+  return { ...keys, warnings: [...context.warnings, ...keys.warnings], ambiguities };
 }
 
 const NO_MAPPING = 'the file must be a mapping of applications, each with its keys';
 
-interface Reading extends FlattenContext {
+interface ParseContext extends FlattenContext {
   readonly text: string;
   /** Grows with each document. */
-  readonly doubtful: DoubtfulText[];
+  readonly ambiguousTexts: AmbiguousText[];
 }
 
 /** Undefined for an empty one. For Spring, a missing value is an empty one. */
-function readDocument(document: Yaml.Document.Parsed, reading: Reading): FlatDocument | undefined {
-  const { yaml, text, lines, source, isSpring, doubtful, warnings } = reading;
+function readDocument(document: Yaml.Document.Parsed, context: ParseContext): FlatDocument | undefined {
+  const { yaml, text, lines, source, isSpring, ambiguousTexts, warnings } = context;
   const problems: string[] = [];
-  const complain = (at: number, what: string): void => void problems.push(`line ${lines.linePos(at).line}: ${what}`);
-  if (!checkStructure(yaml, document, complain)) throw invalidFileError(source, problems.slice(-1));
+  const report = (offset: number, description: string): void =>
+    void problems.push(`line ${lines.linePos(offset).line}: ${description}`);
+  if (!checkStructure(yaml, document, report)) throw invalidFileError(source, problems.slice(-1));
   const syntaxError = findSyntaxError(yaml, document);
   if (syntaxError) {
     problems.length = 0;
-    complain(...syntaxError);
+    report(...syntaxError);
     throw invalidFileError(source, problems, text);
   }
-  for (const { message, pos } of document.errors) complain(pos[0], withoutQuotedText(message));
-  for (const { pos } of document.warnings) complain(pos[0], 'unknown tag: use !!binary or !secret');
-  const doubt = (at: number, written: string, names: readonly string[]): void =>
-    void doubtful.push({ line: lines.linePos(at).line, text: written, names });
+  for (const { message, pos } of document.errors) report(pos[0], withoutQuotedText(message));
+  for (const { pos } of document.warnings) report(pos[0], 'unknown tag: use !!binary or !secret');
+  const addAmbiguousText = (offset: number, written: string, names: readonly string[]): void =>
+    void ambiguousTexts.push({ line: lines.linePos(offset).line, text: written, names });
   yaml.visit(document, {
     Pair(_, { key, value }) {
       // In `{a:1}` the whole text is a key.
-      const { source: name = '', range } = key as Placed;
-      if (value === null) complain(range?.[0] ?? 0, /:\S/.test(name) ? NO_SPACE_AFTER_COLON : NO_VALUE);
+      const { source: name = '', range } = key as SourceNode;
+      if (value === null) report(range?.[0] ?? 0, /:\S/.test(name) ? NO_SPACE_AFTER_COLON : NO_VALUE);
       const problem = isSpring && (yaml.isCollection(key) ? 'put a key with brackets in quotes' : problemOfName(name));
-      if (problem) complain(range?.[0] ?? 0, problem);
+      if (problem) report(range?.[0] ?? 0, problem);
       else if (yaml.isCollection(key))
         warnings.push(`line ${lines.linePos(range?.[0] ?? 0).line}: the key loses its brackets: put it in quotes`);
     },
     Scalar(role, node) {
       const { type, tag, source: written = '', range } = node;
-      if (range && hasLoneSurrogate(written)) complain(range[0], LONE_SURROGATE);
+      if (range && hasLoneSurrogate(written)) report(range[0], LONE_SURROGATE_PROBLEM);
       if (type !== 'PLAIN' || !range) return;
       if (role === 'key') {
-        if (COLON_IN_NAME.test(written)) doubt(range[0], written, []);
+        if (COLON_IN_NAME.test(written)) addAmbiguousText(range[0], written, []);
         return;
       }
-      const begun = linesBegunBy(text, range);
-      for (const { at, line } of begun) if (ODD_COLON.test(line)) complain(at, NO_SPACE_AFTER_COLON);
-      const first = begun.find(({ line }) => nameWithoutSpace(line) !== undefined);
+      const startedLines = linesStartedBy(text, range);
+      for (const { at: offset, line } of startedLines)
+        if (UNUSUAL_COLON.test(line)) report(offset, NO_SPACE_AFTER_COLON);
+      const first = startedLines.find(({ line }) => nameWithoutSpace(line) !== undefined);
       // A single word in a list is an address far more often than a key.
       if (first && (role === 'value' || first.at > range[0]))
-        doubt(
+        addAmbiguousText(
           first.at,
           written,
-          begun.flatMap(({ line }) => nameWithoutSpace(line) ?? []),
+          startedLines.flatMap(({ line }) => nameWithoutSpace(line) ?? []),
         );
-      if (isSwallowedList(text, range)) complain(range[0], NO_SPACE_AFTER_DASH);
+      if (isListWithoutSpaces(text, range)) report(range[0], NO_SPACE_AFTER_DASH);
       if (tag !== undefined || !/^(~|null|)$/i.test(written)) return;
       if (isSpring) node.value = '';
-      else complain(range[0], NO_VALUE);
+      else report(range[0], NO_VALUE);
     },
   });
   if (problems.length > 0) throw invalidFileError(source, problems, text);
@@ -146,40 +154,40 @@ function readDocument(document: Yaml.Document.Parsed, reading: Reading): FlatDoc
   if (!content) return undefined;
   const { line } = lines.linePos(isSpring ? document.range[0] : 0);
   if (!(content instanceof Map)) throw invalidFileError(source, [`line ${line}: ${NO_MAPPING}`], text);
-  return flattenDocument({ value: content, node: document.contents, line }, reading);
+  return flattenDocument({ value: content, node: document.contents, line }, context);
 }
 
-interface Placed {
+interface SourceNode {
   readonly source?: string;
   readonly range?: readonly [number, number, number] | null;
 }
 
 const NO_VALUE = 'the value is missing: use "" for an empty value, or {} for no keys';
 
-const beginsLine = (text: string, position: number): boolean =>
+const isAtLineStart = (text: string, position: number): boolean =>
   text.slice(text.lastIndexOf('\n', position - 1) + 1, position).trim() === '';
 
 /** A key with a full-width colon, or with a non-breaking space after its colon. */
-const ODD_COLON = /^\s*[\w./[\]-]+(:\u00a0|\s*：)/;
+const UNUSUAL_COLON = /^\s*[\w./[\]-]+(:\u00a0|\s*：)/;
 
 /** The lines that begin with a part of this value, where a key could stand as well. */
-function linesBegunBy(text: string, [start, end]: readonly [number, number, number]): { at: number; line: string }[] {
+function linesStartedBy(text: string, [start, end]: readonly [number, number, number]): { at: number; line: string }[] {
   const all = Array.from(text.slice(start, end).matchAll(/.+/g), ({ 0: line, index }) => ({ at: start + index, line }));
-  return beginsLine(text, start) ? all : all.slice(1);
+  return isAtLineStart(text, start) ? all : all.slice(1);
 }
 
 /** `-Xmx1g`, `-Dkey=value` and `--option`: such lines are meant as one text. */
 const OPTION = /^\s*-([DX]\w|-)/;
 
 /** Whether YAML takes a list for text because no spaces follow its dashes. A single line may be a negative number. */
-function isSwallowedList(text: string, [start, end]: readonly [number, number, number]): boolean {
+function isListWithoutSpaces(text: string, [start, end]: readonly [number, number, number]): boolean {
   const lines = text.slice(start, end).split('\n');
   return (
-    lines.length > 1 && lines.every((line) => /^\s*-\S/.test(line) && !OPTION.test(line)) && beginsLine(text, start)
+    lines.length > 1 && lines.every((line) => /^\s*-\S/.test(line) && !OPTION.test(line)) && isAtLineStart(text, start)
   );
 }
 
-function bytesOf(encoded: string): Buffer | undefined {
+function decodeBase64(encoded: string): Buffer | undefined {
   const packed = encoded.replace(/\s/g, '');
   const bytes = Buffer.from(packed, 'base64');
   return bytes.toString('base64') === packed ? bytes : undefined;

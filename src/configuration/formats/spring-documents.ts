@@ -34,24 +34,32 @@ export function joinDocuments(documents: readonly FileDocument[], app: string, s
   const apps = new Set<string>();
   const lists = new Map<string, number>();
   const collector = new KeyCollector();
-  const below = (key: string): string => key.slice(key.indexOf('/'));
+  const withoutApp = (key: string): string => key.slice(key.indexOf('/'));
   for (const document of documents) {
-    const own = appsOf(document, app, source);
+    const documentApps = appsOf(document, app, source);
     // A list is replaced as a whole.
     const replaced = new Set(
-      [...document.entries.map(({ key }) => key), ...document.lists.keys()].map((key) => withoutIndex(below(key))),
+      [...document.entries.map(({ key }) => key), ...document.lists.keys()].map((key) => withoutIndex(withoutApp(key))),
     );
     for (const earlier of [collector.values, lists])
       for (const key of earlier.keys())
-        if (replaced.has(withoutIndex(below(key))) && (own.includes(app) || own.includes(appOf(key))))
+        if (
+          replaced.has(withoutIndex(withoutApp(key))) &&
+          (documentApps.includes(app) || documentApps.includes(appOf(key)))
+        )
           earlier.delete(key);
-    for (const one of own) {
-      apps.add(one);
+    for (const documentApp of documentApps) {
+      apps.add(documentApp);
       for (const entry of document.entries) {
         if (PROFILE_KEY.test(entry.key)) continue;
-        collector.add({ ...entry, key: one + below(entry.key), name: one + below(entry.name) });
+        collector.add({
+          ...entry,
+          key: documentApp + withoutApp(entry.key),
+          name: documentApp + withoutApp(entry.name),
+        });
       }
-      for (const [key, length] of document.lists) if (!PROFILE_KEY.test(key)) lists.set(one + below(key), length);
+      for (const [key, length] of document.lists)
+        if (!PROFILE_KEY.test(key)) lists.set(documentApp + withoutApp(key), length);
     }
   }
   return { ...collector.finish(), apps, lists };
@@ -61,16 +69,17 @@ const withoutIndex = (key: string): string => key.replace(/\[\d+\].*/, '');
 
 function appsOf({ entries, line }: FileDocument, app: string, source: string): string[] {
   const values = new Map(entries.map(({ key, value }) => [key, value]));
-  const refuse = (why: string) => invalidFileError(source, [`line ${line}: the document that begins here ${why}`]);
+  const invalidDocument = (problem: string) =>
+    invalidFileError(source, [`line ${line}: the document that begins here ${problem}`]);
   if ([...values.keys()].some((key) => CONDITION.test(key) && !PROFILE_KEY.test(key)))
-    throw refuse('has a condition other than a profile');
+    throw invalidDocument('has a condition other than a profile');
   const texts = [...values].flatMap(([key, value]) => (PROFILE_KEY.test(key) ? String(value).split(/[,|]/) : []));
   const profiles = texts.map((text) => text.trim()).filter(Boolean);
   if (profiles.length === 0) return [app];
   if (!profiles.every((profile) => /^[\p{L}\p{N}_+-]+$/u.test(profile)))
-    throw refuse('needs plain names of profiles, without "!", "&" or dots');
-  const [, given] = app.split(',');
-  if (given === undefined) return profiles.map((profile) => `${app},${profile}`);
-  if (profiles.includes(given)) return [app];
-  throw refuse('is for another profile than --app');
+    throw invalidDocument('needs plain names of profiles, without "!", "&" or dots');
+  const [, selectedProfile] = app.split(',');
+  if (selectedProfile === undefined) return profiles.map((profile) => `${app},${profile}`);
+  if (profiles.includes(selectedProfile)) return [app];
+  throw invalidDocument('is for another profile than --app');
 }

@@ -8,26 +8,26 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 /** Values as bytes, by variable name. */
 export type Variables = ReadonlyMap<string, Buffer>;
 
-export interface Naming {
+export interface VariableNaming {
   /** Omitted from the names. */
   readonly prefix: string;
   readonly upcase: boolean;
 }
 
 /** Linux allows 32 pages for a name, a `=`, a value and a final null byte (execve(2)). */
-const LARGEST = 128 * 1024;
+const MAX_VARIABLE_BYTES = 128 * 1024;
 /**
  * Linux allows 2 MiB for all arguments and variables of a command with the default stack limit. This leaves space for
  * the other ones.
  */
-const LARGEST_TOGETHER = 1536 * 1024;
+const MAX_TOTAL_BYTES = 1536 * 1024;
 
 /**
  * Converts the keys below a prefix: `app/db.url` becomes `db_url` for the prefix `app`. Throws `not-found` if there are
  * no keys, `denied` if one may not be read, `conflict` if two keys get the same name, and `usage` for a value that a
  * variable cannot contain; the error names the key.
  */
-export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }: Naming): Variables {
+export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }: VariableNaming): Variables {
   if (denied[0] !== undefined)
     throw new ZkdError('denied', `No permission to read "${denied[0]}"`, { details: { path: denied[0] } });
   if (keys.size === 0) {
@@ -37,24 +37,24 @@ export function variablesOf({ keys, denied }: Configuration, { prefix, upcase }:
     });
   }
   const variables = new Map<string, Buffer>();
-  const taken = new Map<string, string>();
+  const keysByName = new Map<string, string>();
   for (const [key, { value }] of keys) {
     const name = nameOf(key, prefix, upcase);
-    const other = taken.get(name);
+    const other = keysByName.get(name);
     if (other !== undefined) {
       throw new ZkdError('conflict', `"${other}" and "${key}" would both be the variable ${name}`, {
         details: { keys: [other, key], variable: name },
       });
     }
     checkValue(key, name, value);
-    taken.set(name, key);
+    keysByName.set(name, key);
     variables.set(name, value);
   }
   const size = [...variables].reduce(
-    (sum, [name, value]) => sum + name.length + value.length * (isUtf8(value) ? 1 : OCTAL.length),
+    (sum, [name, value]) => sum + name.length + value.length * (isUtf8(value) ? 1 : OCTAL_ESCAPE.length),
     0,
   );
-  if (size > LARGEST_TOGETHER) {
+  if (size > MAX_TOTAL_BYTES) {
     throw new ZkdError('usage', `The keys below "${prefix}" are too large for the environment of one command`, {
       details: { prefix, keys: keys.size },
       suggestions: [advice`${cmd`zkd config render TEMPLATE`} writes them into a file`],
@@ -74,25 +74,25 @@ function nameOf(key: string, prefix: string, upcase: boolean): string {
 }
 
 function checkValue(key: string, name: string, value: Buffer): void {
-  const largest = LARGEST - name.length - 2;
-  const why = value.includes(0)
+  const maxBytes = MAX_VARIABLE_BYTES - name.length - 2;
+  const problem = value.includes(0)
     ? 'it contains null bytes'
-    : value.length > largest
-      ? `it has ${value.length} bytes, and at most ${largest} are possible`
+    : value.length > maxBytes
+      ? `it has ${value.length} bytes, and at most ${maxBytes} are possible`
       : undefined;
-  if (why === undefined) return;
-  throw new ZkdError('usage', `The value of "${key}" cannot be a variable: ${why}`, {
+  if (problem === undefined) return;
+  throw new ZkdError('usage', `The value of "${key}" cannot be a variable: ${problem}`, {
     details: { key, variable: name, dataLength: value.length },
     suggestions: [advice`${cmd`zkd config render TEMPLATE`} writes any value into a file`],
   });
 }
 
-export function areSame(some: Variables, others: Variables): boolean {
-  return some.size === others.size && [...some].every(([name, value]) => others.get(name)?.equals(value) === true);
+export function areSameVariables(a: Variables, b: Variables): boolean {
+  return a.size === b.size && [...a].every(([name, value]) => b.get(name)?.equals(value) === true);
 }
 
 /** The octal form of a byte. */
-const OCTAL = '\\0ooo';
+const OCTAL_ESCAPE = '\\0ooo';
 
 export interface Launch {
   readonly command: readonly [string, ...string[]];
@@ -100,38 +100,52 @@ export interface Launch {
 }
 
 /** Number of bytes of a value whose octal form fits into one variable. */
-const PIECE = 25_000;
+const CHUNK_BYTES = 25_000;
 
 /**
  * Adds the variables to the command's environment. Node passes only text, so other values are passed in octal form. A
  * shell decodes them and then replaces itself with the command.
  */
-export function launchWith(variables: Variables, { command, env }: Launch): Launch {
+export function withVariables(variables: Variables, { command, env }: Launch): Launch {
   const texts = new Map<string, string>();
   const raw = new Map<string, Buffer>();
   for (const [name, value] of variables) {
     if (isUtf8(value)) texts.set(name, value.toString());
     else raw.set(name, value);
   }
-  const whole = { ...env, ...Object.fromEntries(texts) };
-  if (raw.size === 0) return { command, env: whole };
-  const disguised: Record<string, string> = {};
+  const textEnv = { ...env, ...Object.fromEntries(texts) };
+  if (raw.size === 0) return { command, env: textEnv };
+  const encodedEnv: Record<string, string> = {};
   const script = [...raw].map(([name, value], index) => {
-    const pieces = Array.from({ length: Math.ceil(value.length / PIECE) }, (_, piece) => `ZKD_BYTES_${index}_${piece}`);
-    for (const [piece, variable] of pieces.entries())
-      disguised[variable] = inOctal(value.subarray(piece * PIECE, (piece + 1) * PIECE));
+    const chunkNames = Array.from(
+      { length: Math.ceil(value.length / CHUNK_BYTES) },
+      (_, chunk) => `ZKD_BYTES_${index}_${chunk}`,
+    );
+    for (const [chunk, variable] of chunkNames.entries())
+      encodedEnv[variable] = toOctal(value.subarray(chunk * CHUNK_BYTES, (chunk + 1) * CHUNK_BYTES));
     // `$(...)` removes line breaks at the end, so a dot is added and removed again.
-    const made = `${name}=$(printf '%b.' "${pieces.map((variable) => `$${variable}`).join('')}") && ${name}=\${${name}%.}`;
-    return `${made} && export ${name} && unset ${pieces.join(' ')}`;
+    const decode = `${name}=$(printf '%b.' "${chunkNames.map((variable) => `$${variable}`).join('')}") && ${name}=\${${name}%.}`;
+    return `${decode} && export ${name} && unset ${chunkNames.join(' ')}`;
   });
   // In other locales, a shell may combine bytes to characters. The command gets its own `LC_ALL` back.
-  const own = whole['LC_ALL'] === undefined ? 'unset LC_ALL' : 'LC_ALL=$ZKD_LC_ALL; unset ZKD_LC_ALL';
-  const keepsPlace = whole['PWD'] === undefined ? '; unset PWD' : '';
+  const restoreLocale = textEnv['LC_ALL'] === undefined ? 'unset LC_ALL' : 'LC_ALL=$ZKD_LC_ALL; unset ZKD_LC_ALL';
+  const restorePwd = textEnv['PWD'] === undefined ? '; unset PWD' : '';
   return {
-    command: ['/bin/sh', '-c', `${script.join(' && ')} || exit 126; ${own}${keepsPlace}; exec "$@"`, 'sh', ...command],
-    env: { ...whole, ...disguised, LC_ALL: 'C', ...(whole['LC_ALL'] !== undefined && { ZKD_LC_ALL: whole['LC_ALL'] }) },
+    command: [
+      '/bin/sh',
+      '-c',
+      `${script.join(' && ')} || exit 126; ${restoreLocale}${restorePwd}; exec "$@"`,
+      'sh',
+      ...command,
+    ],
+    env: {
+      ...textEnv,
+      ...encodedEnv,
+      LC_ALL: 'C',
+      ...(textEnv['LC_ALL'] !== undefined && { ZKD_LC_ALL: textEnv['LC_ALL'] }),
+    },
   };
 }
 
-const inOctal = (bytes: Buffer): string =>
-  Array.from(bytes, (byte) => OCTAL.replace('ooo', byte.toString(8).padStart(3, '0'))).join('');
+const toOctal = (bytes: Buffer): string =>
+  Array.from(bytes, (byte) => OCTAL_ESCAPE.replace('ooo', byte.toString(8).padStart(3, '0'))).join('');

@@ -3,7 +3,7 @@ import type * as Yaml from 'yaml';
 import { messageOf, ZkdError } from '../../errors.js';
 import { invalidFileError } from '../../runtime/text/yaml-problems.js';
 import { parseKey } from '../store/keys.js';
-import { appOf, entryOf, MOST_KEYS, MOST_MEGABYTES, type FileEntry, type FileValue } from './configuration-file.js';
+import { appOf, entryOf, MAX_KEYS, MAX_MEGABYTES, type FileEntry, type FileValue } from './configuration-file.js';
 import type { FileDocument } from './spring-documents.js';
 import { MIB } from '../../runtime/bytes.js';
 
@@ -26,7 +26,7 @@ export interface FlatDocument extends FileDocument {
 }
 
 /** A value with its place in the file. What comes from an alias has no node, and the line of the enclosing key. */
-interface Located {
+interface LocatedValue {
   readonly value: unknown;
   readonly node: unknown;
   readonly line: number;
@@ -40,7 +40,7 @@ interface Leaf {
 }
 
 /** Throws `usage` for invalid keys, for keys that occur twice except in Spring's files, and for too many. */
-export function flattenDocument(root: Located, context: FlattenContext): FlatDocument {
+export function flattenDocument(root: LocatedValue, context: FlattenContext): FlatDocument {
   const { source, app, isSpring, used, warnings } = context;
   const entries: FileEntry[] = [];
   const apps = new Set<string>();
@@ -66,37 +66,37 @@ export function flattenDocument(root: Located, context: FlattenContext): FlatDoc
       problems.push(`line ${line}: ${messageOf(error)}`);
     }
   };
-  const isTooMuch = (): boolean => used.count > MOST_KEYS || used.size > MOST_MEGABYTES * MIB;
-  const applications: [string, Located][] = app === undefined ? membersOf(root, context) : [[app, root]];
+  const exceedsLimits = (): boolean => used.count > MAX_KEYS || used.size > MAX_MEGABYTES * MIB;
+  const applications: [string, LocatedValue][] = app === undefined ? membersOf(root, context) : [[app, root]];
   for (const [name, application] of applications) {
     recordProblem(application.line, () => {
       for (const leaf of leavesOf(application, name, context)) {
         used.count += 1;
         used.size += typeof leaf.value === 'number' ? 0 : (leaf.value?.length ?? 0);
-        if (isTooMuch()) return;
+        if (exceedsLimits()) return;
         recordProblem(leaf.line, () => add(leaf));
       }
       if (application.value instanceof Map && application.value.size === 0) apps.add(appOf(parseKey(name)));
     });
   }
-  if (isTooMuch())
+  if (exceedsLimits())
     throw invalidFileError(source, [
-      `it has more than ${MOST_KEYS} keys or ${MOST_MEGABYTES} MB of values, with its aliases written out`,
+      `it has more than ${MAX_KEYS} keys or ${MAX_MEGABYTES} MB of values, with its aliases written out`,
     ]);
   if (problems.length > 0) throw invalidFileError(source, problems);
   return { line: root.line, apps, entries, lists };
 }
 
-/** `above` contains the enclosing values, to detect an alias that refers to one of them. */
+/** `ancestors` contains the enclosing values, to detect an alias that refers to one of them. */
 function* leavesOf(
-  located: Located,
+  located: LocatedValue,
   path: string,
   context: FlattenContext,
-  above: readonly unknown[] = [],
+  ancestors: readonly unknown[] = [],
 ): Generator<Leaf, void, undefined> {
   const { value, node, line } = located;
-  if (above.includes(value)) throw new ZkdError('usage', `"${path}" contains itself`);
-  const enclosing = [...above, value];
+  if (ancestors.includes(value)) throw new ZkdError('usage', `"${path}" contains itself`);
+  const enclosing = [...ancestors, value];
   if (value instanceof Map) {
     for (const [name, member] of membersOf(located, context))
       yield* leavesOf(member, `${path}.${name}`, context, enclosing);
@@ -104,7 +104,7 @@ function* leavesOf(
     yield { path, line, value: value.length };
     const items = context.yaml.isSeq(node) ? node.items : [];
     for (const [index, element] of value.entries()) {
-      const item: Located = { value: element, node: items[index], line: lineOf(items[index], context) ?? line };
+      const item: LocatedValue = { value: element, node: items[index], line: lineOf(items[index], context) ?? line };
       yield* leavesOf(item, `${path}[${index}]`, context, enclosing);
     }
   } else if (value === SECRET) yield { path, line, value: null };
@@ -112,7 +112,7 @@ function* leavesOf(
 }
 
 /** Returns the names and values of a mapping. */
-function membersOf({ value, node, line }: Located, context: FlattenContext): [string, Located][] {
+function membersOf({ value, node, line }: LocatedValue, context: FlattenContext): [string, LocatedValue][] {
   const { isMap, isScalar } = context.yaml;
   const items = isMap(node) ? node.items : [];
   const pairs = new Map(items.map((pair) => [isScalar(pair.key) ? pair.key.value : pair.key, pair]));

@@ -6,29 +6,36 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, mayBeDone, ZkdError } from '../../errors.js';
 import { joinPath, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { alwaysLost, backOff, isOvertaken, MOST_ATTEMPTS, MOST_LOSSES, stateStep } from './commit.js';
+import {
+  repeatedConnectionLossError,
+  backOff,
+  isWriteConflict,
+  MAX_ATTEMPTS,
+  MAX_CONNECTION_LOSSES,
+  stateStep,
+} from './commit.js';
 import { preparePlan } from './prepare.js';
-import { isWritten, readStaged, unstage } from './staged.js';
-import { CHANGERS, readState, statePath, type KnownState } from './state.js';
-import { countFitting, findRoom } from './transaction-size.js';
+import { isWritten, readStaged, removeStaged } from './staged.js';
+import { CHANGERS_PATH, readState, statePath, type VersionedState } from './state.js';
+import { countFitting, findCapacity } from './transaction-size.js';
 
 /** Maximum number of bytes per transaction, because other clients wait while it is executed. */
-const BYTES_AT_ONCE = 256 * 1024;
+const MAX_TRANSACTION_BYTES = 256 * 1024;
 
 /** How long to wait for the process that decided a change to write it. */
-const PATIENCE_MS = 2000;
-const LOOK_EVERY_MS = 20;
+const WRITER_TIMEOUT_MS = 2000;
+const POLL_INTERVAL_MS = 20;
 
 /**
  * Waits until the pending change of `state` is written, and finally writes it itself. The process that decided the
  * change goes first, so that several processes do not disturb each other. Resolves when the state should be read again.
  * Rejects with `denied` if this session may not finish the change and the process that decided it is gone.
  */
-export async function awaitWritten(session: ZooKeeperSession, root: string, state: KnownState): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
-  const changer = joinPath(CHANGERS, state.pending ?? '');
+export async function waitUntilWritten(session: ZooKeeperSession, root: string, state: VersionedState): Promise<void> {
+  const deadline = performance.now() + WRITER_TIMEOUT_MS;
+  const changer = joinPath(CHANGERS_PATH, state.pending ?? '');
   while (performance.now() < deadline && (await session.exists(changer))) {
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_INTERVAL_MS);
     if ((await readState(session, root)).zxid !== state.zxid) return;
   }
   try {
@@ -39,21 +46,21 @@ export async function awaitWritten(session: ZooKeeperSession, root: string, stat
 }
 
 /**
- * Writes the pending change of `state`, and resolves when this or another process has finished it. `known` has the
+ * Writes the pending change of `state`, and resolves when this or another process has finished it. `plannedSteps` has the
  * steps if this process has just decided the change; they are tried first.
  */
 export async function applyStaged(
   session: ZooKeeperSession,
   root: string,
-  state: KnownState,
-  known?: readonly TransactionStep[],
+  state: VersionedState,
+  plannedSteps?: readonly TransactionStep[],
 ): Promise<void> {
   const { pending } = state;
   if (pending === null) return;
-  let losses = 0;
-  for (let [steps, attempt] = [known, 1]; ; [steps, attempt] = [undefined, attempt + 1]) {
+  let connectionLosses = 0;
+  for (let [steps, attempt] = [plannedSteps, 1]; ; [steps, attempt] = [undefined, attempt + 1]) {
     try {
-      await writeSteps(session, steps ?? (await missingSteps(session, root, state)), {
+      await writeSteps(session, steps ?? (await planRemainingSteps(session, root, state)), {
         kind: 'check',
         path: statePath(root),
         version: state.version ?? 0,
@@ -62,22 +69,23 @@ export async function applyStaged(
       break;
     } catch (error) {
       // The state shows the outcome.
-      if ((!isOvertaken(error) && !mayBeDone(error)) || attempt === MOST_ATTEMPTS) throw error;
-      if (mayBeDone(error) && (losses += 1) === MOST_LOSSES) throw alwaysLost(root, error);
+      if ((!isWriteConflict(error) && !mayBeDone(error)) || attempt === MAX_ATTEMPTS) throw error;
+      if (mayBeDone(error) && (connectionLosses += 1) === MAX_CONNECTION_LOSSES)
+        throw repeatedConnectionLossError(root, error);
       await backOff(attempt);
     }
     if ((await readState(session, root)).zxid !== state.zxid) break;
   }
-  await unstage(session, pending);
+  await removeStaged(session, pending);
 }
 
-async function missingSteps(
+async function planRemainingSteps(
   session: ZooKeeperSession,
   root: string,
-  state: KnownState,
+  state: VersionedState,
 ): Promise<readonly TransactionStep[]> {
   const { changes, denied } = await readStaged(session, state.pending ?? '');
-  if (denied.length > 0) throw unreadable(root, state);
+  if (denied.length > 0) throw unreadableChangeError(root, state);
   const { plan } = await preparePlan(session, root, changes, (tree) => {
     const written = new Set(changes.filter((change) => isWritten(tree, change, state)).map(({ key }) => key));
     return { isWritten: ({ key }) => written.has(key) };
@@ -90,20 +98,20 @@ async function writeSteps(
   steps: readonly TransactionStep[],
   condition: TransactionStep,
 ): Promise<void> {
-  const room = Math.min(BYTES_AT_ONCE, await findRoom(session, steps));
-  for (let at = 0; at < steps.length;) {
-    const count = Math.max(1, countFitting(steps.slice(at), session.chroot, room));
-    await session.transact([condition, ...steps.slice(at, at + count)]);
-    at += count;
+  const capacity = Math.min(MAX_TRANSACTION_BYTES, await findCapacity(session, steps));
+  for (let offset = 0; offset < steps.length;) {
+    const count = Math.max(1, countFitting(steps.slice(offset), session.chroot, capacity));
+    await session.transact([condition, ...steps.slice(offset, offset + count)]);
+    offset += count;
   }
 }
 
-function unreadable(root: string, { by, at }: KnownState): ZkdError {
+function unreadableChangeError(root: string, { by, at: offset }: VersionedState): ZkdError {
   return new ZkdError(
     'denied',
     `The last change of "${root}" is not finished, and you have no permission to read its values`,
     {
-      details: { reason: 'no-auth', path: root, by, at },
+      details: { reason: 'no-auth', path: root, by, at: offset },
       suggestions: ['Give the credentials of that change with --auth-file or ZKD_AUTH'],
     },
   );

@@ -6,13 +6,20 @@
 import { randomBytes } from 'node:crypto';
 import { mayBeDone, ZkdError } from '../../errors.js';
 import type { TransactionStep, ZooKeeperSession } from '../../zookeeper/index.js';
-import { alwaysLost, backOff, commit, isOvertaken, MOST_ATTEMPTS, MOST_LOSSES } from './commit.js';
+import {
+  repeatedConnectionLossError,
+  backOff,
+  commit,
+  isWriteConflict,
+  MAX_ATTEMPTS,
+  MAX_CONNECTION_LOSSES,
+} from './commit.js';
 import { decideStaged } from './decide.js';
 import type { ChangedKey, KeyChange } from './plan.js';
 import { ensureNode, needsRoot } from './prepare.js';
-import { sweepStaged } from './staged.js';
-import { readState, ROOTS } from './state.js';
-import { awaitWritten, applyStaged } from './apply-staged.js';
+import { removeAbandonedChanges } from './staged.js';
+import { readState, ROOTS_PATH } from './state.js';
+import { waitUntilWritten, applyStaged } from './apply-staged.js';
 import { withChecks } from './transaction-size.js';
 import { checkSizes, validatePlan } from './validate.js';
 
@@ -41,12 +48,13 @@ export interface ChangeResult {
  */
 export async function changeKeys(session: ZooKeeperSession, request: ChangeRequest): Promise<ChangeResult> {
   await checkSizes(session, request.changes);
-  let losses = 0;
-  const onOvertaken = ({ cause }: Error): void => {
-    if (mayBeDone(cause) && (losses += 1) === MOST_LOSSES) throw alwaysLost(request.root, cause);
+  let connectionLosses = 0;
+  const onConflict = ({ cause }: Error): void => {
+    if (mayBeDone(cause) && (connectionLosses += 1) === MAX_CONNECTION_LOSSES)
+      throw repeatedConnectionLossError(request.root, cause);
   };
-  for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt++) {
-    const result = await tryToChange(session, request, onOvertaken);
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+    const result = await tryToChange(session, request, onConflict);
     if (result) return result;
     await backOff(attempt);
   }
@@ -59,40 +67,40 @@ export async function changeKeys(session: ZooKeeperSession, request: ChangeReque
 async function tryToChange(
   session: ZooKeeperSession,
   { root, changes, by }: ChangeRequest,
-  onOvertaken: (error: Error) => void,
+  onConflict: (error: Error) => void,
 ): Promise<ChangeResult | undefined> {
   const state = await readState(session, root);
   if (state.pending !== null) {
-    await awaitWritten(session, root, state);
+    await waitUntilWritten(session, root, state);
     return undefined;
   }
   const validated = await validatePlan(session, root, changes);
   // Failures to remove what other processes left behind are ignored.
-  await sweepStaged(session).catch(() => undefined);
-  const { prepared, room, isStaged } = validated;
+  await removeAbandonedChanges(session).catch(() => undefined);
+  const { prepared, capacity, isStaged } = validated;
   if (needsRoot(prepared)) {
     await ensureNode(session, root);
     return undefined;
   }
   const { changed, steps, checks } = prepared.plan;
   if (changed.length === 0) return { changed, revision: state.revision };
-  if (state.version === null) await ensureNode(session, ROOTS);
+  if (state.version === null) await ensureNode(session, ROOTS_PATH);
   const change = { id: randomBytes(6).toString('hex'), keys: changed.map(({ key }) => key), by, isStaged };
   const keys = changes.map(({ key }) => key);
   const committing = isStaged
-    ? decideStaged(session, { root, state, change, keys, changes, prepared, room })
+    ? decideStaged(session, { root, state, change, keys, changes, prepared, capacity })
     : commit(session, { root, state, change, keys, steps: await withChecks(session, steps, checks) });
   const revision = await committing.catch((error: unknown) => {
-    if (!isOvertaken(error)) throw error;
-    onOvertaken(error as Error);
+    if (!isWriteConflict(error)) throw error;
+    onConflict(error as Error);
   });
   if (revision === undefined) return undefined;
-  if (isStaged) await finish(session, root, { id: change.id, steps });
+  if (isStaged) await writeDecidedChange(session, root, { id: change.id, steps });
   return { changed, revision };
 }
 
 /** Writes the change that this process has just decided. */
-async function finish(
+async function writeDecidedChange(
   session: ZooKeeperSession,
   root: string,
   { id, steps }: { readonly id: string; readonly steps: readonly TransactionStep[] },

@@ -11,32 +11,32 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import {
   formatState,
   keysChangedBetween,
-  MOST_RECENT,
+  MAX_RECENT_CHANGES,
   nextState,
   readState,
   statePath,
   type Change,
-  type KnownState,
+  type VersionedState,
   type RootState,
 } from './state.js';
 import { withFolders } from './tree.js';
 
 /** Returns the step that sets the next state if nobody has changed it since. */
-export function stateStep(root: string, { version }: KnownState, next: RootState): TransactionStep {
+export function stateStep(root: string, { version }: VersionedState, next: RootState): TransactionStep {
   const path = statePath(root);
   const data = formatState(next);
   return version === null ? { kind: 'create', path, data, acl: OPEN_ACL } : { kind: 'set', path, data, version };
 }
 
-const OVERTAKEN: readonly Reason[] = ['bad-version', 'node-exists', 'no-node', 'not-empty'];
+const CONFLICT_REASONS: readonly Reason[] = ['bad-version', 'node-exists', 'no-node', 'not-empty'];
 
 /** Whether another client has made a conflicting change first. */
-export const isOvertaken = (error: unknown): boolean => hasReason(error, ...OVERTAKEN);
+export const isWriteConflict = (error: unknown): boolean => hasReason(error, ...CONFLICT_REASONS);
 
 export interface Commit {
   readonly root: string;
   /** The state for which the steps were planned. */
-  readonly state: KnownState;
+  readonly state: VersionedState;
   readonly change: Change;
   /** All keys that the plan depends on, including those that need no change but have an expected version. */
   readonly keys: readonly string[];
@@ -45,21 +45,21 @@ export interface Commit {
 }
 
 /** Maximum number of attempts if other processes keep changing the state. */
-export const MOST_ATTEMPTS = 100;
+export const MAX_ATTEMPTS = 100;
 /** Maximum number of attempts that end with a lost connection. */
-export const MOST_LOSSES = 10;
+export const MAX_CONNECTION_LOSSES = 10;
 
 /** With these pauses, a hundred concurrent changes finish within seconds. */
 export const backOff = (attempt: number): Promise<void> => sleep(Math.random() * backoffMs(attempt, 4, 500));
 
 /**
  * Commits a change in one transaction and returns its revision. Tries again if others have only changed other keys.
- * Rejects with an error for {@link isOvertaken} if the change must be planned again, and with `outcome: "unknown"` if
+ * Rejects with an error for {@link isWriteConflict} if the change must be planned again, and with `outcome: "unknown"` if
  * the response was lost and the outcome can no longer be determined.
  */
 export async function commit(session: ZooKeeperSession, { root, state, change, keys, steps }: Commit): Promise<number> {
   let known = state;
-  let losses = 0;
+  let connectionLosses = 0;
   for (let attempt = 1; ; attempt++) {
     const next = nextState(known, change);
     try {
@@ -67,28 +67,28 @@ export async function commit(session: ZooKeeperSession, { root, state, change, k
       return next.revision;
     } catch (error) {
       const isLost = mayBeDone(error);
-      if (!isLost && (!isRefusedByState(root, error) || attempt >= MOST_ATTEMPTS)) throw error;
+      if (!isLost && (!isStateConflict(root, error) || attempt >= MAX_ATTEMPTS)) throw error;
       await backOff(attempt);
-      const now = await readState(session, root).catch((reason: unknown) => {
-        throw isLost ? unknownOutcome(root, error) : reason;
+      const latest = await readState(session, root).catch((reason: unknown) => {
+        throw isLost ? unknownOutcomeError(root, error) : reason;
       });
-      const age = now.recent.findIndex(({ id }) => id === change.id);
-      if (age >= 0) return now.revision - age;
+      const age = latest.recent.findIndex(({ id }) => id === change.id);
+      if (age >= 0) return latest.revision - age;
       // After so many newer changes, this one may no longer be in the list of recent changes.
-      if (isLost && now.revision - known.revision >= MOST_RECENT) throw unknownOutcome(root, error);
-      if (isLost && (losses += 1) === MOST_LOSSES) throw alwaysLost(root, error);
-      if (!isUntouched(known, now, keys)) throw overtaken(root, error);
-      known = now;
+      if (isLost && latest.revision - known.revision >= MAX_RECENT_CHANGES) throw unknownOutcomeError(root, error);
+      if (isLost && (connectionLosses += 1) === MAX_CONNECTION_LOSSES) throw repeatedConnectionLossError(root, error);
+      if (!isUntouched(known, latest, keys)) throw writeConflictError(root, error);
+      known = latest;
     }
   }
 }
 
-const isRefusedByState = (root: string, error: unknown): boolean =>
-  isOvertaken(error) && error instanceof ZkdError && error.details['path'] === statePath(root);
+const isStateConflict = (root: string, error: unknown): boolean =>
+  isWriteConflict(error) && error instanceof ZkdError && error.details['path'] === statePath(root);
 
 /** Whether none of the keys, and nothing above or below them, was changed between two states. */
-function isUntouched(before: RootState, now: RootState, keys: readonly string[]): boolean {
-  const changed = keysChangedBetween(before, now);
+function isUntouched(before: RootState, latest: RootState, keys: readonly string[]): boolean {
+  const changed = keysChangedBetween(before, latest);
   if (!changed) return false;
   const ours = withFolders(keys);
   const theirs = withFolders(changed);
@@ -96,20 +96,20 @@ function isUntouched(before: RootState, now: RootState, keys: readonly string[])
 }
 
 /** The error for a change that must be planned again. */
-export const overtaken = (root: string, cause: unknown): ZkdError =>
+export const writeConflictError = (root: string, cause: unknown): ZkdError =>
   new ZkdError('conflict', `Somebody else has changed "${root}"`, {
     cause,
     details: { reason: 'bad-version', path: root },
   });
 
-export const alwaysLost = (root: string, cause: unknown): ZkdError =>
+export const repeatedConnectionLossError = (root: string, cause: unknown): ZkdError =>
   new ZkdError('zookeeper-unavailable', `Cannot change "${root}": the connection is lost at each attempt`, {
     cause,
     details: { reason: 'connection-lost', path: root },
     suggestions: [cmd`zkd cluster logs`],
   });
 
-function unknownOutcome(root: string, cause: unknown): ZkdError {
+function unknownOutcomeError(root: string, cause: unknown): ZkdError {
   const details = cause instanceof ZkdError ? cause.details : {};
   return new ZkdError(
     'zookeeper-unavailable',

@@ -24,5 +24,5 @@ export function eventsBetween(before: Configuration, after: Configuration, now: 
     if (!after.keys.has(key))
       events.push({ type: 'deleted', key, time: now.toISOString(), version: null, dataLength: null });
   }
-  return events.sort((one, other) => compare(one.key, other.key));
+  return events.sort((a, b) => compare(a.key, b.key));
 }

@@ -5,7 +5,7 @@ import { retryDuringOutage } from '../../runtime/async/outlast.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { watchTree, type ZnodeEvent } from '../../znodes/index.js';
-import { isConcerned, keyOfPath } from './keys.js';
+import { isRelevantToPrefix, keyOfPath } from './keys.js';
 import { ConfigurationReader, type Configuration, type KeyRange } from './read.js';
 import { statePath } from './state.js';
 import { Notifier } from '../../runtime/async/notifier.js';
@@ -15,16 +15,16 @@ export interface FollowRequest extends KeyRange {
   readonly settleMs?: number | undefined;
 }
 
-const SETTLE_MS = 100;
-const LONGEST_MS = 10_000;
+const DEFAULT_SETTLE_MS = 100;
+const MAX_SETTLE_MS = 10_000;
 
 /** The maximum time to wait if changes never stop. */
-export const longestSettling = (settleMs: number): number => Math.max(LONGEST_MS, settleMs);
+export const maxSettleMs = (settleMs: number): number => Math.max(MAX_SETTLE_MS, settleMs);
 
 /**
  * Yields the configuration at the start, and again when a key was created or deleted or its value has changed. Before
  * that, it waits until nothing has changed for `settleMs`, nor during the read, but at most for {@link
- * longestSettling}. Every configuration is complete, as `readConfiguration` returns it. Sends no requests while nothing
+ * maxSettleMs}. Every configuration is complete, as `readConfiguration` returns it. Sends no requests while nothing
  * changes.
  *
  * Survives lost connections and sessions of any duration; the next configuration includes what changed meanwhile.
@@ -33,30 +33,30 @@ export const longestSettling = (settleMs: number): number => Math.max(LONGEST_MS
  */
 export async function* followConfiguration(
   context: SessionSource,
-  { settleMs = SETTLE_MS, ...range }: FollowRequest,
+  { settleMs = DEFAULT_SETTLE_MS, ...range }: FollowRequest,
 ): AsyncGenerator<Configuration, never, undefined> {
-  const over = new AbortController();
-  const signal = AbortSignal.any([context.signal, over.signal]);
-  const followed = new Followed({ ...context, signal }, range);
+  const finished = new AbortController();
+  const signal = AbortSignal.any([context.signal, finished.signal]);
+  const watcher = new ConfigurationWatcher({ ...context, signal }, range);
   // Aborts a signal instead of racing this promise with each wait: every race would add a handler to this long-lived
   // promise, which is a memory leak.
-  followed.watch().catch((error: unknown) => over.abort(error));
+  watcher.watch().catch((error: unknown) => finished.abort(error));
   let last: Configuration | undefined;
   try {
     for (;;) {
-      await unlessAborted(followed.news(), signal);
-      const now = await unlessAborted(last ? followed.settled(settleMs) : followed.read(), signal);
+      await unlessAborted(watcher.waitForChange(), signal);
+      const now = await unlessAborted(last ? watcher.readWhenSettled(settleMs) : watcher.read(), signal);
       if (last && isSame(last, now)) continue;
       last = now;
       yield now;
     }
   } finally {
-    over.abort();
-    await followed.ended();
+    finished.abort();
+    await watcher.waitUntilClosed();
   }
 }
 
-class Followed {
+class ConfigurationWatcher {
   readonly #context: SessionSource;
   readonly #range: KeyRange;
   readonly #reader: ConfigurationReader;
@@ -64,11 +64,11 @@ class Followed {
   #session: ZooKeeperSession | undefined;
   #watching: readonly Promise<void>[] = [];
   /** Number of watches that have not been set for the first time yet. */
-  #unarmed = 2;
+  #pendingWatches = 2;
   /** Names of the keys and folders that were written since the last read. */
   #touched = new Set<string>();
-  #hasNews = true;
-  #newsAtMs = 0;
+  #hasChanged = true;
+  #changedAtMs = 0;
   readonly #notifier = new Notifier();
 
   constructor(context: SessionSource, range: KeyRange) {
@@ -82,8 +82,8 @@ class Followed {
     const { root, prefix } = this.#range;
     const { signal, onConnection } = this.#context;
     const onStart = (): void => {
-      this.#unarmed -= 1;
-      this.#tell();
+      this.#pendingWatches -= 1;
+      this.#recordChange();
     };
     const context = { open: () => this.#open(), signal, onStart };
     // Every change by zkd sets this node. Only one of the two watches reports the state of the connection.
@@ -91,12 +91,12 @@ class Followed {
       { path: statePath(root), recursive: false },
       { ...context, ...(onConnection && { onConnection }) },
     );
-    const shouldWatch = (path: string): boolean => isConcerned(keyOfPath(root, path), prefix);
+    const shouldWatch = (path: string): boolean => isRelevantToPrefix(keyOfPath(root, path), prefix);
     const nodes = watchTree({ path: root, recursive: true, shouldWatch }, context);
     const follow = async (events: AsyncIterable<ZnodeEvent>, onPath: (path: string) => void): Promise<void> => {
       for await (const { path } of events) {
         onPath(path);
-        this.#tell();
+        this.#recordChange();
       }
     };
     const onNode = (path: string): void => {
@@ -108,23 +108,23 @@ class Followed {
   }
 
   /** Resolves when the sessions are closed after an abort. */
-  async ended(): Promise<void> {
+  async waitUntilClosed(): Promise<void> {
     await Promise.allSettled(this.#watching);
   }
 
   /** Resolves when something has changed since the last read; the first time, when all watches are set. */
-  async news(): Promise<void> {
-    while (this.#unarmed > 0 || !this.#hasNews) await this.#notifier.next();
+  async waitForChange(): Promise<void> {
+    while (this.#pendingWatches > 0 || !this.#hasChanged) await this.#notifier.next();
   }
 
   /** Waits until nothing has changed for `settleMs`, then reads. Repeats this if something changes during the read. */
-  async settled(settleMs: number): Promise<Configuration> {
-    const endsAt = performance.now() + longestSettling(settleMs);
+  async readWhenSettled(settleMs: number): Promise<Configuration> {
+    const deadline = performance.now() + maxSettleMs(settleMs);
     for (;;) {
-      const leftMs = (): number => Math.min(this.#newsAtMs + settleMs, endsAt) - performance.now();
-      while (leftMs() > 0) await sleep(Math.ceil(leftMs()), undefined, { signal: this.#context.signal });
+      const remainingMs = (): number => Math.min(this.#changedAtMs + settleMs, deadline) - performance.now();
+      while (remainingMs() > 0) await sleep(Math.ceil(remainingMs()), undefined, { signal: this.#context.signal });
       const now = await this.read();
-      if (!this.#hasNews || performance.now() >= endsAt) return now;
+      if (!this.#hasChanged || performance.now() >= deadline) return now;
     }
   }
 
@@ -134,7 +134,7 @@ class Followed {
     return retryDuringOutage({ signal: this.#context.signal, isOutage }, () => {
       const touched = this.#touched;
       this.#touched = new Set();
-      this.#hasNews = false;
+      this.#hasChanged = false;
       if (!this.#session) throw new TypeError('The configuration is read before it is watched');
       return this.#reader.read(this.#session, touched);
     });
@@ -147,21 +147,21 @@ class Followed {
   async #open(): Promise<ZooKeeperSession> {
     const { open, signal } = this.#context;
     const isOutage = (error: unknown): boolean =>
-      this.#unarmed === 0 && error instanceof ZkdError && !hasCode(error, 'usage', 'denied');
+      this.#pendingWatches === 0 && error instanceof ZkdError && !hasCode(error, 'usage', 'denied');
     return (this.#session = await retryDuringOutage({ signal, isOutage }, open));
   }
 
-  #tell(): void {
-    [this.#hasNews, this.#newsAtMs] = [true, performance.now()];
+  #recordChange(): void {
+    [this.#hasChanged, this.#changedAtMs] = [true, performance.now()];
     this.#notifier.notify();
   }
 }
 
 /** Whether both have the same keys, values and unreadable nodes. */
-function isSame(one: Configuration, other: Configuration): boolean {
-  if (one.keys.size !== other.keys.size || one.denied.join('\n') !== other.denied.join('\n')) return false;
-  for (const [key, { value }] of one.keys) {
-    const now = other.keys.get(key);
+function isSame(a: Configuration, b: Configuration): boolean {
+  if (a.keys.size !== b.keys.size || a.denied.join('\n') !== b.denied.join('\n')) return false;
+  for (const [key, { value }] of a.keys) {
+    const now = b.keys.get(key);
     if (!now || !value.equals(now.value)) return false;
   }
   return true;

@@ -12,17 +12,18 @@ import { checkPath } from '../../zookeeper/index.js';
  */
 export function parseKey(text: string): string {
   const parts = text.split(/[./]/);
-  if (parts.includes('')) throw noKey(text, 'separate its parts with a single dot or slash, and leave no part empty');
+  if (parts.includes(''))
+    throw invalidKeyError(text, 'separate its parts with a single dot or slash, and leave no part empty');
   try {
     checkPath(`/${parts.join('/')}`);
   } catch {
-    throw noKey(text, 'it has characters that ZooKeeper does not allow');
+    throw invalidKeyError(text, 'it has characters that ZooKeeper does not allow');
   }
   return keyOf(parts);
 }
 
-function noKey(text: string, why: string): ZkdError {
-  return new ZkdError('usage', `Invalid key ${JSON.stringify(text)}: ${why}`, {
+function invalidKeyError(text: string, reason: string): ZkdError {
+  return new ZkdError('usage', `Invalid key ${JSON.stringify(text)}: ${reason}`, {
     suggestions: ['Write it like app/db.url'],
   });
 }
@@ -54,6 +55,6 @@ export function isBelow(prefix: string, key: string): boolean {
 }
 
 /** Whether a node with this name is a key below the prefix, or a folder above it. */
-export function isConcerned(key: string | undefined, prefix: string | undefined): boolean {
+export function isRelevantToPrefix(key: string | undefined, prefix: string | undefined): boolean {
   return key !== undefined && (prefix === undefined || isBelow(prefix, key) || isBelow(key, prefix));
 }

@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { isOpenAcl, parentPath, type AclEntry, type TransactionStep } from '../../zookeeper/index.js';
 import { foldersOf } from './keys.js';
-import { isValue, type KeyTree, type TreeNode } from './tree.js';
+import { isKeyNode, type KeyTree, type TreeNode } from './tree.js';
 
 export interface KeyChange {
   readonly key: string;
@@ -36,13 +36,13 @@ export interface PlanOptions {
 export type Acls = ReadonlyMap<string, readonly AclEntry[]>;
 
 /** The folders whose ACLs matter for the plan: those above keys that are created or deleted. */
-export function foldersInvolved(tree: KeyTree, changes: readonly KeyChange[]): string[] {
+export function findAffectedFolders(tree: KeyTree, changes: readonly KeyChange[]): string[] {
   const paths = new Set<string>();
   for (const { key, value } of changes) {
-    const isThere = tree.called(key).length > 0;
-    if (value !== null && !isThere) paths.add(tree.locate(key).folder?.path ?? tree.root);
-    if (value === null && isThere)
-      for (const above of foldersOf(key)) for (const { path } of tree.called(above)) paths.add(path);
+    const exists = tree.nodesNamed(key).length > 0;
+    if (value !== null && !exists) paths.add(tree.locate(key).folder?.path ?? tree.root);
+    if (value === null && exists)
+      for (const above of foldersOf(key)) for (const { path } of tree.nodesNamed(above)) paths.add(path);
   }
   return [...paths];
 }
@@ -58,27 +58,27 @@ export function planChange(
   acls: Acls,
   { isWritten }: PlanOptions = {},
 ): Plan {
-  const planning = new Planning(tree, acls);
-  for (const change of changes) if (!isWritten?.(change)) planning.add(change);
-  const plan = planning.finish();
-  const [hidden] = planning.hidden;
-  if (hidden !== undefined && !isWritten) throw emptyFolder(hidden);
+  const builder = new PlanBuilder(tree, acls);
+  for (const change of changes) if (!isWritten?.(change)) builder.add(change);
+  const plan = builder.finish();
+  const [hidden] = builder.hiddenKeys;
+  if (hidden !== undefined && !isWritten) throw emptyFolderError(hidden);
   return plan;
 }
 
-class Planning {
+class PlanBuilder {
   readonly #tree: KeyTree;
   readonly #acls: Acls;
   readonly #changed: ChangedKey[] = [];
   readonly #writes: TransactionStep[] = [];
   readonly #checks: TransactionStep[] = [];
-  readonly #made = new Set<string>();
+  readonly #createdPaths = new Set<string>();
   /** Nodes that may be deleted: those of deleted keys, and the folders above them. */
-  readonly #leaving = new Map<string, { readonly node: TreeNode; readonly isKey: boolean }>();
+  readonly #deletionCandidates = new Map<string, { readonly node: TreeNode; readonly isKey: boolean }>();
   /** Number of created children minus deleted ones, by the path of their parent. */
-  readonly #balance = new Map<string, number>();
-  readonly #set = new Set<string>();
-  readonly #empty: { readonly key: string; readonly path: string; readonly numChildren: number }[] = [];
+  readonly #childCountChanges = new Map<string, number>();
+  readonly #updatedPaths = new Set<string>();
+  readonly #emptyKeys: { readonly key: string; readonly path: string; readonly numChildren: number }[] = [];
 
   constructor(tree: KeyTree, acls: Acls) {
     this.#tree = tree;
@@ -87,89 +87,93 @@ class Planning {
 
   add(change: KeyChange): void {
     const { key, value } = change;
-    const now = this.#tree.find(key);
-    checkExpected(change, now && { version: now.stat.version, identity: this.#tree.identify(key) });
-    if (value === null) this.#delete(key, now);
-    else if (!now || Buffer.compare(now.data, value) !== 0) this.#write(key, value, now);
-    else this.#keep(change, now);
+    const current = this.#tree.find(key);
+    checkExpected(change, current && { version: current.stat.version, identity: this.#tree.identify(key) });
+    if (value === null) this.#delete(key, current);
+    else if (!current || Buffer.compare(current.data, value) !== 0) this.#write(key, value, current);
+    else this.#keep(change, current);
   }
 
   #keep({ key, expected }: KeyChange, { path, data, stat }: TreeNode): void {
-    if (data.length === 0) this.#empty.push({ key, path, numChildren: stat.numChildren });
+    if (data.length === 0) this.#emptyKeys.push({ key, path, numChildren: stat.numChildren });
     if (expected !== undefined) this.#checks.push({ kind: 'check', path, version: stat.version });
   }
 
   /** Keys that would be invisible, because an empty node with children is a folder. */
-  get hidden(): string[] {
-    return this.#empty.filter(({ path, numChildren }) => numChildren + this.#comingTo(path) > 0).map(({ key }) => key);
+  get hiddenKeys(): string[] {
+    return this.#emptyKeys
+      .filter(({ path, numChildren }) => numChildren + this.#childCountChange(path) > 0)
+      .map(({ key }) => key);
   }
 
   finish(): Plan {
     const steps: TransactionStep[] = [];
-    const byDepth = [...this.#leaving.values()].sort((one, other) => depthOf(other.node) - depthOf(one.node));
+    const byDepth = [...this.#deletionCandidates.values()].sort((a, b) => depthOf(b.node) - depthOf(a.node));
     for (const { node, isKey } of byDepth) {
       const { path, stat } = node;
-      if (this.#set.has(path)) continue;
-      const hasChildren = stat.numChildren + this.#comingTo(path) > 0;
+      if (this.#updatedPaths.has(path)) continue;
+      const hasChildren = stat.numChildren + this.#childCountChange(path) > 0;
       if (hasChildren && isKey) steps.push({ kind: 'set', path, data: new Uint8Array(), version: stat.version });
       if (hasChildren || (!isKey && !isOpenAcl(this.#acls.get(path) ?? []))) continue;
       steps.push({ kind: 'delete', path, version: stat.version });
-      this.#count(path, -1);
+      this.#adjustChildCount(path, -1);
     }
     return { changed: this.#changed, steps: [...this.#writes, ...steps], checks: this.#checks };
   }
 
-  #delete(key: string, now: TreeNode | undefined): void {
-    if (!now) return;
+  #delete(key: string, current: TreeNode | undefined): void {
+    if (!current) return;
     this.#changed.push({ key, action: 'deleted' });
     // Delete all nodes of this name, because otherwise the next one would become the key.
-    for (const node of this.#tree.called(key)) if (isValue(node)) this.#leaving.set(node.path, { node, isKey: true });
+    for (const node of this.#tree.nodesNamed(key))
+      if (isKeyNode(node)) this.#deletionCandidates.set(node.path, { node, isKey: true });
     for (const above of foldersOf(key)) {
-      for (const node of this.#tree.called(above)) {
-        if (!isValue(node) && !this.#leaving.has(node.path)) this.#leaving.set(node.path, { node, isKey: false });
+      for (const node of this.#tree.nodesNamed(above)) {
+        if (!isKeyNode(node) && !this.#deletionCandidates.has(node.path))
+          this.#deletionCandidates.set(node.path, { node, isKey: false });
       }
     }
   }
 
-  #write(key: string, value: Uint8Array, now: TreeNode | undefined): void {
-    this.#changed.push({ key, action: now ? 'changed' : 'created' });
-    const node = now ?? this.#tree.called(key)[0];
-    if (!node) return this.#make(key, value);
-    this.#set.add(node.path);
-    if (value.length === 0) this.#empty.push({ key, path: node.path, numChildren: node.stat.numChildren });
+  #write(key: string, value: Uint8Array, current: TreeNode | undefined): void {
+    this.#changed.push({ key, action: current ? 'changed' : 'created' });
+    const node = current ?? this.#tree.nodesNamed(key)[0];
+    if (!node) return this.#createWithParents(key, value);
+    this.#updatedPaths.add(node.path);
+    if (value.length === 0) this.#emptyKeys.push({ key, path: node.path, numChildren: node.stat.numChildren });
     this.#writes.push({ kind: 'set', path: node.path, data: value, version: node.stat.version });
   }
 
-  #make(key: string, value: Uint8Array): void {
+  #createWithParents(key: string, value: Uint8Array): void {
     const { folder, path } = this.#tree.locate(key);
     const acl = this.#acls.get(folder?.path ?? this.#tree.root) ?? [];
     const missing: string[] = [];
     for (
       let above = parentPath(path);
-      above !== null && above !== folder?.path && !this.#made.has(above);
+      above !== null && above !== folder?.path && !this.#createdPaths.has(above);
       above = parentPath(above)
     ) {
       missing.unshift(above);
     }
     for (const above of missing) this.#create(above, new Uint8Array(), acl);
-    if (value.length === 0) this.#empty.push({ key, path, numChildren: 0 });
-    if (!this.#made.has(path)) this.#create(path, value, acl);
+    if (value.length === 0) this.#emptyKeys.push({ key, path, numChildren: 0 });
+    if (!this.#createdPaths.has(path)) this.#create(path, value, acl);
     else this.#writes.push({ kind: 'set', path, data: value });
   }
 
   #create(path: string, data: Uint8Array, acl: readonly AclEntry[]): void {
-    this.#made.add(path);
-    this.#count(path, 1);
+    this.#createdPaths.add(path);
+    this.#adjustChildCount(path, 1);
     this.#writes.push({ kind: 'create', path, data, acl });
   }
 
-  #comingTo(path: string): number {
-    return this.#balance.get(path) ?? 0;
+  #childCountChange(path: string): number {
+    return this.#childCountChanges.get(path) ?? 0;
   }
 
-  #count(path: string, children: number): void {
+  #adjustChildCount(path: string, children: number): void {
     const parent = parentPath(path) ?? '/';
-    this.#balance.set(parent, this.#comingTo(parent) + children);
+    this.#childCountChanges.set(parent, this.#childCountChange(parent) + children);
   }
 }
 
@@ -178,23 +182,23 @@ const depthOf = ({ path }: TreeNode): number => path.split('/').length;
 /** Throws `conflict` if the key is not in the state that the change expects. */
 export function checkExpected(
   { key, expected, identity }: KeyChange,
-  now: { readonly version: number; readonly identity?: string } | undefined,
+  current: { readonly version: number; readonly identity?: string } | undefined,
 ): void {
   if (expected === undefined) return;
-  const version = now?.version ?? null;
-  const conflict = (why: string): ZkdError =>
-    new ZkdError('conflict', `Somebody else has changed the key "${key}": ${why}`, {
+  const version = current?.version ?? null;
+  const conflict = (reason: string): ZkdError =>
+    new ZkdError('conflict', `Somebody else has changed the key "${key}": ${reason}`, {
       details: { reason: 'bad-version', key, expected, version },
     });
   if (expected !== version) {
-    const found = now ? `it has version ${version}` : 'it is not there';
-    const wanted = expected === null ? 'none was expected' : `version ${expected} was expected`;
-    throw conflict(`${found}, ${wanted}`);
+    const found = current ? `it has version ${version}` : 'it is not there';
+    const expectation = expected === null ? 'none was expected' : `version ${expected} was expected`;
+    throw conflict(`${found}, ${expectation}`);
   }
-  if (identity !== undefined && identity !== now?.identity) throw conflict('it was created again');
+  if (identity !== undefined && identity !== current?.identity) throw conflict('it was created again');
 }
 
-function emptyFolder(key: string): ZkdError {
+function emptyFolderError(key: string): ZkdError {
   return new ZkdError('conflict', `The key "${key}" cannot be empty: there are keys below it`, {
     details: { reason: 'not-empty', key },
   });

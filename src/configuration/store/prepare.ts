@@ -2,8 +2,8 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import { isWholeAcl, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { createNode } from '../../znodes/index.js';
-import { backOff, MOST_ATTEMPTS, overtaken } from './commit.js';
-import { foldersInvolved, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
+import { backOff, MAX_ATTEMPTS, writeConflictError } from './commit.js';
+import { findAffectedFolders, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
 
 export interface PreparedPlan {
@@ -25,7 +25,7 @@ export async function preparePlan(
 }
 
 /** Whether the plan writes below a missing root. Such a plan is valid, but its steps cannot be applied. */
-export const needsRoot = ({ tree, plan }: PreparedPlan): boolean => !tree.isThere && plan.steps.length > 0;
+export const needsRoot = ({ tree, plan }: PreparedPlan): boolean => !tree.hasRoot && plan.steps.length > 0;
 
 /** Reads the nodes and plans the change. Writes nothing. */
 export async function readPlan(
@@ -34,15 +34,15 @@ export async function readPlan(
   changes: readonly KeyChange[],
   optionsFor: (tree: KeyTree) => PlanOptions = () => ({}),
 ): Promise<PreparedPlan> {
-  for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt += 1) {
-    const tree = await readConcerned(session, root, changes);
-    if (!tree.isThere) return { tree, plan: planChange(tree, changes, new Map([[root, OPEN_ACL]]), optionsFor(tree)) };
-    const acls = await readAcls(session, foldersInvolved(tree, changes)).catch(unlessGone);
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
+    const tree = await readAffectedNodes(session, root, changes);
+    if (!tree.hasRoot) return { tree, plan: planChange(tree, changes, new Map([[root, OPEN_ACL]]), optionsFor(tree)) };
+    const acls = await readAcls(session, findAffectedFolders(tree, changes)).catch(unlessGone);
     // If a folder has disappeared meanwhile, the loop starts again.
     if (acls) return { tree, plan: planChange(tree, changes, acls, optionsFor(tree)) };
     await backOff(attempt);
   }
-  throw overtaken(root, undefined);
+  throw writeConflictError(root, undefined);
 }
 
 function unlessGone(error: unknown): undefined {
@@ -50,15 +50,15 @@ function unlessGone(error: unknown): undefined {
 }
 
 /** Reads the nodes of these keys and the folders above them. Rejects with `denied` if one of them may not be read. */
-export async function readConcerned(
+export async function readAffectedNodes(
   session: ZooKeeperSession,
   root: string,
   changes: readonly { readonly key: string }[],
 ): Promise<KeyTree> {
-  const wanted = withFolders(changes.map(({ key }) => key));
-  const tree = await readTree(session, { root, isWanted: (name) => wanted.has(name) });
+  const names = withFolders(changes.map(({ key }) => key));
+  const tree = await readTree(session, { root, shouldRead: (name) => names.has(name) });
   const [denied] = tree.denied;
-  if (denied !== undefined) throw deniedNode(denied, 'cannot be read, so no key can be changed there');
+  if (denied !== undefined) throw deniedError(denied, 'cannot be read, so no key can be changed there');
   return tree;
 }
 
@@ -73,14 +73,14 @@ export async function readAcls(
   const read = async (path: string): Promise<readonly [string, readonly AclEntry[]]> => {
     const { acl } = await session.getAcl(path);
     if (!isWholeAcl(acl))
-      throw deniedNode(path, 'does not show its whole access control list, so zkd cannot use the list for new znodes');
+      throw deniedError(path, 'does not show its whole access control list, so zkd cannot use the list for new znodes');
     return [path, acl];
   };
   return new Map(await Promise.all(paths.map(read)));
 }
 
-function deniedNode(path: string, why: string): ZkdError {
-  return new ZkdError('denied', `Znode "${path}" ${why}`, {
+function deniedError(path: string, problem: string): ZkdError {
+  return new ZkdError('denied', `Znode "${path}" ${problem}`, {
     details: { reason: 'no-auth', path },
     suggestions: ['Give credentials with --auth-file or ZKD_AUTH'],
   });

@@ -2,7 +2,7 @@
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { ChangeRequest, ChangeResult } from './change.js';
 import { checkExpected, type ChangedKey, type KeyChange } from './plan.js';
-import { readConcerned } from './prepare.js';
+import { readAffectedNodes } from './prepare.js';
 import { readConfiguration, type ConfigurationKey } from './read.js';
 import { readState } from './state.js';
 import { checkSizes, validatePlan } from './validate.js';
@@ -22,15 +22,15 @@ export async function previewKeys(
     return { changed: prepared.plan.changed, revision: state.revision };
   }
   // The znodes are behind an unfinished change, which a real run would write first. So compare with what readers see.
-  await readConcerned(session, root, changes);
+  await readAffectedNodes(session, root, changes);
   const { keys, revision } = await readConfiguration(session, { root });
   return { changed: changes.flatMap((change) => predictChange(change, keys.get(change.key))), revision };
 }
 
-function predictChange(change: KeyChange, now: ConfigurationKey | undefined): ChangedKey[] {
+function predictChange(change: KeyChange, current: ConfigurationKey | undefined): ChangedKey[] {
   const { key, value } = change;
-  checkExpected(change, now);
-  if (value === null) return now ? [{ key, action: 'deleted' }] : [];
-  if (!now) return [{ key, action: 'created' }];
-  return now.value.equals(value) ? [] : [{ key, action: 'changed' }];
+  checkExpected(change, current);
+  if (value === null) return current ? [{ key, action: 'deleted' }] : [];
+  if (!current) return [{ key, action: 'created' }];
+  return current.value.equals(value) ? [] : [{ key, action: 'changed' }];
 }

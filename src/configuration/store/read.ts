@@ -1,8 +1,8 @@
 /** Reads the configuration consistently: a change by zkd is visible completely or not at all. */
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
-import { foldersOf, isBelow, isConcerned } from './keys.js';
+import { foldersOf, isBelow, isRelevantToPrefix } from './keys.js';
 import { isWritten, readStaged, type StagedChange } from './staged.js';
-import { keysChangedBetween, readState, type KnownState } from './state.js';
+import { keysChangedBetween, readState, type VersionedState } from './state.js';
 import { readTree, withFolders, type KeyTree } from './tree.js';
 import { compare } from '../../runtime/compare.js';
 
@@ -48,8 +48,8 @@ export async function readConfiguration(
   return await new ConfigurationReader(range, signal).read(session);
 }
 
-interface Seen {
-  readonly state: KnownState;
+interface Snapshot {
+  readonly state: VersionedState;
   readonly tree: KeyTree;
   readonly staged: readonly StagedChange[];
 }
@@ -58,7 +58,7 @@ interface Seen {
 export class ConfigurationReader {
   readonly #range: KeyRange;
   readonly #signal: AbortSignal | undefined;
-  #seen: Seen | undefined;
+  #snapshot: Snapshot | undefined;
 
   constructor(range: KeyRange, signal: AbortSignal | undefined) {
     this.#range = range;
@@ -71,53 +71,57 @@ export class ConfigurationReader {
    */
   async read(session: ZooKeeperSession, touched: Iterable<string> = []): Promise<Configuration> {
     // Nothing reports that a denied node has become readable or is gone, so everything is read again.
-    const hasDenied = this.#seen !== undefined && this.#seen.tree.denied.length > 0;
-    let seen = hasDenied ? undefined : this.#seen;
-    let unread = [...touched];
+    const hasDenied = this.#snapshot !== undefined && this.#snapshot.tree.denied.length > 0;
+    let snapshot = hasDenied ? undefined : this.#snapshot;
+    let staleNames = [...touched];
     // If this read fails, the next one starts from the beginning.
-    this.#seen = undefined;
+    this.#snapshot = undefined;
     for (;;) {
       this.#signal?.throwIfAborted();
       const state = await readState(session, this.#range.root);
-      if (seen?.state.zxid === state.zxid && unread.length === 0) {
-        this.#seen = seen;
-        return configurationOf(seen, this.#range.prefix);
+      if (snapshot?.state.zxid === state.zxid && staleNames.length === 0) {
+        this.#snapshot = snapshot;
+        return configurationOf(snapshot, this.#range.prefix);
       }
-      const changed = seen && keysChangedBetween(seen.state, state);
-      seen =
-        seen && changed
-          ? await this.#readAgain(session, seen, state, [...unread, ...changed])
+      const changed = snapshot && keysChangedBetween(snapshot.state, state);
+      snapshot =
+        snapshot && changed
+          ? await this.#readChanged(session, snapshot, state, [...staleNames, ...changed])
           : await this.#readAll(session, state);
-      unread = [];
+      staleNames = [];
     }
   }
 
-  async #readAll(session: ZooKeeperSession, state: KnownState): Promise<Seen> {
+  async #readAll(session: ZooKeeperSession, state: VersionedState): Promise<Snapshot> {
     const { root, prefix } = this.#range;
     // Staged values must be read first, because they are removed after they have been written to the tree.
     const staged = state.pending === null ? [] : (await readStaged(session, state.pending)).changes;
-    const tree = await readTree(session, { root, isWanted: (name) => isConcerned(name, prefix), signal: this.#signal });
+    const tree = await readTree(session, {
+      root,
+      shouldRead: (name) => isRelevantToPrefix(name, prefix),
+      signal: this.#signal,
+    });
     return { state, staged, tree };
   }
 
-  async #readAgain(
+  async #readChanged(
     session: ZooKeeperSession,
-    { tree }: Seen,
-    state: KnownState,
+    { tree }: Snapshot,
+    state: VersionedState,
     keys: readonly string[],
-  ): Promise<Seen> {
-    const names = withFolders(keys.filter((key) => isConcerned(key, this.#range.prefix)));
-    const younger = await readTree(session, {
+  ): Promise<Snapshot> {
+    const names = withFolders(keys.filter((key) => isRelevantToPrefix(key, this.#range.prefix)));
+    const newer = await readTree(session, {
       root: this.#range.root,
-      isWanted: (name) => names.has(name),
+      shouldRead: (name) => names.has(name),
       signal: this.#signal,
     });
-    return { state, staged: [], tree: tree.renewed(names, younger) };
+    return { state, staged: [], tree: tree.withReplacedNodes(names, newer) };
   }
 }
 
 /** Combines the tree with the values that are decided but not written yet. Pure. */
-function configurationOf({ state, tree, staged }: Seen, prefix: string | undefined): Configuration {
+function configurationOf({ state, tree, staged }: Snapshot, prefix: string | undefined): Configuration {
   const keys = new Map<string, ConfigurationKey>();
   for (const [key, { path, data, stat }] of tree.keys()) {
     keys.set(key, {
@@ -133,7 +137,7 @@ function configurationOf({ state, tree, staged }: Seen, prefix: string | undefin
   for (const change of staged) {
     const { key, value } = change;
     if (isWritten(tree, change, state)) continue;
-    const node = tree.find(key) ?? tree.called(key)[0];
+    const node = tree.find(key) ?? tree.nodesNamed(key)[0];
     if (value === null) keys.delete(key);
     else {
       // An empty node above the key is a folder and not a key.
@@ -142,11 +146,11 @@ function configurationOf({ state, tree, staged }: Seen, prefix: string | undefin
       keys.set(key, { key, path, value: Buffer.from(value), version, mtime: state.at ?? '' });
     }
   }
-  const wanted = [...keys].filter(([key]) => prefix === undefined || isBelow(prefix, key));
+  const selected = [...keys].filter(([key]) => prefix === undefined || isBelow(prefix, key));
   return {
     root: tree.root,
     revision: state.revision,
-    keys: new Map(wanted.sort(([one], [other]) => compare(one, other))),
+    keys: new Map(selected.sort(([a], [b]) => compare(a, b))),
     denied: tree.denied,
   };
 }

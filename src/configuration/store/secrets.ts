@@ -10,7 +10,7 @@ import { foldersOf, keyOfPath } from './keys.js';
 import type { Configuration } from './read.js';
 import { readTree, withFolders } from './tree.js';
 
-const AT_ONCE = 256;
+const MAX_CONCURRENT_READS = 256;
 
 export interface SecretsRequest {
   readonly root: string;
@@ -29,11 +29,11 @@ export async function findSecrets(
     const path = known?.get(key)?.path;
     return path === undefined ? [key, ...foldersOf(key)].flatMap(pathsOf) : pathsUpTo(root, path);
   };
-  const closed = new Set<string>();
-  await forEachConcurrently([...new Set([root, ...keys.flatMap(nodesOf)])], AT_ONCE, async (path) => {
-    if (await isClosed(session, path)) closed.add(path);
+  const restricted = new Set<string>();
+  await forEachConcurrently([...new Set([root, ...keys.flatMap(nodesOf)])], MAX_CONCURRENT_READS, async (path) => {
+    if (await isRestricted(session, path)) restricted.add(path);
   });
-  return new Set(keys.filter((key) => [root, ...nodesOf(key)].some((path) => closed.has(path))));
+  return new Set(keys.filter((key) => [root, ...nodesOf(key)].some((path) => restricted.has(path))));
 }
 
 /** Finds the nodes with these names, including those that may not be read. */
@@ -43,9 +43,9 @@ async function findPaths(
   names: ReadonlySet<string>,
 ): Promise<(name: string) => readonly string[]> {
   if (names.size === 0) return () => [];
-  const tree = await readTree(session, { root, isWanted: (name) => names.has(name) });
+  const tree = await readTree(session, { root, shouldRead: (name) => names.has(name) });
   return (name) => [
-    ...tree.called(name).map(({ path }) => path),
+    ...tree.nodesNamed(name).map(({ path }) => path),
     ...tree.denied.filter((path) => keyOfPath(root, path) === name),
   ];
 }
@@ -63,7 +63,7 @@ export async function hasSecrets(session: ZooKeeperSession, { root, keys: known 
   return (await findSecrets(session, { root, keys: [...known.keys()], known })).size > 0;
 }
 
-async function isClosed(session: ZooKeeperSession, path: string): Promise<boolean> {
+async function isRestricted(session: ZooKeeperSession, path: string): Promise<boolean> {
   try {
     const { acl } = await session.getAcl(path);
     return !isReadByAll(acl);

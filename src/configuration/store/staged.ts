@@ -6,15 +6,15 @@
 import { hasReason } from '../../errors.js';
 import { formatAclEntry, joinPath, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { removeTree } from '../../znodes/index.js';
-import { CHANGERS, readState, STAGED, type KnownState } from './state.js';
-import { isValue, type KeyTree, type TreeNode } from './tree.js';
+import { CHANGERS_PATH, readState, STAGED_PATH, type VersionedState } from './state.js';
+import { isKeyNode, type KeyTree, type TreeNode } from './tree.js';
 
 /** The new value of a key; null deletes it. */
 export interface StagedChange {
   readonly key: string;
   readonly value: Uint8Array | null;
   /** Whether the key had a node when the change was decided. If it has none now, somebody has deleted it since. */
-  readonly wasThere: boolean;
+  readonly existed: boolean;
 }
 
 export interface StagedPart {
@@ -23,25 +23,25 @@ export interface StagedPart {
 }
 
 /** How much of a transaction a part may fill. A larger value gets a part of its own. */
-const PART_SHARE = 0.75;
+const MAX_PART_FRACTION = 0.75;
 /** Overhead of a key in the first line. */
-const HEAD_BYTES = 24;
+const KEY_OVERHEAD_BYTES = 24;
 
 /** Packs changes into as few nodes as they fit in. Pure. */
 export function packChanges(
   changes: readonly StagedChange[],
   aclOf: (key: string) => readonly AclEntry[],
-  room: number,
+  capacity: number,
 ): StagedPart[] {
-  const open = new Map<string, { readonly acl: readonly AclEntry[]; changes: StagedChange[]; bytes: number }>();
+  const openParts = new Map<string, { readonly acl: readonly AclEntry[]; changes: StagedChange[]; bytes: number }>();
   const parts: StagedPart[] = [];
   for (const change of changes) {
     const acl = aclOf(change.key);
     const name = acl.map(formatAclEntry).join(',');
-    const bytes = (change.value?.length ?? 0) + Buffer.byteLength(change.key) + HEAD_BYTES;
-    const part = open.get(name) ?? { acl, changes: [], bytes: 0 };
-    open.set(name, part);
-    if (part.bytes > 0 && part.bytes + bytes > PART_SHARE * room) {
+    const bytes = (change.value?.length ?? 0) + Buffer.byteLength(change.key) + KEY_OVERHEAD_BYTES;
+    const part = openParts.get(name) ?? { acl, changes: [], bytes: 0 };
+    openParts.set(name, part);
+    if (part.bytes > 0 && part.bytes + bytes > MAX_PART_FRACTION * capacity) {
       parts.push({ acl, data: formatPart(part.changes) });
       part.changes = [];
       part.bytes = 0;
@@ -49,26 +49,26 @@ export function packChanges(
     part.changes.push(change);
     part.bytes += bytes;
   }
-  return [...parts, ...Array.from(open.values(), (part) => ({ acl: part.acl, data: formatPart(part.changes) }))];
+  return [...parts, ...Array.from(openParts.values(), (part) => ({ acl: part.acl, data: formatPart(part.changes) }))];
 }
 
 function formatPart(changes: readonly StagedChange[]): Buffer {
-  const heads = changes.map(({ key, value, wasThere }) => [key, value && value.length, wasThere] as const);
-  return Buffer.concat([Buffer.from(`${JSON.stringify(heads)}\n`), ...changes.flatMap(({ value }) => value ?? [])]);
+  const header = changes.map(({ key, value, existed }) => [key, value && value.length, existed] as const);
+  return Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), ...changes.flatMap(({ value }) => value ?? [])]);
 }
 
 /** Reads the changes from a node; the inverse of {@link packChanges}. Pure. */
 export function unpackChanges(data: Buffer): StagedChange[] {
-  let at = data.indexOf('\n') + 1;
-  const heads = JSON.parse(data.toString('utf8', 0, at)) as readonly (readonly [
+  let offset = data.indexOf('\n') + 1;
+  const header = JSON.parse(data.toString('utf8', 0, offset)) as readonly (readonly [
     key: string,
     length: number | null,
-    wasThere: boolean,
+    existed: boolean,
   ])[];
-  return heads.map(([key, length, wasThere]) => {
-    if (length === null) return { key, value: null, wasThere };
-    at += length;
-    return { key, value: data.subarray(at - length, at), wasThere };
+  return header.map(([key, length, existed]) => {
+    if (length === null) return { key, value: null, existed };
+    offset += length;
+    return { key, value: data.subarray(offset - length, offset), existed };
   });
 }
 
@@ -79,7 +79,7 @@ export async function readStaged(
   session: ZooKeeperSession,
   change: string,
 ): Promise<{ readonly changes: readonly StagedChange[]; readonly denied: readonly string[] }> {
-  const folder = joinPath(STAGED, change);
+  const folder = joinPath(STAGED_PATH, change);
   const denied: string[] = [];
   const read = async (name: string): Promise<StagedChange[]> => {
     const path = joinPath(folder, name);
@@ -91,7 +91,7 @@ export async function readStaged(
       return [];
     }
   };
-  const changes = await Promise.all((await namesBelow(session, folder)).map(read));
+  const changes = await Promise.all((await listChildren(session, folder)).map(read));
   return { changes: changes.flat(), denied };
 }
 
@@ -99,17 +99,17 @@ export async function readStaged(
  * Whether a decided change needs no further writing, because its node was modified after the decision: by a process
  * that writes the change, or later by another client. A deletion is done when no older value of the key is left. Pure.
  */
-export function isWritten(tree: KeyTree, { key, value, wasThere }: StagedChange, { zxid }: KnownState): boolean {
+export function isWritten(tree: KeyTree, { key, value, existed }: StagedChange, { zxid }: VersionedState): boolean {
   const isLater = ({ stat }: TreeNode): boolean => BigInt(stat.mzxid) > zxid;
-  if (value === null) return tree.called(key).every((node) => isLater(node) || !isValue(node));
-  const node = tree.find(key) ?? tree.called(key)[0];
-  return node ? isLater(node) : wasThere;
+  if (value === null) return tree.nodesNamed(key).every((node) => isLater(node) || !isKeyNode(node));
+  const node = tree.find(key) ?? tree.nodesNamed(key)[0];
+  return node ? isLater(node) : existed;
 }
 
 /** Removes the staged values of a change, and the node of the process that works on it. */
-export async function unstage(session: ZooKeeperSession, change: string): Promise<void> {
-  await removeTree(session, joinPath(STAGED, change)).catch(unlessGone);
-  await session.delete(joinPath(CHANGERS, change)).catch(unlessGone);
+export async function removeStaged(session: ZooKeeperSession, change: string): Promise<void> {
+  await removeTree(session, joinPath(STAGED_PATH, change)).catch(unlessGone);
+  await session.delete(joinPath(CHANGERS_PATH, change)).catch(unlessGone);
 }
 
 function unlessGone(error: unknown): void {
@@ -119,19 +119,19 @@ function unlessGone(error: unknown): void {
 /**
  * Removes staged changes that can no longer be decided: the process that staged them is gone, and they are not pending.
  */
-export async function sweepStaged(session: ZooKeeperSession): Promise<void> {
-  for (const change of await namesBelow(session, STAGED)) {
-    const root = await rootOf(session, change);
-    await session.sync(CHANGERS);
+export async function removeAbandonedChanges(session: ZooKeeperSession): Promise<void> {
+  for (const change of await listChildren(session, STAGED_PATH)) {
+    const root = await readRootOf(session, change);
+    await session.sync(CHANGERS_PATH);
     // A process creates its node in `changers` before it stages anything, and the decision requires that node. Without
     // it, the change can no longer be decided, so the state read below is reliable. A staged node without a root was
     // not written by a known version of zkd.
-    if (!root?.startsWith('/') || (await session.exists(joinPath(CHANGERS, change)))) continue;
-    if ((await readState(session, root)).pending !== change) await unstage(session, change);
+    if (!root?.startsWith('/') || (await session.exists(joinPath(CHANGERS_PATH, change)))) continue;
+    if ((await readState(session, root)).pending !== change) await removeStaged(session, change);
   }
 }
 
-async function namesBelow(session: ZooKeeperSession, path: string): Promise<readonly string[]> {
+async function listChildren(session: ZooKeeperSession, path: string): Promise<readonly string[]> {
   try {
     return (await session.children(path)).children;
   } catch (error) {
@@ -140,9 +140,9 @@ async function namesBelow(session: ZooKeeperSession, path: string): Promise<read
   }
 }
 
-async function rootOf(session: ZooKeeperSession, change: string): Promise<string | undefined> {
+async function readRootOf(session: ZooKeeperSession, change: string): Promise<string | undefined> {
   try {
-    return (await session.get(joinPath(STAGED, change))).data.toString();
+    return (await session.get(joinPath(STAGED_PATH, change))).data.toString();
   } catch (error) {
     if (hasReason(error, 'no-node')) return undefined;
     throw error;

@@ -9,10 +9,10 @@ import { newerFormatError, parseStoredObject } from '../../runtime/stored-format
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
-const PLACE = '/zkd/config';
-export const ROOTS = joinPath(PLACE, 'roots');
-export const STAGED = joinPath(PLACE, 'staged');
-export const CHANGERS = joinPath(PLACE, 'changers');
+const METADATA_PATH = '/zkd/config';
+export const ROOTS_PATH = joinPath(METADATA_PATH, 'roots');
+export const STAGED_PATH = joinPath(METADATA_PATH, 'staged');
+export const CHANGERS_PATH = joinPath(METADATA_PATH, 'changers');
 
 export interface RecentChange {
   readonly id: string;
@@ -35,7 +35,7 @@ export interface RootState {
 }
 
 /** The state and the version of its node. */
-export interface KnownState extends RootState {
+export interface VersionedState extends RootState {
   /** Null if the node does not exist yet. */
   readonly version: number | null;
   /** The zxid of the last change as a number: later changes have greater ones. 0 before the first. */
@@ -43,26 +43,26 @@ export interface KnownState extends RootState {
 }
 
 /** Version of the state format. */
-const VERSION = 1;
-const NONE: RootState = { revision: 0, by: null, at: null, pending: null, recent: [] };
+const FORMAT_VERSION = 1;
+const INITIAL_STATE: RootState = { revision: 0, by: null, at: null, pending: null, recent: [] };
 /** Maximum number of changes in the state, and of characters for the keys of each. */
-export const MOST_RECENT = 32;
-const MOST_CHARACTERS = 200;
+export const MAX_RECENT_CHANGES = 32;
+const MAX_KEY_LIST_LENGTH = 200;
 
-export const statePath = (root: string): string => joinPath(ROOTS, encodeName(root));
+export const statePath = (root: string): string => joinPath(ROOTS_PATH, encodeName(root));
 
 /** Replaces slashes, which a node's name cannot contain. */
 const encodeName = (root: string): string => root.slice(1).replaceAll('%', '%25').replaceAll('/', '%2F');
 
 /** Reads the latest state, including changes made through other servers. */
-export async function readState(session: ZooKeeperSession, root: string): Promise<KnownState> {
+export async function readState(session: ZooKeeperSession, root: string): Promise<VersionedState> {
   const path = statePath(root);
   await session.sync(path);
   try {
     const { data, stat } = await session.get(path);
     return { ...parseState(path, data), version: stat.version, zxid: BigInt(stat.mzxid) };
   } catch (error) {
-    if (hasReason(error, 'no-node')) return { ...NONE, version: null, zxid: 0n };
+    if (hasReason(error, 'no-node')) return { ...INITIAL_STATE, version: null, zxid: 0n };
     throw error;
   }
 }
@@ -73,7 +73,7 @@ export async function readState(session: ZooKeeperSession, root: string): Promis
  */
 export function parseState(path: string, data: Uint8Array): RootState {
   const { version, revision, by, at, pending, recent, ...unknown } = parseStoredObject(data) ?? {};
-  const newer = newerFormatError(`Znode "${path}"`, { version, known: VERSION }, { path });
+  const newer = newerFormatError(`Znode "${path}"`, { version, known: FORMAT_VERSION }, { path });
   if (newer) throw newer;
   if (Number.isInteger(revision) && Array.isArray(recent))
     return { revision, by, at, pending, recent, unknown } as RootState;
@@ -85,7 +85,7 @@ export function parseState(path: string, data: Uint8Array): RootState {
 }
 
 export const formatState = ({ revision, by, at, pending, recent, unknown }: RootState): Buffer =>
-  Buffer.from(JSON.stringify({ ...unknown, version: VERSION, revision, at, by, pending, recent }));
+  Buffer.from(JSON.stringify({ ...unknown, version: FORMAT_VERSION, revision, at, by, pending, recent }));
 
 export interface Change {
   readonly id: string;
@@ -98,13 +98,13 @@ export interface Change {
 /** Returns the state after a change. */
 export function nextState(state: RootState, { id, keys, by, isStaged }: Change): RootState {
   const { revision, recent, unknown = {} } = state;
-  const isShort = keys.reduce((length, key) => length + key.length + 3, 0) <= MOST_CHARACTERS;
+  const isShort = keys.reduce((length, key) => length + key.length + 3, 0) <= MAX_KEY_LIST_LENGTH;
   return {
     revision: revision + 1,
     by,
     at: new Date().toISOString(),
     pending: isStaged ? id : null,
-    recent: [{ id, keys: isShort ? keys : null }, ...recent.slice(0, MOST_RECENT - 1)],
+    recent: [{ id, keys: isShort ? keys : null }, ...recent.slice(0, MAX_RECENT_CHANGES - 1)],
     unknown,
   };
 }

@@ -12,7 +12,7 @@ export interface TreeNode {
 }
 
 /** The name of the root itself. */
-const ROOT = '';
+const ROOT_NAME = '';
 
 /** The nodes that were read from a tree, including folders, by name. */
 export class KeyTree {
@@ -26,47 +26,47 @@ export class KeyTree {
     this.denied = denied;
     const byName = new Map<string, TreeNode[]>();
     for (const node of nodes) {
-      const name = node.path === root ? ROOT : keyOfPath(root, node.path);
+      const name = node.path === root ? ROOT_NAME : keyOfPath(root, node.path);
       if (name === undefined) continue;
       const others = byName.get(name);
       if (others) others.push(node);
       else byName.set(name, [node]);
     }
-    for (const same of byName.values()) if (same.length > 1) same.sort(byPrecedence);
+    for (const namesakes of byName.values()) if (namesakes.length > 1) namesakes.sort(byPrecedence);
     this.#nodes = byName;
   }
 
-  get isThere(): boolean {
-    return this.#nodes.has(ROOT);
+  get hasRoot(): boolean {
+    return this.#nodes.has(ROOT_NAME);
   }
 
   /** Returns all nodes with this name in the order of precedence. */
-  called(name: string): readonly TreeNode[] {
+  nodesNamed(name: string): readonly TreeNode[] {
     return this.#nodes.get(name) ?? [];
   }
 
   /** Returns the node that contains the value; undefined if the key does not exist. */
   find(key: string): TreeNode | undefined {
-    return this.called(key).find(isValue);
+    return this.nodesNamed(key).find(isKeyNode);
   }
 
   /** Returns a text that changes when a node of this key is created or deleted. A version starts again at 0 then. */
   identify(key: string): string {
-    return this.called(key)
-      .filter(isValue)
+    return this.nodesNamed(key)
+      .filter(isKeyNode)
       .map(({ stat }) => stat.czxid)
       .join();
   }
 
   /** Whether a node of this key belongs to a live session. */
   isEphemeral(key: string): boolean {
-    return this.called(key).some(({ stat }) => stat.ephemeralOwner !== null);
+    return this.nodesNamed(key).some(({ stat }) => stat.ephemeralOwner !== null);
   }
 
   /** Yields every key, in any order. */
   *keys(): Iterable<readonly [key: string, node: TreeNode]> {
     for (const [key, nodes] of this.#nodes) {
-      const node = key === ROOT ? undefined : nodes.find(isValue);
+      const node = key === ROOT_NAME ? undefined : nodes.find(isKeyNode);
       if (node) yield [key, node];
     }
   }
@@ -78,29 +78,31 @@ export class KeyTree {
   locate(key: string): { readonly folder: TreeNode | undefined; readonly path: string } {
     const parts = partsOf(key);
     for (const above of foldersOf(key)) {
-      const [folder] = this.called(above);
+      const [folder] = this.nodesNamed(above);
       if (folder) return { folder, path: joinPath(folder.path, parts.slice(partsOf(above).length).join('/')) };
     }
-    return { folder: this.called(ROOT)[0], path: joinPath(this.root, parts.join('/')) };
+    return { folder: this.nodesNamed(ROOT_NAME)[0], path: joinPath(this.root, parts.join('/')) };
   }
 
   /** Returns this tree with all nodes of the given names replaced by those of a newer one. */
-  renewed(names: ReadonlySet<string>, younger: KeyTree): KeyTree {
-    const old = [...this.#nodes].filter(([name]) => name !== ROOT && !names.has(name)).flatMap(([, nodes]) => nodes);
-    const young = [...younger.#nodes.values()].flat();
-    return new KeyTree(this.root, [...old, ...young], [...new Set([...this.denied, ...younger.denied])]);
+  withReplacedNodes(names: ReadonlySet<string>, newer: KeyTree): KeyTree {
+    const kept = [...this.#nodes]
+      .filter(([name]) => name !== ROOT_NAME && !names.has(name))
+      .flatMap(([, nodes]) => nodes);
+    const replacements = [...newer.#nodes.values()].flat();
+    return new KeyTree(this.root, [...kept, ...replacements], [...new Set([...this.denied, ...newer.denied])]);
   }
 }
 
 /** Nodes with a level for each part take precedence over nodes with dots in their names. */
-const byPrecedence = (one: TreeNode, other: TreeNode): number =>
-  other.path.split('/').length - one.path.split('/').length || compare(one.path, other.path);
+const byPrecedence = (a: TreeNode, b: TreeNode): number =>
+  b.path.split('/').length - a.path.split('/').length || compare(a.path, b.path);
 
 /**
  * Whether a node is a key and not only a folder. An empty node without children is a key, unless it is a leftover
  * folder: one that had children and whose data was never set.
  */
-export function isValue({ data, stat }: Pick<TreeNode, 'data' | 'stat'>): boolean {
+export function isKeyNode({ data, stat }: Pick<TreeNode, 'data' | 'stat'>): boolean {
   return data.length > 0 || (stat.numChildren === 0 && (stat.cversion === 0 || stat.version > 0));
 }
 
@@ -111,7 +113,7 @@ export const withFolders = (keys: readonly string[]): Set<string> =>
 export interface ReadTreeRequest {
   readonly root: string;
   /** Whether to read a node with this name. Nodes below it are read only if it is. */
-  readonly isWanted: (name: string) => boolean;
+  readonly shouldRead: (name: string) => boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -121,13 +123,13 @@ export interface ReadTreeRequest {
  */
 export async function readTree(
   session: ZooKeeperSession,
-  { root, isWanted, signal }: ReadTreeRequest,
+  { root, shouldRead, signal }: ReadTreeRequest,
 ): Promise<KeyTree> {
   const nodes: TreeNode[] = [];
   const denied: string[] = [];
   const skip = (path: string): boolean => {
     const name = keyOfPath(root, path);
-    return name === undefined || !isWanted(name);
+    return name === undefined || !shouldRead(name);
   };
   try {
     for await (const { path, data, stat, isDenied } of walk(session, root, {

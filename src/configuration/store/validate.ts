@@ -3,25 +3,25 @@ import { LARGEST_TRANSACTION, type ZooKeeperSession } from '../../zookeeper/inde
 import { checkFits } from './decide.js';
 import type { KeyChange } from './plan.js';
 import { readPlan, type PreparedPlan } from './prepare.js';
-import { countFitting, findRoom, tooLarge } from './transaction-size.js';
+import { countFitting, findCapacity, tooLargeError } from './transaction-size.js';
 
 export interface ValidPlan {
   readonly prepared: PreparedPlan;
   /** Bytes that fit into a transaction. */
-  readonly room: number;
+  readonly capacity: number;
   /** Whether the steps need more than one transaction. */
   readonly isStaged: boolean;
 }
 
 /** Space in a transaction for everything except a value. */
-const VALUE_MARGIN = 1124;
+const VALUE_OVERHEAD_BYTES = 1124;
 
 /** Rejects with `usage` if a value is too large for the servers. */
 export async function checkSizes(session: ZooKeeperSession, changes: readonly KeyChange[]): Promise<void> {
   for (const { key, value } of changes) {
-    const size = (value?.length ?? 0) + VALUE_MARGIN;
+    const size = (value?.length ?? 0) + VALUE_OVERHEAD_BYTES;
     if (size <= LARGEST_TRANSACTION || (await session.takes(size))) continue;
-    throw tooLarge(`The value of "${key}" is too large for the servers: it has ${value?.length} bytes`, { key });
+    throw tooLargeError(`The value of "${key}" is too large for the servers: it has ${value?.length} bytes`, { key });
   }
 }
 
@@ -33,8 +33,8 @@ export async function validatePlan(
 ): Promise<ValidPlan> {
   const prepared = await readPlan(session, root, changes);
   const { steps } = prepared.plan;
-  const room = await findRoom(session, steps);
-  const isStaged = countFitting(steps, session.chroot, room) < steps.length;
+  const capacity = await findCapacity(session, steps);
+  const isStaged = countFitting(steps, session.chroot, capacity) < steps.length;
   if (isStaged) await checkFits(session, root, steps);
-  return { prepared, room, isStaged };
+  return { prepared, capacity, isStaged };
 }

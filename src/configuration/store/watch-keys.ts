@@ -14,7 +14,7 @@ export interface KeyWatchContext {
   readonly signal: AbortSignal;
   /** Called once with the number of existing keys. */
   readonly onStart: (count: number) => void;
-  readonly onConnection: (isThere: boolean) => void;
+  readonly onConnection: (isConnected: boolean) => void;
   /** Called once for each node that may not be read. */
   readonly onDenied: (path: string) => void;
 }
@@ -27,14 +27,14 @@ export async function* watchKeys(
   const { open, signal, onConnection } = context;
   const denied = new Set<string>();
   let before: Configuration | undefined;
-  const at = { root, settleMs: SETTLE_MS, ...(prefix !== undefined && { prefix }) };
-  for await (const now of followConfiguration({ open, signal, onConnection }, at)) {
-    for (const path of now.denied) {
+  const request = { root, settleMs: SETTLE_MS, ...(prefix !== undefined && { prefix }) };
+  for await (const current of followConfiguration({ open, signal, onConnection }, request)) {
+    for (const path of current.denied) {
       if (!denied.has(path)) context.onDenied(path);
       denied.add(path);
     }
-    if (before) yield* eventsBetween(before, now, new Date());
-    else context.onStart(now.keys.size);
-    before = now;
+    if (before) yield* eventsBetween(before, current, new Date());
+    else context.onStart(current.keys.size);
+    before = current;
   }
 }

@@ -1,7 +1,7 @@
 /** Renders templates within the limits of `template-limits.ts`. */
 import { bytesOf, templateText } from '../formats/bytes-as-text.js';
 import type { Sources } from './template-data.js';
-import { performWithin, type TemplateLimits } from './template-limits.js';
+import { runWithinLimits, type TemplateLimits } from './template-limits.js';
 
 /**
  * Renders a template and preserves every byte of the template and the values. Rejects with `not-found` if a key, a
@@ -15,5 +15,5 @@ export async function renderTemplate(
 ): Promise<Buffer> {
   // `process.env` itself cannot be passed to another thread.
   const copied = { ...sources, env: { ...sources.env } };
-  return bytesOf(await performWithin({ kind: 'render', template: templateText(template), sources: copied }, limits));
+  return bytesOf(await runWithinLimits({ kind: 'render', template: templateText(template), sources: copied }, limits));
 }

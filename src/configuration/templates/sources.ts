@@ -4,10 +4,10 @@ import { followRegistry, joinContainers, listRegistrations, type Registration } 
 import { retryDuringOutage } from '../../runtime/async/outlast.js';
 import { escapeLine } from '../../runtime/text/encode-text.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
-import { followConfiguration, longestSettling } from '../store/follow.js';
+import { followConfiguration, maxSettleMs } from '../store/follow.js';
 import { readConfiguration, type Configuration } from '../store/read.js';
 import type { ServiceInstance, Sources } from './template-data.js';
-import { needsOf, type TemplateNeeds } from './template-needs.js';
+import { findTemplateNeeds, type TemplateNeeds } from './template-needs.js';
 import { Notifier } from '../../runtime/async/notifier.js';
 
 export interface SourcesRequest {
@@ -27,16 +27,16 @@ export async function readSources(
   signal?: AbortSignal,
 ): Promise<Sources> {
   const { root, registry, env } = request;
-  const { prefix, hasServices } = await needsOf(request.templates, { signal });
+  const { prefix, hasServices } = await findTemplateNeeds(request.templates, { signal });
   const [configuration, registered] = await Promise.all([
-    prefix === null ? nothingOf(root) : readConfiguration(session, { root, prefix, signal }),
+    prefix === null ? emptyConfiguration(root) : readConfiguration(session, { root, prefix, signal }),
     hasServices ? listRegistrations(session, { root: registry }, Promise.resolve(undefined)) : undefined,
   ]);
   const { registrations = [], denied = [] } = registered ?? {};
   return { configuration, services: servicesOf(registrations), registry: { root: registry, denied }, env };
 }
 
-export interface Settling {
+export interface FollowOptions {
   /** How long nothing must have changed before the data is returned. */
   readonly settleMs: number;
   /**
@@ -48,55 +48,55 @@ export interface Settling {
 
 /**
  * Yields the data at the start and again after each change, when nothing has changed for `settleMs`, or after {@link
- * longestSettling}. Survives lost connections and sessions like {@link followConfiguration}; meanwhile, the data read
+ * maxSettleMs}. Survives lost connections and sessions like {@link followConfiguration}; meanwhile, the data read
  * last stays valid.
  */
 export async function* followSources(
   context: SessionSource,
-  request: SourcesRequest & Settling,
+  request: SourcesRequest & FollowOptions,
 ): AsyncGenerator<Sources, never, undefined> {
-  const over = new AbortController();
-  const followed = new Followed(
-    { ...context, signal: AbortSignal.any([context.signal, over.signal]) },
+  const finished = new AbortController();
+  const watcher = new SourcesWatcher(
+    { ...context, signal: AbortSignal.any([context.signal, finished.signal]) },
     request,
-    await needsOf(request.templates, { signal: context.signal }),
+    await findTemplateNeeds(request.templates, { signal: context.signal }),
   );
   try {
-    for (let pauseMs = AGAIN_MS; ;) {
-      yield await followed.next();
+    for (let retryDelayMs = INITIAL_RETRY_DELAY_MS; ;) {
+      yield await watcher.next();
       const isUnfinished = (await request.isUnfinished?.()) ?? false;
-      if (isUnfinished) followed.repeat(pauseMs);
-      pauseMs = isUnfinished ? Math.min(2 * pauseMs, LONGEST_PAUSE_MS) : AGAIN_MS;
+      if (isUnfinished) watcher.repeat(retryDelayMs);
+      retryDelayMs = isUnfinished ? Math.min(2 * retryDelayMs, MAX_RETRY_DELAY_MS) : INITIAL_RETRY_DELAY_MS;
     }
   } finally {
-    over.abort();
-    await followed.done;
+    finished.abort();
+    await watcher.done;
   }
 }
 
-const AGAIN_MS = 1000;
-const LONGEST_PAUSE_MS = 60_000;
+const INITIAL_RETRY_DELAY_MS = 1000;
+const MAX_RETRY_DELAY_MS = 60_000;
 
-class Followed {
+class SourcesWatcher {
   /** Resolves when all watching has ended. */
   readonly done: Promise<unknown>;
   readonly #context: SessionSource;
-  readonly #request: SourcesRequest & Settling;
+  readonly #request: SourcesRequest & FollowOptions;
   #configuration: Configuration | undefined;
   #services: Sources['services'] | undefined;
   #denied: readonly string[] = [];
-  #hasNews = true;
+  #hasChanged = true;
   #failure: Error | undefined;
   readonly #notifier = new Notifier();
-  #settling: NodeJS.Timeout | undefined;
-  #settlesBy = 0;
-  #repeating: NodeJS.Timeout | undefined;
+  #settleTimer: NodeJS.Timeout | undefined;
+  #settleDeadline = 0;
+  #retryTimer: NodeJS.Timeout | undefined;
 
-  constructor(context: SessionSource, request: SourcesRequest & Settling, needs: TemplateNeeds) {
+  constructor(context: SessionSource, request: SourcesRequest & FollowOptions, needs: TemplateNeeds) {
     this.#context = context;
     this.#request = request;
     const { prefix, hasServices } = needs;
-    if (prefix === null) this.#configuration = nothingOf(request.root);
+    if (prefix === null) this.#configuration = emptyConfiguration(request.root);
     if (!hasServices) this.#services = new Map();
     context.signal.addEventListener('abort', () => this.#fail(context.signal.reason), { once: true });
     this.done = Promise.all([
@@ -109,9 +109,9 @@ class Followed {
   async next(): Promise<Sources> {
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure;
-      if (this.#hasNews && this.#configuration && this.#services) {
-        this.#hasNews = false;
-        clearTimeout(this.#repeating);
+      if (this.#hasChanged && this.#configuration && this.#services) {
+        this.#hasChanged = false;
+        clearTimeout(this.#retryTimer);
         const registry = { root: this.#request.registry, denied: this.#denied };
         return { configuration: this.#configuration, services: this.#services, registry, env: this.#request.env };
       }
@@ -121,7 +121,7 @@ class Followed {
 
   /** Returns the last data again after this time, unless a change comes first. */
   repeat(afterMs: number): void {
-    if (this.#failure === undefined) this.#repeating = setTimeout(() => this.#tell(), afterMs);
+    if (this.#failure === undefined) this.#retryTimer = setTimeout(() => this.#publish(), afterMs);
   }
 
   async #followKeys(prefix: string | undefined): Promise<void> {
@@ -129,24 +129,24 @@ class Followed {
     try {
       for await (const configuration of followConfiguration(this.#context, { root, prefix, settleMs })) {
         this.#configuration = configuration;
-        this.#tell();
+        this.#publish();
       }
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  async #followServices(isAlone: boolean): Promise<void> {
+  async #followServices(reportsConnection: boolean): Promise<void> {
     const { open, signal, onConnection } = this.#context;
     // Only one of the two watches reports the state of the connection.
-    const context = { open, signal, ...(isAlone && onConnection && { onConnection }) };
+    const context = { open, signal, ...(reportsConnection && onConnection && { onConnection }) };
     const isOutage = (error: unknown): boolean => isUnavailable(error) && this.#services !== undefined;
     await retryDuringOutage({ signal, isOutage }, async () => {
       for await (const { instances, denied } of followRegistry({ root: this.#request.registry }, context)) {
         const isFirst = this.#services === undefined;
         this.#services = servicesOf(joinContainers(instances, undefined));
         this.#denied = denied;
-        if (isFirst) this.#tell();
+        if (isFirst) this.#publish();
         else this.#settle();
       }
     }).catch((error: unknown) => this.#fail(error));
@@ -156,27 +156,27 @@ class Followed {
   #settle(): void {
     const { settleMs } = this.#request;
     const now = performance.now();
-    if (this.#settling === undefined) this.#settlesBy = now + longestSettling(settleMs);
-    clearTimeout(this.#settling);
-    this.#settling = setTimeout(() => this.#tell(), Math.max(0, Math.min(settleMs, this.#settlesBy - now)));
+    if (this.#settleTimer === undefined) this.#settleDeadline = now + maxSettleMs(settleMs);
+    clearTimeout(this.#settleTimer);
+    this.#settleTimer = setTimeout(() => this.#publish(), Math.max(0, Math.min(settleMs, this.#settleDeadline - now)));
   }
 
-  #tell(): void {
-    clearTimeout(this.#settling);
-    this.#settling = undefined;
-    this.#hasNews = true;
+  #publish(): void {
+    clearTimeout(this.#settleTimer);
+    this.#settleTimer = undefined;
+    this.#hasChanged = true;
     this.#notifier.notify();
   }
 
   #fail(error: unknown): void {
-    clearTimeout(this.#repeating);
-    clearTimeout(this.#settling);
+    clearTimeout(this.#retryTimer);
+    clearTimeout(this.#settleTimer);
     this.#failure ??= error as Error;
     this.#notifier.notify();
   }
 }
 
-const nothingOf = (root: string): Configuration => ({ root, revision: 0, keys: new Map(), denied: [] });
+const emptyConfiguration = (root: string): Configuration => ({ root, revision: 0, keys: new Map(), denied: [] });
 
 function servicesOf(registrations: readonly Registration[]): Sources['services'] {
   const services = new Map<string, ServiceInstance[]>();
@@ -186,8 +186,8 @@ function servicesOf(registrations: readonly Registration[]): Sources['services']
     services.set(service, instances);
     // Removes line breaks, because anybody may write these values, and they could change the meaning of a rendered
     // file.
-    const facts = Object.entries(metadata).map(([key, value]) => [escapeLine(key), escapeLine(value)] as const);
-    instances.push({ id, address, port, tags: tags.map(escapeLine), metadata: Object.fromEntries(facts) });
+    const entries = Object.entries(metadata).map(([key, value]) => [escapeLine(key), escapeLine(value)] as const);
+    instances.push({ id, address, port, tags: tags.map(escapeLine), metadata: Object.fromEntries(entries) });
   }
   return services;
 }

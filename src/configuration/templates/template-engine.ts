@@ -7,23 +7,23 @@ import { splitLines } from '../../runtime/text/decode-text.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /** The arguments of a helper: positional values and named options. */
-export interface Call {
+export interface HelperCall {
   readonly values: readonly unknown[];
   readonly named: Readonly<Record<string, unknown>>;
 }
 
 export interface Helper {
   /** Minimum and maximum number of values. */
-  readonly takes: readonly [number, number];
+  readonly arity: readonly [number, number];
   /** Names of the allowed options. */
-  readonly names?: readonly string[];
+  readonly options?: readonly string[];
   /** Whether the helper looks up something by the name in its last value. */
-  readonly isSearch?: boolean;
-  readonly run: (call: Call) => unknown;
+  readonly isLookup?: boolean;
+  readonly run: (call: HelperCall) => unknown;
 }
 
 /** The library's information about a call. */
-interface Options {
+interface HandlebarsCallOptions {
   readonly name: string;
   readonly hash: Readonly<Record<string, unknown>>;
   /** The origin of each value; null for a literal in the template. */
@@ -32,48 +32,50 @@ interface Options {
 }
 
 /** Marks a value in the result that is not text. It begins with a lone surrogate that no other text here contains. */
-const NO_TEXT = '\ud800(no text)';
-const WITHOUT_TEXT: object = Object.create(null, { [Symbol.toPrimitive]: { value: () => NO_TEXT } }) as object;
+const NON_TEXT_MARKER = '\ud800(no text)';
+const NON_TEXT_PROTOTYPE: object = Object.create(null, {
+  [Symbol.toPrimitive]: { value: () => NON_TEXT_MARKER },
+}) as object;
 
 /** Creates an object that has only the given fields and inherits none, because a key may be called `constructor`. */
-export function fields(entries: Iterable<readonly [string, unknown]>): object {
-  const made = Object.create(WITHOUT_TEXT) as object;
-  for (const [name, value] of entries) Object.defineProperty(made, name, { value, enumerable: true, writable: true });
-  return made;
+export function createPlainObject(entries: Iterable<readonly [string, unknown]>): object {
+  const object = Object.create(NON_TEXT_PROTOTYPE) as object;
+  for (const [name, value] of entries) Object.defineProperty(object, name, { value, enumerable: true, writable: true });
+  return object;
 }
 
 export const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 /** `trackIds`, which is missing in the library's types, tells helpers which values are literals in the template. */
-const COMPILING = { strict: true, noEscape: true, trackIds: true, knownHelpers: { log: false } };
+const COMPILE_OPTIONS = { strict: true, noEscape: true, trackIds: true, knownHelpers: { log: false } };
 
 /** An instance of the library for a single template. */
-type Engine = typeof Handlebars;
+type TemplateEngine = typeof Handlebars;
 
-export async function loadEngine(): Promise<Engine> {
+export async function loadEngine(): Promise<TemplateEngine> {
   return (await import('handlebars')).default.create();
 }
 
-const LONGEST_TEXT = 64 * MIB;
+const MAX_OUTPUT_LENGTH = 64 * MIB;
 
 /**
  * Renders a template with these helpers and with `if`, `unless`, `each`, `with` and `lookup`. Throws `usage` for an
  * invalid template, and the errors of the helpers.
  */
-export function render(engine: Engine, template: string, helpers: Readonly<Record<string, Helper>>): string {
-  const { each, with: inside } = engine.helpers;
+export function render(engine: TemplateEngine, template: string, helpers: Readonly<Record<string, Helper>>): string {
+  const { each, with: withHelper } = engine.helpers;
   // This helper would write to stdout.
   engine.unregisterHelper('log');
-  engine.registerHelper('each', withSomething(each));
-  engine.registerHelper('with', withSomething(inside));
+  engine.registerHelper('each', requireObjectArgument(each));
+  engine.registerHelper('with', requireObjectArgument(withHelper));
   for (const [name, helper] of Object.entries({ lookup, ...helpers }))
-    engine.registerHelper(name, called(name, helper));
-  const text = attempt(() => {
-    const run = engine.compile(withNumbersAsText(engine.parse(template), template), COMPILING);
-    return run(fields([]), { allowProtoPropertiesByDefault: false, allowProtoMethodsByDefault: false });
+    engine.registerHelper(name, wrapHelper(name, helper));
+  const text = withTranslatedErrors(() => {
+    const run = engine.compile(withNumbersAsText(engine.parse(template), template), COMPILE_OPTIONS);
+    return run(createPlainObject([]), { allowProtoPropertiesByDefault: false, allowProtoMethodsByDefault: false });
   });
-  if (text.length > LONGEST_TEXT) throw tooLong();
-  if (!text.includes(NO_TEXT)) return text;
+  if (text.length > MAX_OUTPUT_LENGTH) throw outputTooLongError();
+  if (!text.includes(NON_TEXT_MARKER)) return text;
   throw new ZkdError(
     'usage',
     'The template writes a value that is not text: name one of its fields, or put json before it',
@@ -118,10 +120,11 @@ export interface TemplateUse {
   readonly first: string | undefined;
 }
 
-export const usesOf = (engine: Engine, template: string): TemplateUse[] =>
-  attempt(() => [...callsIn(engine.parse(template))]);
+export const usesOf = (engine: TemplateEngine, template: string): TemplateUse[] =>
+  withTranslatedErrors(() => [...callsIn(engine.parse(template))]);
 
-const tooLong = (): ZkdError => new ZkdError('usage', `The template makes more than ${LONGEST_TEXT / MIB} MB of text`);
+const outputTooLongError = (): ZkdError =>
+  new ZkdError('usage', `The template makes more than ${MAX_OUTPUT_LENGTH / MIB} MB of text`);
 
 interface AstCall {
   readonly path: { readonly original?: unknown };
@@ -139,8 +142,8 @@ function* callsIn(node: unknown): Generator<TemplateUse> {
 }
 
 const lookup: Helper = {
-  takes: [2, 2],
-  isSearch: true,
+  arity: [2, 2],
+  isLookup: true,
   run({ values: [from, name] }) {
     if (isObject(from) && Object.hasOwn(from, String(name)))
       return (from as Readonly<Record<string, unknown>>)[String(name)];
@@ -149,18 +152,18 @@ const lookup: Helper = {
 };
 
 /** Wraps a helper: checks its arguments, and adds the line to its errors. */
-function called(name: string, { takes: [least, most], names = [], isSearch = false, run }: Helper) {
-  return (...all: unknown[]): unknown => {
-    const { hash: named, ids, loc } = all.at(-1) as Options;
-    const values = all.slice(0, -1);
+function wrapHelper(name: string, { arity: [min, max], options = [], isLookup = false, run }: Helper) {
+  return (...args: unknown[]): unknown => {
+    const { hash: named, ids, loc } = args.at(-1) as HandlebarsCallOptions;
+    const values = args.slice(0, -1);
     try {
-      if (values.length < least || values.length > most)
-        throw new ZkdError('usage', `${name} takes ${counted(least, most)}`);
-      const unknown = Object.keys(named).find((word) => !names.includes(word));
+      if (values.length < min || values.length > max)
+        throw new ZkdError('usage', `${name} takes ${formatValueCount(min, max)}`);
+      const unknown = Object.keys(named).find((option) => !options.includes(option));
       if (unknown !== undefined) throw new ZkdError('usage', `${name} has no option ${unknown}=`);
       // A name that is not a literal may come from a secret value.
-      const isSaid = !isSearch || values.at(-1) === undefined || ids?.at(-1) === null;
-      return isSaid ? run({ values, named }) : unsaid(name, () => run({ values, named }));
+      const mayShowName = !isLookup || values.at(-1) === undefined || ids?.at(-1) === null;
+      return mayShowName ? run({ values, named }) : hideNameInErrors(name, () => run({ values, named }));
     } catch (error) {
       throw error instanceof ZkdError ? atLine(error, loc?.start.line) : error;
     }
@@ -168,7 +171,7 @@ function called(name: string, { takes: [least, most], names = [], isSearch = fal
 }
 
 /** Removes the name from errors. */
-function unsaid(name: string, work: () => unknown): unknown {
+function hideNameInErrors(name: string, work: () => unknown): unknown {
   try {
     return work();
   } catch (error) {
@@ -183,14 +186,15 @@ function unsaid(name: string, work: () => unknown): unknown {
   }
 }
 
-const counted = (least: number, most: number): string =>
-  least === most ? `${least} value${least === 1 ? '' : 's'}` : `${least} to ${most} values`;
+const formatValueCount = (min: number, max: number): string =>
+  min === max ? `${min} value${min === 1 ? '' : 's'}` : `${min} to ${max} values`;
 
 /** Rejects other values, which the library would treat as an empty list. */
-function withSomething(helper: Handlebars.HelperDelegate | undefined): Handlebars.HelperDelegate {
-  return function (this: unknown, ...all: unknown[]): unknown {
-    const { name, loc } = all.at(-1) as Options;
-    if (all.length === 2 && isObject(all[0])) return helper?.apply(this, all as Parameters<Handlebars.HelperDelegate>);
+function requireObjectArgument(helper: Handlebars.HelperDelegate | undefined): Handlebars.HelperDelegate {
+  return function (this: unknown, ...args: unknown[]): unknown {
+    const { name, loc } = args.at(-1) as HandlebarsCallOptions;
+    if (args.length === 2 && isObject(args[0]))
+      return helper?.apply(this, args as Parameters<Handlebars.HelperDelegate>);
     const what =
       name === 'each' ? 'a list, such as {{#each (ls "app")}}' : 'a value with fields, such as {{#with (tree "app")}}';
     throw atLine(new ZkdError('usage', `${name} needs ${what}`), loc?.start.line);
@@ -203,23 +207,23 @@ function atLine({ code, message, details, suggestions }: ZkdError, line: number 
 }
 
 /** Replaces the library's own errors, which may contain values. Only the line and a name are kept. */
-function attempt<T>(work: () => T): T {
+function withTranslatedErrors<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {
     if (error instanceof ZkdError) throw error;
     if (error instanceof RangeError)
       throw /string length/.test(error.message)
-        ? tooLong()
+        ? outputTooLongError()
         : new ZkdError('usage', 'The template is nested too deeply');
-    throw translated(messageOf(error), (error as { readonly lineNumber?: number }).lineNumber);
+    throw translateError(messageOf(error), (error as { readonly lineNumber?: number }).lineNumber);
   }
 }
 
-function translated(message: string, line: number | undefined): ZkdError {
-  const [, unread, excerpt] = /^(?:Parse|Lexical) error on line (\d+)[^\n]*\n([^\n]*)/.exec(message) ?? [];
-  if (unread !== undefined)
-    return atLine(new ZkdError('usage', `Syntax error at ${JSON.stringify(excerpt)}`), Number(unread));
+function translateError(message: string, line: number | undefined): ZkdError {
+  const [, errorLine, excerpt] = /^(?:Parse|Lexical) error on line (\d+)[^\n]*\n([^\n]*)/.exec(message) ?? [];
+  if (errorLine !== undefined)
+    return atLine(new ZkdError('usage', `Syntax error at ${JSON.stringify(excerpt)}`), Number(errorLine));
   const [, name] = /^"([^"]*)" not defined in /.exec(message) ?? [];
   if (name !== undefined) return atLine(new ZkdError('usage', `"${name}" is not defined here`), line);
   // The name of the partial may come from a value, so it is not shown.

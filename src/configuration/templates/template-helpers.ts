@@ -6,114 +6,120 @@ import { isBelow, keyOfPath, parseKey, partsOf } from '../store/keys.js';
 import type { ConfigurationKey } from '../store/read.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Sources } from './template-data.js';
-import { fields, isObject, type Call, type Helper } from './template-engine.js';
+import { createPlainObject, isObject, type HelperCall, type Helper } from './template-engine.js';
 
-export function helpersOf(sources: Sources): Readonly<Record<string, Helper>> {
+export function createHelpers(sources: Sources): Readonly<Record<string, Helper>> {
   const { configuration, services, env } = sources;
   return {
     get: {
-      takes: [1, 1],
-      isSearch: true,
-      names: ['default'],
+      arity: [1, 1],
+      isLookup: true,
+      options: ['default'],
       run({ values, named }) {
-        const key = keyIn(values[0]);
+        const key = requireKey(values[0]);
         const found = configuration.keys.get(key);
         if (found) return textOf(found.value);
-        refuseDenied(sources, key);
+        checkKeyIsReadable(sources, key);
         return (
-          defaultIn(named) ?? missing(`There is no key "${key}"`, { key }, cmd`zkd config ls ${partsOf(key)[0] ?? ''}`)
+          defaultOf(named) ??
+          throwNotFound(`There is no key "${key}"`, { key }, cmd`zkd config ls ${partsOf(key)[0] ?? ''}`)
         );
       },
     },
     has: {
-      takes: [1, 1],
-      isSearch: true,
+      arity: [1, 1],
+      isLookup: true,
       run({ values }) {
-        const key = keyIn(values[0]);
-        if (!configuration.keys.has(key)) refuseDenied(sources, key);
+        const key = requireKey(values[0]);
+        if (!configuration.keys.has(key)) checkKeyIsReadable(sources, key);
         return configuration.keys.has(key);
       },
     },
     ls: {
-      takes: [0, 1],
-      isSearch: true,
-      names: ['min'],
+      arity: [0, 1],
+      isLookup: true,
+      options: ['min'],
       run: (call) =>
         keysBelow(sources, call).map(([name, { key, value }]) =>
-          fields(Object.entries({ name, key, value: textOf(value) })),
+          createPlainObject(Object.entries({ name, key, value: textOf(value) })),
         ),
     },
-    tree: { takes: [0, 1], names: ['min'], isSearch: true, run: (call) => treeOf(keysBelow(sources, call)) },
+    tree: { arity: [0, 1], options: ['min'], isLookup: true, run: (call) => treeOf(keysBelow(sources, call)) },
     services: {
-      takes: [1, 1],
-      isSearch: true,
-      names: ['min'],
+      arity: [1, 1],
+      isLookup: true,
+      options: ['min'],
       run({ values, named }) {
-        const service = textIn(values[0], 'the name of a service');
-        refuseDeniedService(sources, service);
+        const service = requireText(values[0], 'the name of a service');
+        checkServiceIsReadable(sources, service);
         const instances = services.get(service) ?? [];
         checkCount(instances.length, named, `available instances of service "${service}"`, { service });
         return instances.map(({ metadata, ...rest }) =>
-          fields(Object.entries({ ...rest, metadata: fields(Object.entries(metadata)) })),
+          createPlainObject(Object.entries({ ...rest, metadata: createPlainObject(Object.entries(metadata)) })),
         );
       },
     },
     env: {
-      takes: [1, 1],
-      isSearch: true,
-      names: ['default'],
+      arity: [1, 1],
+      isLookup: true,
+      options: ['default'],
       run({ values, named }) {
-        const name = textIn(values[0], 'the name of a variable');
-        return env[name] ?? defaultIn(named) ?? missing(`There is no variable ${name}`, { variable: name });
+        const name = requireText(values[0], 'the name of a variable');
+        return env[name] ?? defaultOf(named) ?? throwNotFound(`There is no variable ${name}`, { variable: name });
       },
     },
     json: {
-      takes: [1, 1],
-      names: ['indent'],
+      arity: [1, 1],
+      options: ['indent'],
       run: ({ values, named }) => toJson(values[0], Number(named['indent'] ?? 0)),
     },
-    parse: { takes: [1, 1], run: ({ values }) => fromJson(textIn(values[0], 'JSON text')) },
-    base64: { takes: [1, 1], run: ({ values }) => bytesOf(textIn(values[0], 'text')).toString('base64') },
-    eq: { takes: [2, 2], run: ({ values: [one, other] }) => String(one) === String(other) },
+    parse: { arity: [1, 1], run: ({ values }) => fromJson(requireText(values[0], 'JSON text')) },
+    base64: { arity: [1, 1], run: ({ values }) => bytesOf(requireText(values[0], 'text')).toString('base64') },
+    eq: { arity: [2, 2], run: ({ values: [one, other] }) => String(one) === String(other) },
   };
 }
 
-function textIn(value: unknown, what: string): string {
+function requireText(value: unknown, description: string): string {
   if (typeof value === 'string') return value;
-  throw new ZkdError('usage', `Expected ${what}; write text in quotes`);
+  throw new ZkdError('usage', `Expected ${description}; write text in quotes`);
 }
 
-const keyIn = (value: unknown): string => parseKey(textIn(value, 'a key'));
+const requireKey = (value: unknown): string => parseKey(requireText(value, 'a key'));
 
 /** Without quotes, a word such as `5s` is the name of a field. */
-function defaultIn(named: Call['named']): unknown {
+function defaultOf(named: HelperCall['named']): unknown {
   if ('default' in named && named['default'] === undefined)
     throw new ZkdError('usage', 'default= names a field that does not exist: put text in quotes');
   return named['default'];
 }
 
-function missing(message: string, details: Readonly<Record<string, unknown>>, suggestion?: Suggestion): never {
+function throwNotFound(message: string, details: Readonly<Record<string, unknown>>, suggestion?: Suggestion): never {
   throw new ZkdError('not-found', message, { details, suggestions: suggestion === undefined ? [] : [suggestion] });
 }
 
 /** Throws `denied` if it is unknown whether the key exists, because its node may not be read. */
-function refuseDenied({ configuration: { root, denied } }: Sources, key: string, isPrefix = false): void {
-  const path = denied.find((closed) => {
-    const folder = keyOfPath(root, closed);
+function checkKeyIsReadable({ configuration: { root, denied } }: Sources, key: string, isPrefix = false): void {
+  const path = denied.find((deniedPath) => {
+    const folder = keyOfPath(root, deniedPath);
     return folder !== undefined && (isBelow(folder, key) || (isPrefix && isBelow(key, folder)));
   });
   if (path !== undefined) throw new ZkdError('denied', `No permission to read "${path}"`, { details: { key, path } });
 }
 
 /** Throws `denied` if an instance may not be read, because it would be missing in the result. */
-function refuseDeniedService({ registry: { root, denied } }: Sources, service: string): void {
-  const path = denied.find((closed) => closed === root || `${closed}/`.startsWith(`${servicePath(root, service)}/`));
+function checkServiceIsReadable({ registry: { root, denied } }: Sources, service: string): void {
+  const path = denied.find(
+    (deniedPath) => deniedPath === root || `${deniedPath}/`.startsWith(`${servicePath(root, service)}/`),
+  );
   if (path !== undefined)
     throw new ZkdError('denied', `No permission to read "${path}"`, { details: { service, path } });
 }
 
 /** Returns the keys with their names below the prefix, sorted by key. */
-function keysBelow(sources: Sources, { values: [first], named }: Call): [name: string, found: ConfigurationKey][] {
+function keysBelow(
+  sources: Sources,
+  { values: [first], named }: HelperCall,
+): [name: string, found: ConfigurationKey][] {
   const { keys, denied, root } = sources.configuration;
   if (first === undefined) {
     if (denied[0] !== undefined)
@@ -121,8 +127,8 @@ function keysBelow(sources: Sources, { values: [first], named }: Call): [name: s
     checkCount(keys.size, named, `keys below "${root}"`, {});
     return [...keys];
   }
-  const prefix = keyIn(first);
-  refuseDenied(sources, prefix, true);
+  const prefix = requireKey(first);
+  checkKeyIsReadable(sources, prefix, true);
   const found = [...keys].filter(([key]) => key !== prefix && isBelow(prefix, key));
   checkCount(found.length, named, `keys below "${prefix}"`, { prefix });
   return found.map(([key, one]) => [key.slice(prefix.length + 1), one]);
@@ -131,14 +137,16 @@ function keysBelow(sources: Sources, { values: [first], named }: Call): [name: s
 /** Treats an empty list like a missing key, because the result is rarely what the author wants. */
 function checkCount(
   count: number,
-  { min = 1 }: Call['named'],
-  what: string,
+  { min = 1 }: HelperCall['named'],
+  description: string,
   details: Readonly<Record<string, unknown>>,
 ): void {
   if (typeof min !== 'number') throw new ZkdError('usage', 'min= needs a number');
   if (count >= min) return;
-  missing(
-    count === 0 ? `There are no ${what}; min=0 allows that` : `There are ${count} ${what}, fewer than min=${min}`,
+  throwNotFound(
+    count === 0
+      ? `There are no ${description}; min=0 allows that`
+      : `There are ${count} ${description}, fewer than min=${min}`,
     details,
   );
 }
@@ -158,7 +166,7 @@ function treeOf(keys: readonly (readonly [name: string, found: ConfigurationKey]
       });
     }
   }
-  return fields(withLists([...entries].map(([name, { text, below }]) => [name, text ?? treeOf(below)])));
+  return createPlainObject(withLists([...entries].map(([name, { text, below }]) => [name, text ?? treeOf(below)])));
 }
 
 /**
@@ -192,7 +200,7 @@ function toJson(value: unknown, indent: number): string {
 function fromJson(text: string): unknown {
   try {
     return JSON.parse(text, (_, part: unknown) =>
-      isObject(part) && !Array.isArray(part) ? fields(Object.entries(part)) : part,
+      isObject(part) && !Array.isArray(part) ? createPlainObject(Object.entries(part)) : part,
     );
   } catch {
     // The parser's message contains the value.

@@ -18,68 +18,78 @@ export interface TemplateLimits {
 }
 
 /** Size limit of a template: it must fit into a znode for a delivery. */
-export const TEMPLATE_FILE: InputLimit = { label: 'Thetemplate', maxKilobytes: 1024 };
+export const TEMPLATE_SIZE_LIMIT: InputLimit = { label: 'Thetemplate', maxKilobytes: 1024 };
 
 /** The response of the worker thread. */
-export type TemplateAnswer =
+export type WorkerResponse =
   | { readonly result: unknown }
   | { readonly failure: Pick<ZkdError, 'code' | 'message' | 'details' | 'suggestions'> };
 
-const PROGRAM = fileURLToPath(new URL('../../template-worker.js', import.meta.url));
+const WORKER_PATH = fileURLToPath(new URL('../../template-worker.js', import.meta.url));
 /** Time limit in this thread, which handles no signals meanwhile. */
-const MOMENT_MS = 500;
-const TIMEOUT_MS = 10_000;
-const MEMORY_MB = 512;
+const MAIN_THREAD_TIMEOUT_MS = 500;
+const WORKER_TIMEOUT_MS = 10_000;
+const WORKER_MEMORY_MB = 512;
 
 /** Rejects with `usage` if the template exceeds the limit for time or memory. */
-export async function performWithin<Task extends TemplateTask>(
+export async function runWithinLimits<Task extends TemplateTask>(
   task: Task,
   limits: TemplateLimits = {},
 ): Promise<ResultOf<Task>> {
   const work = await prepareTask(task);
   // There is no compiled worker when the sources are run directly, as in tests.
-  if (!existsSync(PROGRAM)) return work();
+  if (!existsSync(WORKER_PATH)) return work();
   try {
-    return inAMoment(work);
+    return runInMainThread(work);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
   }
-  return (await performBeside(task, limits)) as ResultOf<Task>;
+  return (await runInWorker(task, limits)) as ResultOf<Task>;
 }
 
 const WORK = Symbol.for('zkd.template');
 
 /** Only a `vm` script can be interrupted, and with it the functions that it has called. */
-function inAMoment<T>(work: () => T): T {
+function runInMainThread<T>(work: () => T): T {
   const globals = globalThis as { [WORK]?: (() => T) | undefined };
   globals[WORK] = work;
   try {
     const script = new Script('globalThis[Symbol.for("zkd.template")]()');
-    return script.runInThisContext({ timeout: MOMENT_MS, displayErrors: false }) as T;
+    return script.runInThisContext({ timeout: MAIN_THREAD_TIMEOUT_MS, displayErrors: false }) as T;
   } finally {
     globals[WORK] = undefined;
   }
 }
 
-async function performBeside(task: TemplateTask, { signal, timeoutMs = TIMEOUT_MS }: TemplateLimits): Promise<unknown> {
+async function runInWorker(
+  task: TemplateTask,
+  { signal, timeoutMs = WORKER_TIMEOUT_MS }: TemplateLimits,
+): Promise<unknown> {
   signal?.throwIfAborted();
-  const worker = new Worker(PROGRAM, { workerData: task, resourceLimits: { maxOldGenerationSizeMb: MEMORY_MB } });
-  const late = AbortSignal.timeout(timeoutMs);
+  const worker = new Worker(WORKER_PATH, {
+    workerData: task,
+    resourceLimits: { maxOldGenerationSizeMb: WORKER_MEMORY_MB },
+  });
+  const timeout = AbortSignal.timeout(timeoutMs);
   try {
-    const [answer] = (await once(worker, 'message', { signal: signal ? AbortSignal.any([signal, late]) : late })) as [
-      TemplateAnswer,
-    ];
-    if ('result' in answer) return answer.result;
-    const { code, message, details, suggestions } = answer.failure;
+    const [response] = (await once(worker, 'message', {
+      signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
+    })) as [WorkerResponse];
+    if ('result' in response) return response.result;
+    const { code, message, details, suggestions } = response.failure;
     // An object loses its class on the way between threads.
-    const restored = suggestions.map((one) => (typeof one === 'string' ? one : new Advice(one.parts)));
+    const restored = suggestions.map((suggestion) =>
+      typeof suggestion === 'string' ? suggestion : new Advice(suggestion.parts),
+    );
     throw new ZkdError(code, message, { details, suggestions: restored });
   } catch (error) {
     signal?.throwIfAborted();
     const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY';
-    if (!isTooLarge && !late.aborted) throw error;
-    const what = isTooLarge ? `needs more than ${MEMORY_MB} MB of memory` : `takes longer than ${timeoutMs / 1000} s`;
-    throw new ZkdError('usage', `The template ${what}: look for nested loops`, { cause: error });
+    if (!isTooLarge && !timeout.aborted) throw error;
+    const problem = isTooLarge
+      ? `needs more than ${WORKER_MEMORY_MB} MB of memory`
+      : `takes longer than ${timeoutMs / 1000} s`;
+    throw new ZkdError('usage', `The template ${problem}: look for nested loops`, { cause: error });
   } finally {
     await worker.terminate();
   }

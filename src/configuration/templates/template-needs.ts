@@ -1,7 +1,7 @@
 /** Determines what must be read for templates. */
 import { templateText } from '../formats/bytes-as-text.js';
 import { parseKey, partsOf } from '../store/keys.js';
-import { performWithin, type TemplateLimits } from './template-limits.js';
+import { runWithinLimits, type TemplateLimits } from './template-limits.js';
 
 export interface TemplateNeeds {
   /** Null if no keys are needed; undefined if any key may be needed; otherwise that key and those below it. */
@@ -9,23 +9,23 @@ export interface TemplateNeeds {
   readonly hasServices: boolean;
 }
 
-const FOR_KEYS = ['get', 'has', 'ls', 'tree'];
+const KEY_HELPERS = ['get', 'has', 'ls', 'tree'];
 
 /** Returns what the templates need, as far as their text shows it. Rejects with `usage` for an invalid template. */
-export async function needsOf(
+export async function findTemplateNeeds(
   templates: readonly (string | Uint8Array)[],
   limits?: TemplateLimits,
 ): Promise<TemplateNeeds> {
   const parse = (template: string | Uint8Array) =>
-    performWithin({ kind: 'uses', template: templateText(template) }, limits);
+    runWithinLimits({ kind: 'uses', template: templateText(template) }, limits);
   const uses = (await Promise.all(templates.map(parse))).flat();
-  const asked = uses.filter(({ name }) => FOR_KEYS.includes(name)).map(({ first }) => first);
-  return { prefix: commonFolder(asked), hasServices: uses.some(({ name }) => name === 'services') };
+  const keys = uses.filter(({ name }) => KEY_HELPERS.includes(name)).map(({ first }) => first);
+  return { prefix: commonFolder(keys), hasServices: uses.some(({ name }) => name === 'services') };
 }
 
-function commonFolder(asked: readonly (string | undefined)[]): string | null | undefined {
-  if (asked.length === 0) return null;
-  const [first = [], ...others] = asked.map(partsIn);
+function commonFolder(keys: readonly (string | undefined)[]): string | null | undefined {
+  if (keys.length === 0) return null;
+  const [first = [], ...others] = keys.map(partsOfValidKey);
   let common = first;
   for (const parts of others) {
     const end = common.findIndex((part, index) => part !== parts[index]);
@@ -35,7 +35,7 @@ function commonFolder(asked: readonly (string | undefined)[]): string | null | u
 }
 
 /** An invalid key is reported with its line when the template is rendered. */
-function partsIn(text: string | undefined): string[] {
+function partsOfValidKey(text: string | undefined): string[] {
   try {
     return text === undefined ? [] : partsOf(parseKey(text));
   } catch {

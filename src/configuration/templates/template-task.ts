@@ -1,7 +1,7 @@
 /** The tasks for templates, which run in this thread or in a worker thread. */
 import type { Sources } from './template-data.js';
 import { loadEngine, render, usesOf, type TemplateUse } from './template-engine.js';
-import { helpersOf } from './template-helpers.js';
+import { createHelpers } from './template-helpers.js';
 
 /** `render` returns the text, `uses` the helpers that the template calls. */
 export type TemplateTask =
@@ -15,6 +15,6 @@ export type ResultOf<Task extends TemplateTask> = Task extends { readonly kind: 
 export async function prepareTask<Task extends TemplateTask>(task: Task): Promise<() => ResultOf<Task>> {
   const engine = await loadEngine();
   const work = () =>
-    task.kind === 'render' ? render(engine, task.template, helpersOf(task.sources)) : usesOf(engine, task.template);
+    task.kind === 'render' ? render(engine, task.template, createHelpers(task.sources)) : usesOf(engine, task.template);
   return work as () => ResultOf<Task>;
 }

@@ -2,13 +2,13 @@
 import { loadInspection } from '../../recipes/index.js';
 import { reportSessions } from '../../sessions/index.js';
 import { checkPath } from '../../zookeeper/index.js';
-import { onTreeChange, repeat, type FeedContext } from './feed.js';
+import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 export const locks = {
   command: (root: string) => cmd`zkd lock ls ${root}`,
   follow: (root: string, context: FeedContext) =>
-    onTreeChange(
+    pollOnTreeChange(
       checkPath(root),
       async () => {
         const { reportLocks, graphOf } = await loadInspection();
@@ -22,7 +22,7 @@ export const locks = {
 export const leaders = {
   command: (root: string) => cmd`zkd leader ls ${root}`,
   follow: (root: string, context: FeedContext) =>
-    onTreeChange(
+    pollOnTreeChange(
       checkPath(root),
       async () => (await loadInspection()).reportElections(await context.inquire(), root),
       context,
@@ -31,15 +31,15 @@ export const leaders = {
 
 export const sessions = {
   command: () => cmd`zkd session ls`,
-  follow: (_: string, { inquire, signal, ownSessions }: FeedContext) =>
-    repeat(
+  follow: (_: string, { inquire, signal, listOwnSessions }: FeedContext) =>
+    poll(
       async () => {
         const { sessions: all, view } = await reportSessions(await inquire(), false);
-        const own = await ownSessions();
+        const ownIds = await listOwnSessions();
         return all
-          .filter(({ id }) => !own.includes(id))
+          .filter(({ id }) => !ownIds.includes(id))
           .map((entry) => ({ ...entry, paths: view.ephemerals && (view.ephemerals.get(entry.id) ?? []) }));
       },
-      { signal, everyMs: 1000 },
+      { signal, intervalMs: 1000 },
     ),
 };

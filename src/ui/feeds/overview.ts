@@ -1,15 +1,15 @@
 /** The status, its figures over time, the doctor's findings and the last election. */
 import { traceEnsemble, type TraceEvent, withRenderedSuggestions } from '../../cluster/index.js';
 import { diagnose, examine } from '../../doctor/index.js';
-import { repeat, type FeedContext } from './feed.js';
+import { poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 export const status = {
   command: () => cmd`zkd cluster status`,
   async *follow(_: string, { monitor, signal, renderSuggestions }: FeedContext) {
     for (;;) {
-      const now = await monitor.read(signal);
-      yield withRenderedSuggestions(now, renderSuggestions);
+      const latest = await monitor.read(signal);
+      yield withRenderedSuggestions(latest, renderSuggestions);
       await monitor.next(signal);
     }
   },
@@ -26,9 +26,13 @@ export const samples = {
 };
 
 /** The status comes first: these take longer, and would hold it up. */
-async function* onStatusChange<Data>(read: () => Promise<Data>, everyMs: number, { monitor, signal }: FeedContext) {
+async function* pollOnStatusChange<Data>(
+  read: () => Promise<Data>,
+  intervalMs: number,
+  { monitor, signal }: FeedContext,
+) {
   await monitor.read(signal);
-  yield* repeat(read, { signal, everyMs, revision: () => monitor.revision });
+  yield* poll(read, { signal, intervalMs, revision: () => monitor.revision });
 }
 
 export const doctor = {
@@ -39,7 +43,7 @@ export const doctor = {
       diagnose(
         await examine({ ...insight, own, probe, signal, connection: await connection(), onTreeProgress: undefined }),
       ).map((check) => ({ ...check, cures: renderSuggestions(check.cures) }));
-    return onStatusChange(read, 60_000, context);
+    return pollOnStatusChange(read, 60_000, context);
   },
 };
 
@@ -50,7 +54,7 @@ export const election = {
     const read = async (): Promise<readonly TraceEvent[]> => {
       let last: readonly TraceEvent[] = [];
       const output = {
-        show: async (events: readonly TraceEvent[]) => (last = lastElection(events)),
+        show: async (events: readonly TraceEvent[]) => (last = findLastElection(events)),
         warn: insight.warn,
       };
       if (own)
@@ -61,26 +65,27 @@ export const election = {
         );
       return last;
     };
-    return onStatusChange(read, Infinity, context);
+    return pollOnStatusChange(read, Infinity, context);
   },
 };
 
-const BEFORE_MS = 1000;
-const AFTER_MS = 1000;
+const MARGIN_BEFORE_MS = 1000;
+const MARGIN_AFTER_MS = 1000;
 /** Longer than servers need to notice silence. */
-const FAULT_MS = 30_000;
+const MAX_FAULT_DELAY_MS = 30_000;
 
 /** From the fault, or from the winner's first vote, until just after its epoch has begun. */
-function lastElection(events: readonly TraceEvent[]): TraceEvent[] {
+function findLastElection(events: readonly TraceEvent[]): TraceEvent[] {
   const epoch = events.findLast(({ kind }) => kind === 'epoch');
   if (!epoch) return [];
-  const begin =
+  const start =
     events.findLast(({ kind, member, time }) => kind === 'election' && member === epoch.member && time < epoch.time) ??
     epoch;
   const from =
-    Date.parse(begin.time) - (begin.afterMs !== null && begin.afterMs < FAULT_MS ? begin.afterMs : BEFORE_MS);
+    Date.parse(start.time) -
+    (start.afterMs !== null && start.afterMs < MAX_FAULT_DELAY_MS ? start.afterMs : MARGIN_BEFORE_MS);
   return events.filter(
     ({ kind, time }) =>
-      kind !== 'log' && Date.parse(time) >= from && Date.parse(time) <= Date.parse(epoch.time) + AFTER_MS,
+      kind !== 'log' && Date.parse(time) >= from && Date.parse(time) <= Date.parse(epoch.time) + MARGIN_AFTER_MS,
   );
 }

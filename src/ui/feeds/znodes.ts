@@ -10,22 +10,22 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { readDeclaration, readOwners, type Inquiry } from '../../sessions/index.js';
 import { decompress, findNodes } from '../../znodes/index.js';
 import { checkPath, formatAclEntry, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
-import { Changes, repeat, type FeedContext } from './feed.js';
+import { ChangeCounter, poll, type FeedContext } from './feed.js';
 
-const MOST_FOUND = 200;
-const MOST_HEX_BYTES = 65_536;
+const MAX_RESULTS = 200;
+const MAX_HEX_BYTES = 65_536;
 
 export const children = {
   command: (path: string) => cmd`zkd znode ls ${path}`,
   async *follow(path: string, { inquire, signal }: FeedContext) {
-    const changes = new Changes();
+    const changes = new ChangeCounter();
     const { session } = await inquire();
     const read = async (): Promise<readonly string[]> => {
       const found = await session.watchChildren(checkPath(path));
       changes.follow(found.watch);
       return found.children;
     };
-    yield* repeat(read, { signal, everyMs: Infinity, revision: changes.revision });
+    yield* poll(read, { signal, intervalMs: Infinity, revision: changes.revision });
   },
 };
 
@@ -38,9 +38,9 @@ export const rows = {
       const stat = await session.exists(checkPath(path)).catch(() => null);
       return stat ? [[path, { count: stat.numChildren, kind: stat.kind }] as const] : [];
     };
-    yield* repeat(async () => (await Promise.all(paths.split('\n', MOST_FOUND).map(describe))).flat(), {
+    yield* poll(async () => (await Promise.all(paths.split('\n', MAX_RESULTS).map(describe))).flat(), {
       signal,
-      everyMs: 1000,
+      intervalMs: 1000,
     });
   },
 };
@@ -76,9 +76,7 @@ function describeData(path: string, stored: Buffer, { warn }: Inquiry) {
   return {
     text,
     json: /^\s*[[{]/.test(text ?? '') ? renderPretty(data).join('\n') : null,
-    hex: [...renderHex(stored.subarray(0, MOST_HEX_BYTES)), ...(stored.length > MOST_HEX_BYTES ? ['…'] : [])].join(
-      '\n',
-    ),
+    hex: [...renderHex(stored.subarray(0, MAX_HEX_BYTES)), ...(stored.length > MAX_HEX_BYTES ? ['…'] : [])].join('\n'),
     isCompressed: data !== stored,
   };
 }
@@ -86,7 +84,7 @@ function describeData(path: string, stored: Buffer, { warn }: Inquiry) {
 export const node = {
   command: (path: string) => cmd`zkd znode get ${path} --pretty`,
   async *follow(path: string, context: FeedContext) {
-    const changes = new Changes();
+    const changes = new ChangeCounter();
     const inquiry = await context.inquire();
     const { session } = inquiry;
     const read = async () => {
@@ -94,7 +92,7 @@ export const node = {
       return (await session.exists(path)) && describeNode(path, await session.get(path), inquiry, context);
     };
     // A new ACL or child fires no watch.
-    yield* repeat(read, { signal: context.signal, everyMs: 2000, revision: changes.revision });
+    yield* poll(read, { signal: context.signal, intervalMs: 2000, revision: changes.revision });
   },
 };
 
@@ -117,26 +115,26 @@ export const history = {
         watchedSource(source, signal, () => undefined),
         ({ message }) => warn(message),
       );
-      for await (const entries of reading) last = [...last, ...entries].slice(-MOST_FOUND);
-      if (last.length === MOST_FOUND) warn(`these are the last ${MOST_FOUND} changes`);
+      for await (const entries of reading) last = [...last, ...entries].slice(-MAX_RESULTS);
+      if (last.length === MAX_RESULTS) warn(`these are the last ${MAX_RESULTS} changes`);
       const owners = await readOwners(inquiry, []);
       return last.reverse().map((entry) => historyDocument(entry, false, owners));
     });
   },
 };
 
-const asPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
-const search = (field: 'name' | 'data') => ({
-  command: (text: string) => cmd`zkd znode find / --${field} ${asPattern(text)}`,
+const createSearchFeed = (field: 'name' | 'data') => ({
+  command: (text: string) => cmd`zkd znode find / --${field} ${escapeRegExp(text)}`,
   async *follow(text: string, context: FeedContext) {
     const { session, warn } = await context.inquire();
     const paths: string[] = [];
     try {
-      for await (const { path } of findNodes(session, '/', { [field]: new RegExp(asPattern(text)) }, context)) {
+      for await (const { path } of findNodes(session, '/', { [field]: new RegExp(escapeRegExp(text)) }, context)) {
         if (field === 'data' && (await isHidden(session, path, context))) continue;
-        if (paths.push(path) < MOST_FOUND) continue;
-        warn(`these are the first ${MOST_FOUND}`);
+        if (paths.push(path) < MAX_RESULTS) continue;
+        warn(`these are the first ${MAX_RESULTS}`);
         break;
       }
     } catch (error) {
@@ -147,5 +145,5 @@ const search = (field: 'name' | 'data') => ({
   },
 });
 
-export const findName = search('name');
-export const findData = search('data');
+export const findName = createSearchFeed('name');
+export const findData = createSearchFeed('data');

@@ -4,11 +4,11 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 export type Query = Readonly<Record<string, string | undefined>>;
 
 export function linkTo(view: string, query: Readonly<Record<string, string>> = {}): string {
-  const rest = new URLSearchParams(query).toString().replaceAll('%2F', '/');
-  return `#/${view}${rest && `?${rest}`}`;
+  const search = new URLSearchParams(query).toString().replaceAll('%2F', '/');
+  return `#/${view}${search && `?${search}`}`;
 }
 
-export const goTo: (...place: Parameters<typeof linkTo>) => void = (...place) => location.assign(linkTo(...place));
+export const goTo: (...target: Parameters<typeof linkTo>) => void = (...target) => location.assign(linkTo(...target));
 
 /** Moves it out of the address, which people copy and show. */
 export function readToken(): string {
@@ -23,6 +23,6 @@ export function readToken(): string {
 export function useAddress(): { readonly view: string; readonly query: Query } {
   const [hash, setHash] = useState(location.hash);
   useLayoutEffect(() => addEventListener('hashchange', () => setHash(location.hash)), []);
-  const [, view = '', rest] = /^#\/(\w+)\??(.*)/.exec(hash) ?? [];
-  return { view, query: Object.fromEntries(new URLSearchParams(rest)) };
+  const [, view = '', search] = /^#\/(\w+)\??(.*)/.exec(hash) ?? [];
+  return { view, query: Object.fromEntries(new URLSearchParams(search)) };
 }

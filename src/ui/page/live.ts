@@ -3,25 +3,25 @@ import { useLayoutEffect, useReducer } from 'preact/hooks';
 import type { DataOf, FeedName, Greeting, Problem, Update } from '../protocol.js';
 import { readToken } from './address.js';
 
-export type Live<Name extends FeedName> = Omit<Update<DataOf<Name>>, 'key'>;
+export type FeedState<Name extends FeedName> = Omit<Update<DataOf<Name>>, 'key'>;
 
-const GONE: Problem = {
+const SERVER_UNREACHABLE: Problem = {
   code: 'gone',
   message: 'zkd does not answer. Start it again, and open the address that it prints.',
   suggestions: ['zkd ui'],
 };
-const LINK = 'link';
-const MOST_ATTEMPTS = 5;
+const CONNECTION_KEY = 'link';
+const MAX_ATTEMPTS = 5;
 
 const updates = new Map<string, Update>();
 const listeners = new Map<() => void, readonly string[]>();
-const link: { greeting?: Greeting; problem?: Problem | undefined } = {};
+const connection: { greeting?: Greeting; problem?: Problem | undefined } = {};
 let subscribed = '';
 let subscribing = Promise.resolve();
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-function announce(key: string): void {
+function notifyListeners(key: string): void {
   for (const [listener, keys] of listeners) if (keys.includes(key)) listener();
 }
 
@@ -29,10 +29,14 @@ function announce(key: string): void {
  * Chrome drops a request that connects just when a container starts or ends, so a failed one is sent again. No write
  * happens twice by that: each needs the version that was read, or a name that is free.
  */
-export async function post(call: string, body: object, signal: AbortSignal | null = null): Promise<Response | Problem> {
+export async function post(
+  action: string,
+  body: object,
+  signal: AbortSignal | null = null,
+): Promise<Response | Problem> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const response = await fetch(`/api/${call}`, {
+      const response = await fetch(`/api/${action}`, {
         method: 'POST',
         body: JSON.stringify(body),
         headers: { authorization: `Bearer ${readToken()}` },
@@ -40,7 +44,7 @@ export async function post(call: string, body: object, signal: AbortSignal | nul
       });
       return response.ok ? response : ((await response.json()) as Problem);
     } catch {
-      if (attempt === MOST_ATTEMPTS || signal?.aborted) return GONE;
+      if (attempt === MAX_ATTEMPTS || signal?.aborted) return SERVER_UNREACHABLE;
       await sleep(100);
     }
   }
@@ -49,7 +53,7 @@ export async function post(call: string, body: object, signal: AbortSignal | nul
 /** One request at a time, with the keys that are wanted by then. */
 function subscribe(): void {
   subscribing = subscribing.then(async () => {
-    const body = { tab: link.greeting?.tab, keys: [...new Set([...listeners.values()].flat())].sort() };
+    const body = { tab: connection.greeting?.tab, keys: [...new Set([...listeners.values()].flat())].sort() };
     if (!body.tab || JSON.stringify(body) === subscribed) return;
     subscribed = JSON.stringify(body);
     for (const key of updates.keys()) if (!body.keys.includes(key)) updates.delete(key);
@@ -60,11 +64,11 @@ function subscribe(): void {
 function receive(message: Greeting | Update): void {
   if ('key' in message) updates.set(message.key, { ...updates.get(message.key), ...message });
   else {
-    link.greeting = message;
-    link.problem = undefined;
+    connection.greeting = message;
+    connection.problem = undefined;
     subscribe();
   }
-  announce('key' in message ? message.key : LINK);
+  notifyListeners('key' in message ? message.key : CONNECTION_KEY);
 }
 
 async function listen(signal: AbortSignal): Promise<Problem> {
@@ -78,7 +82,7 @@ async function listen(signal: AbortSignal): Promise<Problem> {
     rest = lines.pop() ?? '';
     for (const line of lines) receive(JSON.parse(line) as Greeting | Update);
   }
-  return GONE;
+  return SERVER_UNREACHABLE;
 }
 
 /** A hidden tab lets its stream go: a browser has only six connections to one server. */
@@ -86,20 +90,20 @@ export async function stayConnected(): Promise<never> {
   for (;;) {
     if (document.hidden)
       await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
-    const over = new AbortController();
-    document.addEventListener('visibilitychange', () => over.abort(), { signal: over.signal });
-    const problem = await listen(over.signal).catch(() => GONE);
-    if (over.signal.aborted) continue;
-    over.abort();
-    link.problem = problem;
-    announce(LINK);
+    const controller = new AbortController();
+    document.addEventListener('visibilitychange', () => controller.abort(), { signal: controller.signal });
+    const problem = await listen(controller.signal).catch(() => SERVER_UNREACHABLE);
+    if (controller.signal.aborted) continue;
+    controller.abort();
+    connection.problem = problem;
+    notifyListeners(CONNECTION_KEY);
     await sleep(1000);
   }
 }
 
 /** Returns a number that grows with each update. */
 function useKeys(keys: readonly string[]): number {
-  const [revision, count] = useReducer((before: number, more: number) => before + more, 0);
+  const [revision, count] = useReducer((before: number, moreButton: number) => before + moreButton, 0);
   useLayoutEffect(() => {
     const listener = (): void => count(1);
     listeners.set(listener, keys);
@@ -112,15 +116,15 @@ function useKeys(keys: readonly string[]): number {
   return revision;
 }
 
-export function useFeeds<Name extends FeedName>(name: Name, abouts: readonly string[]) {
-  const revision = useKeys(abouts.map((about) => `${name} ${about}`));
-  return { revision, get: (about: string) => (updates.get(`${name} ${about}`) ?? {}) as Live<Name> };
+export function useFeeds<Name extends FeedName>(name: Name, feedArguments: readonly string[]) {
+  const revision = useKeys(feedArguments.map((argument) => `${name} ${argument}`));
+  return { revision, get: (argument: string) => (updates.get(`${name} ${argument}`) ?? {}) as FeedState<Name> };
 }
 
-export const useFeed = <Name extends FeedName>(name: Name, about = ''): Live<Name> =>
-  useFeeds(name, [about]).get(about);
+export const useFeed = <Name extends FeedName>(name: Name, argument = ''): FeedState<Name> =>
+  useFeeds(name, [argument]).get(argument);
 
-export function useLink(): Readonly<typeof link> {
-  useKeys([LINK]);
-  return link;
+export function useConnection(): Readonly<typeof connection> {
+  useKeys([CONNECTION_KEY]);
+  return connection;
 }

@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { linkTo, useAddress } from './address.js';
-import { stayConnected, useFeed, useLink } from './live.js';
+import { stayConnected, useFeed, useConnection } from './live.js';
 import { Alert, Badge } from './parts.js';
 import { Locks } from './views/locks.js';
 import { Overview } from './views/overview.js';
@@ -34,11 +34,14 @@ function ThemeButton() {
 
 function Page() {
   const { view, query } = useAddress();
-  const { greeting, problem } = useLink();
+  const { greeting, problem } = useConnection();
   const status = useFeed('status');
-  const { id, title, View } = VIEWS.find((one) => one.id === view) ?? VIEWS[0];
-  const known = problem || status.problem ? undefined : status.data;
-  const isAway = id !== 'overview' && known?.healthy === false && !known.cluster.members.some(({ inSync }) => inSync);
+  const { id, title, View } = VIEWS.find((entry) => entry.id === view) ?? VIEWS[0];
+  const currentStatus = problem || status.problem ? undefined : status.data;
+  const isEnsembleDown =
+    id !== 'overview' &&
+    currentStatus?.healthy === false &&
+    !currentStatus.cluster.members.some(({ inSync }) => inSync);
   document.title = `${greeting?.name ?? 'zkd'} · ${title}`;
   return (
     <>
@@ -46,16 +49,18 @@ function Page() {
         <img src="/icon.svg" alt="zkd" width="22" height="22" />
         <h1 title={greeting?.name}>{greeting?.name ?? 'zkd'}</h1>
         <span class="health" role="status">
-          {known ? (
-            <Badge tone={known.healthy ? 'good' : 'bad'}>{known.healthy ? 'healthy' : 'unhealthy'}</Badge>
+          {currentStatus ? (
+            <Badge tone={currentStatus.healthy ? 'good' : 'bad'}>
+              {currentStatus.healthy ? 'healthy' : 'unhealthy'}
+            </Badge>
           ) : (
             <Badge>unknown</Badge>
           )}
         </span>
         <nav>
-          {VIEWS.map((one) => (
-            <a href={linkTo(one.id)} aria-current={one.id === id && 'page'}>
-              {one.title}
+          {VIEWS.map((entry) => (
+            <a href={linkTo(entry.id)} aria-current={entry.id === id && 'page'}>
+              {entry.title}
             </a>
           ))}
         </nav>
@@ -64,12 +69,12 @@ function Page() {
         )}
         <ThemeButton />
       </header>
-      <main class={problem || isAway ? 'away' : ''}>
+      <main class={problem || isEnsembleDown ? 'away' : ''}>
         {problem && <Alert {...problem} message={`${greeting ? 'This is old data. ' : ''}${problem.message}`} />}
-        {isAway && (
+        {isEnsembleDown && (
           <Alert
             message="No member is in sync, so this is old data. The page goes on when ZooKeeper is back."
-            suggestions={known.suggestions}
+            suggestions={currentStatus.suggestions}
           />
         )}
         {greeting && <View query={query} />}

@@ -6,15 +6,15 @@ import { escapeLine } from '../../runtime/text/encode-text.js';
 import type { Owner } from '../../sessions/index.js';
 import type { Problem, Update } from '../protocol.js';
 import { linkTo } from './address.js';
-import { useLink } from './live.js';
+import { useConnection } from './live.js';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'plain';
 
-interface Inside {
+interface WithChildren {
   readonly children: ComponentChildren;
 }
 
-export const Badge = ({ tone = 'plain', children }: Inside & { readonly tone?: Tone }) => (
+export const Badge = ({ tone = 'plain', children }: WithChildren & { readonly tone?: Tone }) => (
   <span class={`badge ${tone}`}>{children}</span>
 );
 
@@ -39,8 +39,8 @@ export const Alert = ({ message, suggestions }: Omit<Problem, 'code'>) => (
   </div>
 );
 
-export function Empty({ children, command }: Inside & { readonly command?: string }) {
-  const target = useLink().greeting?.target ?? '';
+export function Empty({ children, command }: WithChildren & { readonly command?: string }) {
+  const target = useConnection().greeting?.target ?? '';
   return (
     <div class="empty">
       <p>{children}</p>
@@ -78,14 +78,17 @@ export function Card<Data>({ title, feed: { data, problem, warnings = [], comman
 }
 
 /** The first items of a long list, and a button for more. */
-export function useSome<Item>(items: readonly Item[], step: number): [readonly Item[], ComponentChildren] {
-  const [most, setMost] = useState(step);
-  const more = items.length > most && (
-    <button class="more" onClick={() => setMost(most + 200)}>
-      {(items.length - most).toLocaleString('en')} more
+export function useTruncatedList<Item>(
+  items: readonly Item[],
+  initialLimit: number,
+): [readonly Item[], ComponentChildren] {
+  const [limit, setLimit] = useState(initialLimit);
+  const moreButton = items.length > limit && (
+    <button class="more" onClick={() => setLimit(limit + 200)}>
+      {(items.length - limit).toLocaleString('en')} more
     </button>
   );
-  return [items.slice(0, most), more];
+  return [items.slice(0, limit), moreButton];
 }
 
 interface TableProps<Row> {
@@ -95,7 +98,7 @@ interface TableProps<Row> {
 }
 
 export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
-  const [shown, more] = useSome(rows, 100);
+  const [visible, moreButton] = useTruncatedList(rows, 100);
   if (rows.length === 0) return <>{empty}</>;
   return (
     <>
@@ -108,7 +111,7 @@ export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
           </tr>
         </thead>
         <tbody>
-          {shown.map((row) => (
+          {visible.map((row) => (
             <tr>
               {Object.values(columns).map((cell) => (
                 <td>{cell(row) ?? <span class="faint">–</span>}</td>
@@ -117,7 +120,7 @@ export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
           ))}
         </tbody>
       </table>
-      {more}
+      {moreButton}
     </>
   );
 }

@@ -1,6 +1,6 @@
 /** Drains, the settings of a successor, and the configuration of instances that come and go. */
 import { beforeEach, expect, it } from 'vitest';
-import { Gate } from '../../../src/configuration/delivery/gate.js';
+import { RegistrationGate } from '../../../src/configuration/delivery/gate.js';
 import { describeSuccessor, fullNetworkName, viewEngine } from '../../../src/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { runCommand } from '../../support/run-command.js';
@@ -97,7 +97,7 @@ it.each([
 
 it('a new instance is registered when it has its file, or when the delivery has ended', async () => {
   await start('old');
-  const gate = new Gate('/docker', 'web');
+  const gate = new RegistrationGate('/docker', 'web');
   const session = await openFakeSession(world.znodes);
   const view = await viewEngine(world.engine);
   await gate.close(session, view);

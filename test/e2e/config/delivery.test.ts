@@ -12,7 +12,7 @@ import { templateSource } from '../../../src/configuration/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
 import { isSoak } from '../../support/run/long-forms.js';
 import { at, useBalancedServices } from '../../support/stories/balanced-services.js';
-import { deliveriesOf, LASTING, letGo } from '../../support/stories/deliveries.js';
+import { createDeliveryHelpers, BLOCKING_COMMAND, unblockCommand } from '../../support/stories/deliveries.js';
 import { freePort } from '../../support/free-port.js';
 import { startLoad } from '../../support/clients/keep-alive-load.js';
 import { PROXY_FILE, proxyTemplate, reloadsOf, startProxy } from '../../support/machines/reloading-proxy.js';
@@ -20,7 +20,7 @@ import { docker } from '../../support/story.js';
 import { endOf, startZkd } from '../../support/zkd.js';
 
 const here = useBalancedServices();
-const { awaitFile, containerName, deliver, fileIn, set, startShell, statusOf } = deliveriesOf(here);
+const { awaitFile, containerName, deliver, fileIn, set, startShell, statusOf } = createDeliveryHelpers(here);
 
 it('makes a HAProxy follow its keys and services under load: no request fails, and a thousand changes are one reload', async () => {
   const name = containerName();
@@ -124,11 +124,11 @@ it('reaches a container that is replaced in the middle, and finishes what was ki
   const target = `${name}:/tmp/app.env`;
   const has = () => fileIn(name, '/tmp/app.env');
   await set('trouble/x', 'first');
-  const delivering = deliver({ after: LASTING }, target);
+  const delivering = deliver({ after: BLOCKING_COMMAND }, target);
   await awaitFile(name, '/tmp/begun');
   await docker('rm', '--force', '--volumes', name);
   await startShell(name);
-  await letGo(name);
+  await unblockCommand(name);
   expect(await delivering).toEqual(['delivered']);
   expect(await has()).toBe('X=first\n');
   expect(await statusOf(name)).toMatchObject({ inStep: true });
@@ -143,7 +143,7 @@ it('reaches a container that is replaced in the middle, and finishes what was ki
   killed.kill('SIGKILL');
   await killed;
   expect(await statusOf(name)).toMatchObject({ inStep: false });
-  expect(await deliver({ after: LASTING }, target)).toEqual(['delivered']);
-  expect(await deliver({ after: LASTING }, target)).toEqual(['unchanged']);
+  expect(await deliver({ after: BLOCKING_COMMAND }, target)).toEqual(['delivered']);
+  expect(await deliver({ after: BLOCKING_COMMAND }, target)).toEqual(['unchanged']);
   expect(await statusOf(name)).toMatchObject({ inStep: true });
 });

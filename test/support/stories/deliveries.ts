@@ -7,7 +7,7 @@ import {
   planDelivery,
   readDeliveryStatus,
   type TargetStatus,
-  type WantedDelivery,
+  type DeliverySpec,
 } from '../../../src/configuration/index.js';
 import { viewEngine } from '../../../src/registry/index.js';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
@@ -16,28 +16,31 @@ import type { useBalancedServices } from './balanced-services.js';
 import { docker } from '../story.js';
 
 /** A command after a delivery that says when it has begun, and lasts until it is let go. */
-export const LASTING = { kind: 'command', line: 'touch /tmp/begun; until [ -e /tmp/go ]; do sleep 0.1; done' } as const;
-export const letGo = (name: string): Promise<string> => docker('exec', name, 'touch', '/tmp/go');
+export const BLOCKING_COMMAND = {
+  kind: 'command',
+  line: 'touch /tmp/begun; until [ -e /tmp/go ]; do sleep 0.1; done',
+} as const;
+export const unblockCommand = (name: string): Promise<string> => docker('exec', name, 'touch', '/tmp/go');
 
-/** `here` has the ensemble and its engine. */
-export function deliveriesOf(here: ReturnType<typeof useBalancedServices>) {
+/** `services` has the ensemble and its engine. */
+export function createDeliveryHelpers(services: ReturnType<typeof useBalancedServices>) {
   let count = 0;
   /** A container that is removed at the end. */
-  const containerName = (): string => `${here.cluster.name}-conf-${(count += 1)}`;
+  const containerName = (): string => `${services.cluster.name}-conf-${(count += 1)}`;
   /**
    * What became of each container: `delivered`, `unchanged`, `waiting`, or `failed: ...`. A process for each would be
    * most of the work.
    */
   const deliverIn = async (
     session: ZooKeeperSession,
-    wanted: Partial<WantedDelivery>,
+    overrides: Partial<DeliverySpec>,
     targets: readonly string[],
   ): Promise<string[]> => {
     const plan = await planDelivery(
       session,
-      here.ensembles.engine,
+      services.ensembles.engine,
       {
-        wanted: { kind: 'named', targets: targets.map(parseTarget) },
+        selector: { kind: 'named', targets: targets.map(parseTarget) },
         roots: { root: '/config', registry: '/docker' },
         source: { kind: 'keys', prefix: 'trouble', format: 'dotenv' },
         after: { kind: 'nothing' },
@@ -45,7 +48,7 @@ export function deliveriesOf(here: ReturnType<typeof useBalancedServices>) {
         timeoutMs: 20_000,
         maxUnavailable: { count: 1 },
         by: null,
-        ...wanted,
+        ...overrides,
       },
       {
         signal: new AbortController().signal,
@@ -54,27 +57,28 @@ export function deliveriesOf(here: ReturnType<typeof useBalancedServices>) {
         allowsMissing: false,
       },
     );
-    const outcomes = await applyDelivery(session, here.ensembles.engine, plan);
+    const outcomes = await applyDelivery(session, services.ensembles.engine, plan);
     return outcomes.map(({ outcome, error }) => (error ? `${outcome}: ${error.message}` : outcome));
   };
-  const deliver = (wanted: Partial<WantedDelivery>, ...targets: string[]): Promise<string[]> =>
-    deliverIn(here.session, wanted, targets);
+  const deliver = (overrides: Partial<DeliverySpec>, ...targets: string[]): Promise<string[]> =>
+    deliverIn(services.session, overrides, targets);
   const startShell = async (name = containerName(), ...options: string[]): Promise<string> => {
     await docker('run', '--detach', '--name', name, ...options, 'zkd/haproxy:2.6', 'sleep', 'infinity');
     return name;
   };
   /** Looks at its name only: to read a file is much work for the engine. */
-  const awaitFile = async (name: string, path: string): Promise<void> => {
-    const isThere = async () => ((await here.ensembles.engine.findFile(name, path)) ? true : undefined);
-    expect(await retryUntil(isThere, { timeoutMs: 60_000, intervalMs: 50 }), `${name} has no ${path}`).toBe(true);
+  const waitForFile = async (name: string, path: string): Promise<void> => {
+    const exists = async () => ((await services.ensembles.engine.findFile(name, path)) ? true : undefined);
+    expect(await retryUntil(exists, { timeoutMs: 60_000, intervalMs: 50 }), `${name} has no ${path}`).toBe(true);
   };
   const set = (key: string, value: string) =>
-    changeKeys(here.session, { root: '/config', by: 'a test', changes: [{ key, value: Buffer.from(value) }] });
-  const fileIn = async (name: string, path: string) => (await here.ensembles.engine.readFile(name, path))?.toString();
+    changeKeys(services.session, { root: '/config', by: 'a test', changes: [{ key, value: Buffer.from(value) }] });
+  const fileIn = async (name: string, path: string) =>
+    (await services.ensembles.engine.readFile(name, path))?.toString();
   const statusOf = async (container: string): Promise<TargetStatus | undefined> => {
-    const { engine } = here.ensembles;
-    const { targets } = await readDeliveryStatus(here.session, { engine, view: await viewEngine(engine) });
+    const { engine } = services.ensembles;
+    const { targets } = await readDeliveryStatus(services.session, { engine, view: await viewEngine(engine) });
     return targets.find((target) => target.container === container);
   };
-  return { awaitFile, containerName, deliver, deliverIn, fileIn, set, startShell, statusOf };
+  return { awaitFile: waitForFile, containerName, deliver, deliverIn, fileIn, set, startShell, statusOf };
 }

@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { SCHEMA as BALANCER_SCHEMA } from '../../../src/balancer/model/names.js';
 import { formatConfiguration } from '../../../src/balancer/haproxy/configuration.js';
 import { DEFAULTS, readLiveSettings } from '../../../src/balancer/model/settings.js';
-import { findWithBackup, backupFile } from '../../../src/configuration/delivery/backup.js';
+import { readWithBackup, createBackupEntry } from '../../../src/configuration/delivery/backup.js';
 import {
   readRecord,
   recordPath,
@@ -169,10 +169,10 @@ describe('on a container', () => {
     await engine.writeFiles(id, [{ ...file, content: 'new' }]);
     const kept = { unproven: [versionOf(Buffer.from('new'))], file: null, reason: 'newer' };
     await engine.writeFiles(id, [{ ...file, path: beside, content: JSON.stringify(kept) }]);
-    const again = backupFile(await findWithBackup(engine, id, file.path), 'next');
+    const again = createBackupEntry(await readWithBackup(engine, id, file.path), 'next');
     expect(json(again.content?.toString())).toEqual({ ...kept, version: 1, unproven: [...kept.unproven, 'next'] });
     await engine.writeFiles(id, [{ ...file, path: beside, content: JSON.stringify({ version: 2 }) }]);
-    expect(await failureOf(findWithBackup(engine, id, file.path))).toMatchObject(NEWER);
+    expect(await failureOf(readWithBackup(engine, id, file.path))).toMatchObject(NEWER);
   });
 });
 

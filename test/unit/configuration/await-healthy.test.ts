@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { judge, type Condition } from '../../../src/configuration/delivery/await-healthy.js';
+import { evaluateHealth, type HealthResult } from '../../../src/configuration/delivery/await-healthy.js';
 import type { ContainerDetails } from '../../../src/engine/index.js';
 
 type Facts = Partial<Pick<ContainerDetails, 'state' | 'health' | 'lastHealthCheck' | 'restarts' | 'exitCode'>>;
@@ -19,8 +19,8 @@ const check = (second: number, isGood = true): ContainerDetails['lastHealthCheck
 });
 /** Notified of the file between the first second's check and the second one's. */
 const notifiedAt = Date.parse('2026-12-17T10:00:01.500Z');
-const told = (before: Facts, now: Facts | undefined, sinceMs = 5000, wasRestarted = false): Condition =>
-  judge({ container: container(before), wasRestarted }, now && container(now), { sinceMs, notifiedAt });
+const told = (before: Facts, now: Facts | undefined, elapsedMs = 5000, wasRestarted = false): HealthResult =>
+  evaluateHealth({ container: container(before), wasRestarted }, now && container(now), { elapsedMs, notifiedAt });
 
 describe('a container that was notified of a new file', () => {
   it('without a health check does well once it has run on for a second', () => {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { deliverInto, type ContainerDelivery } from '../../../src/configuration/delivery/into-container.js';
+import { deliverIntoContainer, type ContainerDelivery } from '../../../src/configuration/delivery/into-container.js';
 import type { AttachedExecOptions, Engine } from '../../../src/engine/index.js';
 import { EngineRefusal } from '../../../src/engine/docker/errors.js';
 import { ZkdError } from '../../../src/errors.js';
@@ -28,7 +28,7 @@ async function start(name: string): Promise<string> {
 }
 
 const deliver = (delivery: Partial<ContainerDelivery> = {}, through: Engine = engine) =>
-  deliverInto(through, {
+  deliverIntoContainer(through, {
     container: 'app',
     paths: [PATH],
     content: Buffer.from('new'),
@@ -36,7 +36,7 @@ const deliver = (delivery: Partial<ContainerDelivery> = {}, through: Engine = en
     after: { kind: 'signal', signal: 'HUP' },
     timeoutMs: 2000,
     isSecret: false,
-    hasTaken: () => false,
+    hasApplied: () => false,
     signal: new AbortController().signal,
     ...delivery,
   });
@@ -62,14 +62,14 @@ describe('a file for a container', () => {
     expect(await deliver({ paths: [PATH, '/etc/other'] })).toMatchObject({ isChanged: true });
     expect(there('/etc/other')?.content?.toString()).toBe('new');
     expect(commands()).toEqual(['sh -c kill -s HUP 1']);
-    expect(await deliver({ hasTaken: () => true })).toMatchObject({ isChanged: false });
+    expect(await deliver({ hasApplied: () => true })).toMatchObject({ isChanged: false });
     expect(commands()).toHaveLength(1);
     // A delivery that was killed between the two.
-    expect(await deliver({ hasTaken: () => false })).toMatchObject({ isChanged: true });
+    expect(await deliver({ hasApplied: () => false })).toMatchObject({ isChanged: true });
     expect(commands()).toHaveLength(2);
     // Somebody else has changed it.
     await engine.writeFiles('app', [{ ...file, content: 'other' }]);
-    expect(await deliver({ hasTaken: () => true })).toMatchObject({ isChanged: true });
+    expect(await deliver({ hasApplied: () => true })).toMatchObject({ isChanged: true });
   });
 
   it('is taken back where the command fails, or the program does not do well with it', async () => {
@@ -134,7 +134,7 @@ describe('a file for a container', () => {
     expect(there()?.content?.toString()).toBe('newer');
     expect(there(beside)).toMatchObject({ mode: 0o600, uid: 0 });
     engine.onExec = (_, { command }) => ({ exitCode: command[0] === 'rm' ? 0 : 1 });
-    const failure = await failureOf(deliver({ paths, after, content: Buffer.from('newer'), hasTaken: () => true }));
+    const failure = await failureOf(deliver({ paths, after, content: Buffer.from('newer'), hasApplied: () => true }));
     expect(failure.message).toBe('"check" ended with exit code 1; the old file is restored');
     expect(there()).toEqual({ content: Buffer.from('old'), mode: 0o600, uid: 7, gid: 8 });
     expect([there('/etc/first'), there(beside)]).toEqual([undefined, undefined]);
@@ -201,8 +201,8 @@ describe('a file for a container', () => {
   it('is told from outside where there is no shell, and says what that means', async () => {
     engine.onAttach = (_, { command }) =>
       command[0] === 'app' ? () => 0 : () => `"${command[0]}": executable file not found in $PATH`;
-    const { caution } = await deliver({ after: { kind: 'signal', signal: 'USR2' } });
-    expect(caution).toContain('its restart policy has no effect until it is started again');
+    const { warning } = await deliver({ after: { kind: 'signal', signal: 'USR2' } });
+    expect(warning).toContain('its restart policy has no effect until it is started again');
     expect(engine.calls).toContainEqual({ method: 'killContainer', args: [engine.container('app').id, 'USR2'] });
     expect(await deliver({ after: { kind: 'command', line: 'app reload now' } })).toMatchObject({ isChanged: true });
     expect(commands().at(-1)).toBe('app reload now');
@@ -292,7 +292,7 @@ describe('a rollback that fails', () => {
     expect(content()).toBe('old');
 
     engine.onExec = undefined;
-    const rerun = await deliver({ after, content: Buffer.from('old'), hasTaken: () => true });
+    const rerun = await deliver({ after, content: Buffer.from('old'), hasApplied: () => true });
     expect(rerun.isChanged).toBe(true);
     expect(commands()).toHaveLength(3);
     expect(there(BACKUP)).toBeUndefined();

@@ -2,8 +2,8 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findOwner } from '../../../src/configuration/files/file-owner.js';
-import { placeFile, type Placement } from '../../../src/configuration/files/place-file.js';
+import { resolveOwner } from '../../../src/configuration/files/file-owner.js';
+import { updateFile, type OutputFile } from '../../../src/configuration/files/place-file.js';
 
 let folder: string;
 let path: string;
@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-const place = (text: string, rest: Omit<Placement, 'path'> = {}) => placeFile(Buffer.from(text), { path, ...rest });
+const place = (text: string, rest: Omit<OutputFile, 'path'> = {}) => updateFile(Buffer.from(text), { path, ...rest });
 const text = () => readFile(path, 'utf8');
 const modeOf = async (file: string) => (await stat(file)).mode & 0o7777;
 
@@ -40,7 +40,7 @@ describe('a file', () => {
     // Only root can give a file away.
     const [uid, gid] =
       process.getuid?.() === 0 ? [12345, 54321] : [Number(process.getuid?.()), Number(process.getgid?.())];
-    const owner = await findOwner(`${uid}:${gid}`);
+    const owner = await resolveOwner(`${uid}:${gid}`);
     expect(await place('one', { owner })).toBe(true);
     expect(await place('one', { owner })).toBe(false);
     expect(await place('two')).toBe(true);
@@ -102,10 +102,10 @@ describe('an owner', () => {
     ['root:root', { uid: 0, gid: 0 }],
     ['7:root', { uid: 7, gid: 0 }],
   ])('is found as %s', async (name, owner) => {
-    expect(await findOwner(name)).toEqual(owner);
+    expect(await resolveOwner(name)).toEqual(owner);
   });
 
   it.each(['', ':', 'a:b:c', 'no-such-user', 'root:no-such-group'])('is refused as %j', async (name) => {
-    await expect(findOwner(name)).rejects.toMatchObject({ code: 'usage' });
+    await expect(resolveOwner(name)).rejects.toMatchObject({ code: 'usage' });
   });
 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesOf, textOf } from '../../../src/configuration/formats/bytes-as-text.js';
 import { renderTemplate } from '../../../src/configuration/templates/render-template.js';
-import { needsOf } from '../../../src/configuration/templates/template-needs.js';
+import { findTemplateNeeds } from '../../../src/configuration/templates/template-needs.js';
 import { sourcesOf, type SourcesInWords } from '../../support/template-sources.js';
 
 const WORLD: SourcesInWords = {
@@ -256,6 +256,6 @@ describe('what a template needs', () => {
     ['{{json (tree)}}', { prefix: undefined, hasServices: false }],
     ['{{#each (services "web")}}{{/each}}', { prefix: null, hasServices: true }],
   ])('is known from %j', async (template, needs) => {
-    expect(await needsOf([template])).toEqual(needs);
+    expect(await findTemplateNeeds([template])).toEqual(needs);
   });
 });

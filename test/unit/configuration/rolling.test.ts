@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  mostOf,
+  resolveMaxUnavailable,
   nextTargets,
   parseMaxUnavailable,
   type RolloutTarget,
@@ -24,7 +24,7 @@ describe('a rolling delivery', () => {
   });
 
   it('goes no further after the first that fails, whatever is under way', () => {
-    expect(nextTargets([target('a', true, 'failed'), target('b', true, 'under-way'), target('c')], 3)).toEqual([]);
+    expect(nextTargets([target('a', true, 'failed'), target('b', true, 'in-flight'), target('c')], 3)).toEqual([]);
   });
 
   it('comes to every container, and never has more of them down than allowed', () => {
@@ -35,11 +35,11 @@ describe('a rolling delivery', () => {
         fc.infiniteStream(fc.nat()),
         (well, most, luck) => {
           const targets = well.map((isHealthy, index) => target(String(index), isHealthy));
-          const underWay = (): Stop[] => targets.filter(({ progress }) => progress === 'under-way');
+          const underWay = (): Stop[] => targets.filter(({ progress }) => progress === 'in-flight');
           for (let round = 0; round < targets.length; round += 1) {
-            for (const next of nextTargets(targets, most)) next.progress = 'under-way';
+            for (const next of nextTargets(targets, most)) next.progress = 'in-flight';
             const down = targets.filter(
-              ({ isHealthy, progress }) => progress === 'under-way' || (progress === 'waiting' && !isHealthy),
+              ({ isHealthy, progress }) => progress === 'in-flight' || (progress === 'waiting' && !isHealthy),
             );
             // What was down before is none of its doing.
             expect(underWay().length).toBeLessThanOrEqual(most);
@@ -54,8 +54,10 @@ describe('a rolling delivery', () => {
   });
 
   it('takes a number of containers, or a part of them, one at least', async () => {
-    expect(mostOf(parseMaxUnavailable('3'), 10)).toBe(3);
-    expect([1, 3, 4, 10].map((total) => mostOf(parseMaxUnavailable('25%'), total))).toEqual([1, 1, 1, 2]);
+    expect(resolveMaxUnavailable(parseMaxUnavailable('3'), 10)).toBe(3);
+    expect([1, 3, 4, 10].map((total) => resolveMaxUnavailable(parseMaxUnavailable('25%'), total))).toEqual([
+      1, 1, 1, 2,
+    ]);
     for (const wrong of ['0', '-1', '0%', '101%', 'x', '%', '1.5'])
       expect((await failureOf(() => parseMaxUnavailable(wrong))).code).toBe('usage');
   });

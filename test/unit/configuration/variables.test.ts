@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { areSame, launchWith, variablesOf } from '../../../src/configuration/formats/variables.js';
+import { areSameVariables, withVariables, variablesOf } from '../../../src/configuration/formats/variables.js';
 import { sourcesOf } from '../../support/template-sources.js';
 
 type Keys = Readonly<Record<string, string | Uint8Array>>;
@@ -66,15 +66,15 @@ describe('keys as variables', () => {
 
   it('are the same where all names and values are', () => {
     const one = variables({ 'app/a': '1', 'app/b': '2' });
-    expect(areSame(one, variables({ 'app/b': '2', 'app/a': '1' }))).toBe(true);
-    expect(areSame(one, variables({ 'app/a': '1', 'app/b': '3' }))).toBe(false);
-    expect(areSame(one, variables({ 'app/a': '1' }))).toBe(false);
+    expect(areSameVariables(one, variables({ 'app/b': '2', 'app/a': '1' }))).toBe(true);
+    expect(areSameVariables(one, variables({ 'app/a': '1', 'app/b': '3' }))).toBe(false);
+    expect(areSameVariables(one, variables({ 'app/a': '1' }))).toBe(false);
   });
 });
 
 describe('a command', () => {
   const read = (keys: Keys, env: NodeJS.ProcessEnv, shell?: string): Record<string, Buffer> => {
-    const { command, env: whole } = launchWith(variables(keys), { command: ['/usr/bin/env', '-0'], env });
+    const { command, env: whole } = withVariables(variables(keys), { command: ['/usr/bin/env', '-0'], env });
     const [file, ...rest] = command;
     const { stdout } = spawnSync(shell !== undefined && file === '/bin/sh' ? shell : file, rest, {
       env: whole,

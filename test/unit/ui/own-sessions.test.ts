@@ -6,12 +6,12 @@ import { createConfigurationWorld } from '../../support/worlds/configuration-wor
 
 it("a session counts as the page's own while it is opened, and after its end", async () => {
   const world = await createConfigurationWorld();
-  const { connect, ownSessions } = trackSessions({
+  const { connect, listOwnSessions } = trackSessions({
     connect: () => setImmediate().then(async () => ({ session: await world.open() }) as Connected),
   });
-  const [{ session: first }, whileOpening] = await Promise.all([connect(), ownSessions()]);
+  const [{ session: first }, whileOpening] = await Promise.all([connect(), listOwnSessions()]);
   expect(whileOpening).toEqual([first.id]);
   await first.close();
   const { session: second } = await connect();
-  expect(await ownSessions()).toEqual([first.id, second.id]);
+  expect(await listOwnSessions()).toEqual([first.id, second.id]);
 });

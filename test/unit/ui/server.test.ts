@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { MIB } from '../../../src/runtime/bytes.js';
 import { handleRequest, type Site } from '../../../src/ui/server.js';
-import type { Shared } from '../../../src/ui/tab.js';
+import type { ServerContext } from '../../../src/ui/tab.js';
 import { createConfigurationWorld } from '../../support/worlds/configuration-world.js';
 
 const TOKEN = 'the-token';
@@ -34,7 +34,7 @@ beforeEach(async () => {
     renderSuggestions: () => [],
   };
   site = {
-    shared: shared as unknown as Shared,
+    context: shared as unknown as ServerContext,
     token: TOKEN,
     page: new URL('../../../src/ui/page/', import.meta.url),
     tabs: new Map(),

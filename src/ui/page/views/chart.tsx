@@ -5,16 +5,16 @@ import type { Sample } from '../../monitor.js';
 
 /** These can be read in both themes. */
 const COLOURS = ['#3b82f6', '#e0860a', '#14a38b', '#b45fd6', '#e0567c', '#7d9b1e', '#8a7f72'];
-const INK = '#7b8594';
-const GRID = '#7b859426';
-const STEPS = [1, 10, 100, 1000, 10_000, 100_000].flatMap((unit) => [unit, 2 * unit, 5 * unit]);
-const HEIGHT = 140;
+const AXIS_COLOUR = '#7b8594';
+const GRID_COLOUR = '#7b859426';
+const Y_AXIS_STEPS = [1, 10, 100, 1000, 10_000, 100_000].flatMap((unit) => [unit, 2 * unit, 5 * unit]);
+const HEIGHT_PX = 140;
 
-export const colourOf = (id: number): string => COLOURS.at((id - 1) % COLOURS.length) ?? INK;
+export const colourOf = (id: number): string => COLOURS.at((id - 1) % COLOURS.length) ?? AXIS_COLOUR;
 
 interface ChartProps {
   readonly title: string;
-  readonly figure: keyof Sample['members'][number];
+  readonly metric: keyof Sample['members'][number];
   readonly ids: readonly number[];
   readonly samples: readonly Sample[];
 }
@@ -22,7 +22,7 @@ interface ChartProps {
 function markElections(plot: uPlot, samples: readonly Sample[]): void {
   const { ctx, bbox } = plot;
   ctx.save();
-  Object.assign(ctx, { fillStyle: INK, textAlign: 'right', textBaseline: 'bottom' });
+  Object.assign(ctx, { fillStyle: AXIS_COLOUR, textAlign: 'right', textBaseline: 'bottom' });
   for (const { timeMs, newEpoch } of samples) {
     if (newEpoch === null) continue;
     const x = Math.round(plot.valToPos(timeMs / 1000, 'x', true));
@@ -32,68 +32,68 @@ function markElections(plot: uPlot, samples: readonly Sample[]): void {
   ctx.restore();
 }
 
-export function Chart({ title, figure, ids, samples }: ChartProps) {
-  const place = useRef<HTMLDivElement>(null);
+export function Chart({ title, metric, ids, samples }: ChartProps) {
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
-  const shown = useRef(samples);
+  const latestSamples = useRef(samples);
   useEffect(() => {
-    const element = place.current;
+    const element = container.current;
     if (!element) return undefined;
     const axis = {
-      stroke: INK,
+      stroke: AXIS_COLOUR,
       font: '11px system-ui, sans-serif',
-      grid: { stroke: GRID, width: 1 },
+      grid: { stroke: GRID_COLOUR, width: 1 },
       ticks: { show: false },
     };
-    const made = new uPlot(
+    const chart = new uPlot(
       {
         width: element.clientWidth,
-        height: HEIGHT,
+        height: HEIGHT_PX,
         padding: [16, 24, 0, 0],
         cursor: { show: false },
         legend: { show: false },
         scales: {
-          x: { range: (_, least, most) => [Math.min(least, most - 30), most] },
-          y: { range: (_, __, most) => [0, Math.max(1, 1.15 * most)] },
+          x: { range: (_, min, max) => [Math.min(min, max - 30), max] },
+          y: { range: (_, __, max) => [0, Math.max(1, 1.15 * max)] },
         },
         axes: [
           { ...axis, size: 22, space: 80, values: '{HH}:{mm}:{ss}' },
-          { ...axis, size: 42, incrs: STEPS },
+          { ...axis, size: 42, incrs: Y_AXIS_STEPS },
         ],
         series: [{}, ...ids.map((id) => ({ stroke: colourOf(id), width: 1.5, points: { show: false } }))],
-        hooks: { draw: [(self) => markElections(self, shown.current)] },
+        hooks: { draw: [(self) => markElections(self, latestSamples.current)] },
       },
       [[], ...ids.map(() => [])],
       element,
     );
-    plot.current = made;
-    const sizes = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: HEIGHT }));
-    sizes.observe(element);
+    plot.current = chart;
+    const resizeObserver = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height: HEIGHT_PX }));
+    resizeObserver.observe(element);
     return () => {
-      sizes.disconnect();
-      made.destroy();
+      resizeObserver.disconnect();
+      chart.destroy();
     };
   }, []);
   useEffect(() => {
-    shown.current = samples;
+    latestSamples.current = samples;
     plot.current?.setData([
       samples.map(({ timeMs }) => timeMs / 1000),
-      ...ids.map((id) => samples.map(({ members }) => members[id]?.[figure] ?? null)),
+      ...ids.map((id) => samples.map(({ members }) => members[id]?.[metric] ?? null)),
     ]);
   }, [samples]);
-  const last = (id: number): string =>
-    samples.at(-1)?.members[id]?.[figure]?.toLocaleString('en', { maximumFractionDigits: 1 }) ?? '–';
+  const formatLatest = (id: number): string =>
+    samples.at(-1)?.members[id]?.[metric]?.toLocaleString('en', { maximumFractionDigits: 1 }) ?? '–';
   return (
     <figure>
       <figcaption>
         <span>{title}</span>
         {ids.map((id) => (
           <b title={`Member ${id}, now`}>
-            <i class="dot" style={{ background: colourOf(id) }} /> {last(id)}
+            <i class="dot" style={{ background: colourOf(id) }} /> {formatLatest(id)}
           </b>
         ))}
       </figcaption>
-      <div ref={place} />
+      <div ref={container} />
     </figure>
   );
 }

@@ -1,25 +1,25 @@
 /** Creates, edits or removes a znode, against the version that was read. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { joinPath, parentPath } from '../../../zookeeper/paths.js';
-import type { DataOf, Problem, Write } from '../../protocol.js';
+import type { DataOf, Problem, WriteRequest } from '../../protocol.js';
 import { goTo } from '../address.js';
 import { post } from '../live.js';
 import { Alert } from '../parts.js';
 
-export type Read = NonNullable<DataOf<'node'>>;
+export type ZnodeData = NonNullable<DataOf<'node'>>;
 
 export interface Change {
   readonly kind: 'create' | 'set' | 'remove';
-  readonly read: Read;
+  readonly read: ZnodeData;
 }
 
 /** A text field makes all line ends the same, so mixed ones would be lost. */
-export const isEditable = ({ content }: Read): boolean =>
+export const isEditable = ({ content }: ZnodeData): boolean =>
   typeof content?.text === 'string' &&
   !/\0|\r(?!\n)/.test(content.text) &&
   new Set(content.text.match(/\r?\n/g)).size < 2;
 
-const VERBS = { create: 'Create', set: 'Save', remove: 'Remove for good' };
+const SUBMIT_LABELS = { create: 'Create', set: 'Save', remove: 'Remove for good' };
 
 export function Editor({
   kind,
@@ -27,28 +27,29 @@ export function Editor({
   path,
   now,
   onEnd,
-}: Change & { readonly path: string; readonly now: Read | null; readonly onEnd: () => void }) {
-  const before = kind === 'create' ? '' : (read.content?.text ?? '');
-  const [text, setText] = useState(before);
+}: Change & { readonly path: string; readonly now: ZnodeData | null; readonly onEnd: () => void }) {
+  const originalText = kind === 'create' ? '' : (read.content?.text ?? '');
+  const [text, setText] = useState(originalText);
   const [name, setName] = useState('');
   const [problem, setProblem] = useState<Problem>();
   const [isBusy, setBusy] = useState(false);
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => form.current?.querySelector<HTMLElement>('input, textarea, [type=button]')?.focus(), []);
-  const other = kind === 'set' && problem?.code === 'conflict' && now?.stat.mzxid !== read.stat.mzxid ? now : null;
+  const conflicting =
+    kind === 'set' && problem?.code === 'conflict' && now?.stat.mzxid !== read.stat.mzxid ? now : null;
   const submit = async (): Promise<void> => {
-    const { version, czxid } = (other ?? read).stat;
-    const write: Write = {
+    const { version, czxid } = (conflicting ?? read).stat;
+    const write: WriteRequest = {
       path: kind === 'create' ? joinPath(path, name) : path,
-      text: before.includes('\r\n') ? text.replace(/\r?\n/g, '\r\n') : text,
+      text: originalText.includes('\r\n') ? text.replace(/\r?\n/g, '\r\n') : text,
       version,
       czxid,
     };
     setBusy(true);
-    const answer = await post(kind, write);
+    const response = await post(kind, write);
     setBusy(false);
-    if (!(answer instanceof Response)) {
-      setProblem(answer);
+    if (!(response instanceof Response)) {
+      setProblem(response);
       return;
     }
     onEnd();
@@ -66,7 +67,9 @@ export function Editor({
       {problem && (
         <Alert
           message={
-            other ? 'Nothing was written: another client has changed this znode since you began.' : problem.message
+            conflicting
+              ? 'Nothing was written: another client has changed this znode since you began.'
+              : problem.message
           }
           suggestions={[]}
         />
@@ -85,17 +88,17 @@ export function Editor({
             Your text
             <textarea spellcheck={false} value={text} onInput={({ currentTarget }) => setText(currentTarget.value)} />
           </label>
-          {other && (
+          {conflicting && (
             <label>
-              Stored now, version {other.stat.version}
-              <textarea readOnly value={other.content?.text ?? '(not shown)'} />
+              Stored now, version {conflicting.stat.version}
+              <textarea readOnly value={conflicting.content?.text ?? '(not shown)'} />
             </label>
           )}
         </div>
       )}
       <p>
-        <button class={kind === 'remove' || other ? 'danger' : 'primary'} disabled={isBusy}>
-          {other ? `Replace version ${other.stat.version}` : VERBS[kind]}
+        <button class={kind === 'remove' || conflicting ? 'danger' : 'primary'} disabled={isBusy}>
+          {conflicting ? `Replace version ${conflicting.stat.version}` : SUBMIT_LABELS[kind]}
         </button>{' '}
         <button type="button" onClick={onEnd}>
           Cancel

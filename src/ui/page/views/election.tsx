@@ -6,14 +6,14 @@ import { formatTime, Table } from '../parts.js';
 const PHASES: readonly TraceEvent['kind'][] = ['fault', 'election', 'discovery', 'synchronization', 'broadcast'];
 
 export function Election({ events, ids }: { readonly events: readonly TraceEvent[]; readonly ids: readonly number[] }) {
-  const afterMs = ({ time }: TraceEvent): number => Date.parse(time) - Date.parse(events[0]?.time ?? '');
+  const offsetMs = ({ time }: TraceEvent): number => Date.parse(time) - Date.parse(events[0]?.time ?? '');
   // With room for the last phase.
-  const wholeMs = 1.2 * Math.max(1, ...events.map(afterMs));
-  const share = (ms: number): string => `${(100 * ms) / wholeMs}%`;
+  const totalMs = 1.2 * Math.max(1, ...events.map(offsetMs));
+  const toPercent = (ms: number): string => `${(100 * ms) / totalMs}%`;
   const epoch = events.findLast(({ kind }) => kind === 'epoch');
   const lane = (id: number) => {
-    const own = events.filter(({ member }) => member === id);
-    const phases = own
+    const memberEvents = events.filter(({ member }) => member === id);
+    const phases = memberEvents
       .filter(({ kind }) => PHASES.includes(kind))
       .filter(({ kind }, index, all) => kind !== all[index - 1]?.kind);
     return (
@@ -23,7 +23,7 @@ export function Election({ events, ids }: { readonly events: readonly TraceEvent
           {phases.length === 0 && <small>its log shows no part in it</small>}
           {phases.map((event, index) => {
             const next = phases[index + 1];
-            const ms = (next ? afterMs(next) : wholeMs) - afterMs(event);
+            const ms = (next ? offsetMs(next) : totalMs) - offsetMs(event);
             const label =
               next && event.kind !== 'fault'
                 ? `${event.kind} ${formatDurationMs(ms)}`
@@ -32,16 +32,16 @@ export function Election({ events, ids }: { readonly events: readonly TraceEvent
               <span
                 class={`phase ${event.kind}`}
                 title={event.text}
-                style={{ left: share(afterMs(event)), width: share(ms) }}
+                style={{ left: toPercent(offsetMs(event)), width: toPercent(ms) }}
               >
-                {ms / wholeMs > 0.14 && label}
+                {ms / totalMs > 0.14 && label}
               </span>
             );
           })}
-          {own
+          {memberEvents
             .filter(({ kind }) => kind === 'vote')
             .map((event) => (
-              <i class="vote" title={event.text} style={{ left: share(afterMs(event)) }} />
+              <i class="vote" title={event.text} style={{ left: toPercent(offsetMs(event)) }} />
             ))}
         </div>
       </div>
@@ -67,8 +67,8 @@ export function Election({ events, ids }: { readonly events: readonly TraceEvent
         <div class="lane">
           <span />
           <div class="scale">
-            {[0, 0.25, 0.5, 0.75, 1].map((part) => (
-              <span>{formatDurationMs(part * wholeMs)}</span>
+            {[0, 0.25, 0.5, 0.75, 1].map((fraction) => (
+              <span>{formatDurationMs(fraction * totalMs)}</span>
             ))}
           </div>
         </div>
@@ -78,7 +78,7 @@ export function Election({ events, ids }: { readonly events: readonly TraceEvent
         <Table
           rows={events}
           columns={{
-            After: (event) => `${afterMs(event)} ms`,
+            After: (event) => `${offsetMs(event)} ms`,
             Member: ({ member }) => member,
             Event: ({ text }) => text,
           }}

@@ -3,15 +3,15 @@ import type { Contender, ElectionState } from '../../../recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
-import { Badge, Card, Empty, Filter, OwnerLink, PathLink, SessionLink, Table, useSome } from '../parts.js';
+import { Badge, Card, Empty, Filter, OwnerLink, PathLink, SessionLink, Table, useTruncatedList } from '../parts.js';
 import { WaitGraph } from './wait-graph.js';
 
 function Queue({ contenders, holds = false }: { readonly contenders: readonly Contender[]; readonly holds?: boolean }) {
-  const [shown, more] = useSome(contenders, 5);
+  const [visible, moreButton] = useTruncatedList(contenders, 5);
   if (contenders.length === 0) return <span class="faint">none</span>;
   return (
     <div class="queue">
-      {shown.map(({ owner, session, node, mode, ageMs, data }, index) => (
+      {visible.map(({ owner, session, node, mode, ageMs, data }, index) => (
         <div class={holds ? 'contender holds' : 'contender'}>
           <p>
             {!holds && <span class="faint">{index + 1}. </span>}
@@ -27,12 +27,12 @@ function Queue({ contenders, holds = false }: { readonly contenders: readonly Co
           </small>
         </div>
       ))}
-      {more}
+      {moreButton}
     </div>
   );
 }
 
-const head = ({ path, recipe, warnings }: Pick<ElectionState, 'path' | 'recipe' | 'warnings'>) => (
+const renderPathCell = ({ path, recipe, warnings }: Pick<ElectionState, 'path' | 'recipe' | 'warnings'>) => (
   <>
     <PathLink path={path} />
     <p>
@@ -64,7 +64,7 @@ export function Locks({ query: { path } }: { readonly query: Query }) {
             rows={data.locks}
             empty={<Empty command="zkd lock run /locks/demo -- sleep 60">No lock was found. Take one:</Empty>}
             columns={{
-              Lock: head,
+              Lock: renderPathCell,
               'Held by': ({ holders }) => <Queue holds contenders={holders} />,
               Waiting: ({ waiters }) => <Queue contenders={waiters} />,
             }}
@@ -74,10 +74,10 @@ export function Locks({ query: { path } }: { readonly query: Query }) {
       <Card title="Leaders" feed={leaders}>
         {(elections) => (
           <Table
-            rows={elections.filter((one) => !locks.data?.locks.some((lock) => lock.path === one.path))}
+            rows={elections.filter((election) => !locks.data?.locks.some((lock) => lock.path === election.path))}
             empty={<Empty command="zkd leader run /leaders/demo -- sleep 60">No election was found. Start one:</Empty>}
             columns={{
-              Election: head,
+              Election: renderPathCell,
               'Led by': ({ leader }) => <Queue holds contenders={leader ? [leader] : []} />,
               Candidates: ({ candidates }) => <Queue contenders={candidates} />,
             }}

@@ -1,7 +1,7 @@
 /** Members, their figures over time, the last election, and the doctor's findings. */
 import type { Member } from '../../../cluster/index.js';
 import type { CheckResult } from '../../../doctor/index.js';
-import { useFeed, useLink } from '../live.js';
+import { useFeed, useConnection } from '../live.js';
 import { Badge, Card, Empty, Suggestions } from '../parts.js';
 import { Chart, colourOf } from './chart.js';
 import { Election } from './election.js';
@@ -70,7 +70,7 @@ export function Overview() {
   const samples = useFeed('samples');
   const election = useFeed('election');
   const doctor = useFeed('doctor');
-  const { greeting } = useLink();
+  const { greeting } = useConnection();
   const ids = status.data?.cluster.members.map(({ id }) => id) ?? [];
   return (
     <>
@@ -94,13 +94,13 @@ export function Overview() {
       <Card title="Over time" feed={samples}>
         {(all) => (
           <div class="charts" key={ids.join()}>
-            <Chart title="Mean latency, ms" figure="latency" ids={ids} samples={all} />
-            <Chart title="Requests per second" figure="requests" ids={ids} samples={all} />
-            <Chart title="Connections" figure="connections" ids={ids} samples={all} />
+            <Chart title="Mean latency, ms" metric="latency" ids={ids} samples={all} />
+            <Chart title="Requests per second" metric="requests" ids={ids} samples={all} />
+            <Chart title="Connections" metric="connections" ids={ids} samples={all} />
           </div>
         )}
       </Card>
-      {greeting?.isOwn && (
+      {greeting?.isManaged && (
         <Card title="Last election" feed={election}>
           {(events) =>
             events.length > 0 ? (

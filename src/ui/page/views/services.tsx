@@ -8,7 +8,7 @@ const serviceLink = ({ service }: { readonly service: string | null }) =>
 const containerLink = (container: string) => <a href={linkTo('sessions', { container })}>{container}</a>;
 
 export function Services({ query: { service } }: { readonly query: Query }) {
-  const isMeant = (row: { readonly service: string | null }): boolean =>
+  const isSelected = (row: { readonly service: string | null }): boolean =>
     service === undefined || row.service === service;
   return (
     <>
@@ -16,7 +16,7 @@ export function Services({ query: { service } }: { readonly query: Query }) {
       <Card title="Instances" feed={useFeed('instances')}>
         {(rows) => (
           <Table
-            rows={rows.filter(isMeant)}
+            rows={rows.filter(isSelected)}
             empty={
               <Empty command="zkd containers agent">
                 Nothing is registered. An agent registers the containers of its engine:
@@ -57,7 +57,7 @@ export function Services({ query: { service } }: { readonly query: Query }) {
       <Card title="Balancers of this engine" feed={useFeed('balancers')}>
         {(rows) => (
           <Table
-            rows={rows.filter(isMeant)}
+            rows={rows.filter(isSelected)}
             empty={
               <Empty command="zkd lb up SERVICE --publish 8080">
                 There is no balancer. Put one in front of a service:
@@ -82,7 +82,7 @@ export function Services({ query: { service } }: { readonly query: Query }) {
       <Card title="Delivered configuration" feed={useFeed('deliveries')}>
         {(rows) => (
           <Table
-            rows={rows.filter(isMeant)}
+            rows={rows.filter(isSelected)}
             empty={
               <Empty command="zkd config sync APP --service SERVICE --path /etc/app.env">
                 No file was delivered. Give the instances their keys:

@@ -3,37 +3,48 @@ import type { Contender } from '../../../recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
-import { Badge, Card, Empty, Filter, OwnerLink, PathLink, SessionLink, Table, useSome, type Tone } from '../parts.js';
+import {
+  Badge,
+  Card,
+  Empty,
+  Filter,
+  OwnerLink,
+  PathLink,
+  SessionLink,
+  Table,
+  useTruncatedList,
+  type Tone,
+} from '../parts.js';
 
 /** By the path of a contender's znode. */
-type Roles = ReadonlyMap<string, { readonly word: string; readonly tone: Tone; readonly path: string }>;
+type Roles = ReadonlyMap<string, { readonly label: string; readonly tone: Tone; readonly path: string }>;
 
 function useRoles(): Roles {
   const [locks = [], elections = []] = [useFeed('locks', '/').data?.locks, useFeed('leaders', '/').data];
-  const as = (contenders: readonly Contender[], word: string, tone: Tone, path: string) =>
-    contenders.map(({ node }) => [node, { word, tone, path }] as const);
+  const toEntries = (contenders: readonly Contender[], label: string, tone: Tone, path: string) =>
+    contenders.map(({ node }) => [node, { label, tone, path }] as const);
   // A queue that can be both counts as a lock.
   return new Map(
     [
       ...locks.flatMap(({ path, holders, waiters }) => [
-        ...as(holders, 'holds', 'good', path),
-        ...as(waiters, 'waits for', 'warn', path),
+        ...toEntries(holders, 'holds', 'good', path),
+        ...toEntries(waiters, 'waits for', 'warn', path),
       ]),
       ...elections.flatMap(({ path, leader, candidates }) => [
-        ...as(leader ? [leader] : [], 'leads', 'accent', path),
-        ...as(candidates, 'stands by', 'plain', path),
+        ...toEntries(leader ? [leader] : [], 'leads', 'accent', path),
+        ...toEntries(candidates, 'stands by', 'plain', path),
       ]),
     ].reverse(),
   );
 }
 
-function Holdings({ paths, roles }: { readonly paths: readonly string[]; readonly roles: Roles }) {
-  const [shown, more] = useSome(paths, 5);
-  const line = (path: string) => {
+function EphemeralPaths({ paths, roles }: { readonly paths: readonly string[]; readonly roles: Roles }) {
+  const [visible, moreButton] = useTruncatedList(paths, 5);
+  const renderPath = (path: string) => {
     const role = roles.get(path);
     return (
       <p class="holding">
-        <Badge tone={role?.tone ?? 'plain'}>{role?.word ?? 'znode'}</Badge>
+        <Badge tone={role?.tone ?? 'plain'}>{role?.label ?? 'znode'}</Badge>
         {role ? (
           <a class="mono" href={linkTo('locks', { path: role.path })}>
             {role.path}
@@ -48,8 +59,8 @@ function Holdings({ paths, roles }: { readonly paths: readonly string[]; readonl
     <span class="faint">nothing</span>
   ) : (
     <>
-      {shown.map(line)}
-      {more}
+      {visible.map(renderPath)}
+      {moreButton}
     </>
   );
 }
@@ -63,8 +74,9 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
         {(all) => (
           <Table
             rows={all.filter(
-              (one) =>
-                (id ?? one.id) === one.id && (container === undefined || container === one.owner.container?.name),
+              (session) =>
+                (id ?? session.id) === session.id &&
+                (container === undefined || container === session.owner.container?.name),
             )}
             empty={
               <Empty>
@@ -73,11 +85,11 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
               </Empty>
             }
             columns={{
-              Session: (one) => (
+              Session: (session) => (
                 <>
-                  <SessionLink id={one.id} />
+                  <SessionLink id={session.id} />
                   <p>
-                    <small>{one.address}</small>
+                    <small>{session.address}</small>
                   </p>
                 </>
               ),
@@ -96,7 +108,7 @@ export function Sessions({ query: { id, container } }: { readonly query: Query }
               ),
               Member: ({ member }) => member,
               Timeout: ({ timeoutMs }) => timeoutMs && formatDurationMs(timeoutMs),
-              Holds: ({ paths }) => (paths ? <Holdings paths={paths} roles={roles} /> : 'unknown'),
+              Holds: ({ paths }) => (paths ? <EphemeralPaths paths={paths} roles={roles} /> : 'unknown'),
             }}
           />
         )}

@@ -7,13 +7,13 @@ import { goTo } from '../address.js';
 import { useFeed, useFeeds } from '../live.js';
 
 /** As in the style sheet. */
-const ROW_PX = 26;
+const ROW_HEIGHT_PX = 26;
 /** Rows are drawn and described in blocks, so that not each step of scrolling asks the server. */
-const BLOCK = 20;
+const BLOCK_ROWS = 20;
 
-function above(path: string): string[] {
+function ancestorsOf(path: string): string[] {
   const parent = parentPath(path);
-  return parent === null ? [] : [...above(parent), parent];
+  return parent === null ? [] : [...ancestorsOf(parent), parent];
 }
 
 function listRows(childrenOf: (path: string) => readonly string[] | undefined): string[] {
@@ -28,38 +28,45 @@ function listRows(childrenOf: (path: string) => readonly string[] | undefined): 
 
 export function Tree({ selected }: { readonly selected: string }) {
   const [open, setOpen] = useState<readonly string[]>(['/', selected]);
-  const [first, setFirst] = useState(0);
+  const [firstIndex, setFirstIndex] = useState(0);
   const box = useRef<HTMLDivElement>(null);
-  const facts = useRef(new Map<string, DataOf<'rows'>[number][1]>());
+  const summaries = useRef(new Map<string, DataOf<'rows'>[number][1]>());
   const children = useFeeds('children', open);
   const rows = useMemo(
     () => listRows((path) => (open.includes(path) ? children.get(path).data : undefined)),
     [open, children.revision],
   );
-  const at = useMemo(() => rows.indexOf(selected), [rows, selected]);
-  const shown = rows.slice(first, first + Math.ceil(screen.height / ROW_PX) + 3 * BLOCK);
-  const { data } = useFeed('rows', shown.join('\n') || '/');
-  if (data) facts.current = new Map(data);
+  const selectedIndex = useMemo(() => rows.indexOf(selected), [rows, selected]);
+  const visible = rows.slice(firstIndex, firstIndex + Math.ceil(screen.height / ROW_HEIGHT_PX) + 3 * BLOCK_ROWS);
+  const { data } = useFeed('rows', visible.join('\n') || '/');
+  if (data) summaries.current = new Map(data);
 
-  useLayoutEffect(() => setOpen((before) => [...new Set([...before, ...above(selected)])]), [selected]);
+  useLayoutEffect(() => setOpen((before) => [...new Set([...before, ...ancestorsOf(selected)])]), [selected]);
   useLayoutEffect(() => {
     const element = box.current;
-    if (element && at >= 0)
-      element.scrollTop = Math.min(at * ROW_PX, Math.max(element.scrollTop, (at + 1) * ROW_PX - element.clientHeight));
-  }, [selected, at >= 0]);
+    if (element && selectedIndex >= 0)
+      element.scrollTop = Math.min(
+        selectedIndex * ROW_HEIGHT_PX,
+        Math.max(element.scrollTop, (selectedIndex + 1) * ROW_HEIGHT_PX - element.clientHeight),
+      );
+  }, [selected, selectedIndex >= 0]);
 
   const toggle = (path: string): void =>
-    setOpen(open.includes(path) ? open.filter((one) => one !== path && !above(one).includes(path)) : [...open, path]);
+    setOpen(
+      open.includes(path)
+        ? open.filter((openPath) => openPath !== path && !ancestorsOf(openPath).includes(path))
+        : [...open, path],
+    );
   const onKeyDown = (event: KeyboardEvent): void => {
     const moves: Readonly<Record<string, string | null | undefined>> = {
-      ArrowDown: rows[at + 1],
-      ArrowRight: rows[at + 1],
-      ArrowUp: rows[at - 1],
+      ArrowDown: rows[selectedIndex + 1],
+      ArrowRight: rows[selectedIndex + 1],
+      ArrowUp: rows[selectedIndex - 1],
       ArrowLeft: parentPath(selected),
       Home: '/',
       End: rows.at(-1),
-      PageDown: rows[at + BLOCK] ?? rows.at(-1),
-      PageUp: rows[at - BLOCK] ?? '/',
+      PageDown: rows[selectedIndex + BLOCK_ROWS] ?? rows.at(-1),
+      PageUp: rows[selectedIndex - BLOCK_ROWS] ?? '/',
     };
     const path = moves[event.key];
     if (event.altKey) return;
@@ -70,10 +77,10 @@ export function Tree({ selected }: { readonly selected: string }) {
   };
   const row = (path: string, index: number) => {
     const isOpen = open.includes(path);
-    const depth = above(path).length;
+    const depth = ancestorsOf(path).length;
     const { data: names, problem } = children.get(path);
-    const fact = facts.current.get(path);
-    const count = names?.length ?? fact?.count ?? 0;
+    const summary = summaries.current.get(path);
+    const count = names?.length ?? summary?.count ?? 0;
     const choose = (): void => {
       if (path === selected || !isOpen) toggle(path);
       goTo('znodes', { path });
@@ -81,12 +88,12 @@ export function Tree({ selected }: { readonly selected: string }) {
     return (
       <div
         key={path}
-        id={`row-${first + index}`}
+        id={`row-${firstIndex + index}`}
         role="treeitem"
         aria-level={depth + 1}
         aria-selected={path === selected}
         aria-expanded={count > 0 ? isOpen : undefined}
-        style={{ top: `${(first + index) * ROW_PX}px`, paddingLeft: `${4 + depth * 14}px` }}
+        style={{ top: `${(firstIndex + index) * ROW_HEIGHT_PX}px`, paddingLeft: `${4 + depth * 14}px` }}
         onClick={choose}
       >
         <i
@@ -101,7 +108,7 @@ export function Tree({ selected }: { readonly selected: string }) {
             ? 'no permission'
             : count > 0
               ? count.toLocaleString('en')
-              : fact?.kind !== 'persistent' && fact?.kind}
+              : summary?.kind !== 'persistent' && summary?.kind}
         </small>
       </div>
     );
@@ -112,14 +119,14 @@ export function Tree({ selected }: { readonly selected: string }) {
       class="tree body"
       role="tree"
       aria-label="Znodes"
-      aria-activedescendant={`row-${at}`}
+      aria-activedescendant={`row-${selectedIndex}`}
       tabIndex={0}
       onKeyDown={onKeyDown}
       onScroll={({ currentTarget }) =>
-        setFirst(Math.max(0, Math.floor(currentTarget.scrollTop / ROW_PX / BLOCK) - 1) * BLOCK)
+        setFirstIndex(Math.max(0, Math.floor(currentTarget.scrollTop / ROW_HEIGHT_PX / BLOCK_ROWS) - 1) * BLOCK_ROWS)
       }
     >
-      <div style={{ height: `${rows.length * ROW_PX}px` }}>{shown.map(row)}</div>
+      <div style={{ height: `${rows.length * ROW_HEIGHT_PX}px` }}>{visible.map(row)}</div>
     </div>
   );
 }

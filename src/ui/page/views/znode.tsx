@@ -3,30 +3,30 @@ import { useState } from 'preact/hooks';
 import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { parentPath } from '../../../zookeeper/paths.js';
 import { linkTo } from '../address.js';
-import { useFeed, useLink } from '../live.js';
+import { useFeed, useConnection } from '../live.js';
 import { Badge, Card, Empty, formatTime, OwnerLink, SessionLink, Table } from '../parts.js';
-import { Editor, isEditable, type Change, type Read } from './editor.js';
+import { Editor, isEditable, type Change, type ZnodeData } from './editor.js';
 
-const FORMS = { json: 'JSON', text: 'Text', hex: 'Hex' } as const;
+const FORMAT_LABELS = { json: 'JSON', text: 'Text', hex: 'Hex' } as const;
 
 function Data({
   node,
   onChange,
 }: {
-  readonly node: Read;
+  readonly node: ZnodeData;
   readonly onChange: ((kind: Change['kind']) => void) | undefined;
 }) {
   const { content, stat } = node;
-  const [wanted, setWanted] = useState('');
-  const forms = (['json', 'text', 'hex'] as const).filter((one) => typeof content?.[one] === 'string');
-  const form = forms.find((one) => one === wanted) ?? forms[0] ?? 'hex';
+  const [selected, setSelected] = useState('');
+  const formats = (['json', 'text', 'hex'] as const).filter((candidate) => typeof content?.[candidate] === 'string');
+  const format = formats.find((candidate) => candidate === selected) ?? formats[0] ?? 'hex';
   return (
     <>
       <div class="tools">
         <span class="choice">
-          {forms.map((one) => (
-            <button aria-pressed={one === form} onClick={() => setWanted(one)}>
-              {FORMS[one]}
+          {formats.map((candidate) => (
+            <button aria-pressed={candidate === format} onClick={() => setSelected(candidate)}>
+              {FORMAT_LABELS[candidate]}
             </button>
           ))}
         </span>
@@ -52,7 +52,7 @@ function Data({
       {stat.dataLength === 0 ? (
         <Empty>This znode has no data.</Empty>
       ) : content ? (
-        <pre tabIndex={0}>{content[form]}</pre>
+        <pre tabIndex={0}>{content[format]}</pre>
       ) : (
         <Empty>
           The data is secret: not everybody may read this znode, or one above it. To see it, start with{' '}
@@ -63,7 +63,7 @@ function Data({
   );
 }
 
-function Facts({ path, node: { stat, acl, owner } }: { readonly path: string; readonly node: Read }) {
+function Metadata({ path, node: { stat, acl, owner } }: { readonly path: string; readonly node: ZnodeData }) {
   const facts = {
     Kind: `${stat.kind}${stat.ttlMs === null ? '' : `, ${stat.ttlMs} ms`}`,
     ...(owner && {
@@ -125,16 +125,16 @@ const History = ({ path }: { readonly path: string }) => (
 
 export function Znode({ path }: { readonly path: string }) {
   const feed = useFeed('node', path);
-  const { greeting } = useLink();
+  const { greeting } = useConnection();
   const [change, setChange] = useState<Change>();
-  const [showsHistory, showHistory] = useState(false);
-  const body = (node: Read | null) => {
+  const [showsHistory, setShowsHistory] = useState(false);
+  const body = (node: ZnodeData | null) => {
     if (change) return <Editor {...change} path={path} now={node} onEnd={() => setChange(undefined)} />;
     if (!node) return <Empty>This znode does not exist. It shows here as soon as it is created.</Empty>;
     return (
       <>
         <Data node={node} onChange={greeting?.mayWrite ? (kind) => setChange({ kind, read: node }) : undefined} />
-        <Facts path={path} node={node} />
+        <Metadata path={path} node={node} />
       </>
     );
   };
@@ -144,9 +144,11 @@ export function Znode({ path }: { readonly path: string }) {
         {body}
       </Card>
       {showsHistory && <History path={path} />}
-      {greeting?.isOwn && (
+      {greeting?.isManaged && (
         <p>
-          <button onClick={() => showHistory(!showsHistory)}>{showsHistory ? 'Hide history' : 'Show history'}</button>
+          <button onClick={() => setShowsHistory(!showsHistory)}>
+            {showsHistory ? 'Hide history' : 'Show history'}
+          </button>
         </p>
       )}
     </>

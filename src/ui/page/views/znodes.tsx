@@ -5,7 +5,7 @@ import { Card, Empty, PathLink, Table } from '../parts.js';
 import { Tree } from './tree.js';
 import { Znode } from './znode.js';
 
-function Found({ text, inData }: { readonly text: string; readonly inData: boolean }) {
+function SearchResults({ text, inData }: { readonly text: string; readonly inData: boolean }) {
   return (
     <Card title={`Search for “${text}”`} feed={useFeed(inData ? 'findData' : 'findName', text)}>
       {(paths) => (
@@ -19,18 +19,18 @@ function Found({ text, inData }: { readonly text: string; readonly inData: boole
   );
 }
 
-function search(event: Event): void {
+function submitSearch(event: Event): void {
   event.preventDefault();
   const { find = '', field = '' } = Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement)) as Query;
   goTo('znodes', find.startsWith('/') && field === 'name' ? { path: find.replace(/(.)\/$/, '$1') } : { find, field });
 }
 
-export function Znodes({ query: { path: given = '', find, field } }: { readonly query: Query }) {
-  const path = given.startsWith('/') ? given : '/';
+export function Znodes({ query: { path: requestedPath = '', find, field } }: { readonly query: Query }) {
+  const path = requestedPath.startsWith('/') ? requestedPath : '/';
   return (
     <div class="split">
       <aside class="card">
-        <form role="search" onSubmit={search}>
+        <form role="search" onSubmit={submitSearch}>
           <input
             name="find"
             type="search"
@@ -46,7 +46,7 @@ export function Znodes({ query: { path: given = '', find, field } }: { readonly 
         <Tree selected={path} />
       </aside>
       <div class="stack">
-        {find ? <Found text={find} inData={field === 'data'} /> : <Znode key={path} path={path} />}
+        {find ? <SearchResults text={find} inData={field === 'data'} /> : <Znode key={path} path={path} />}
       </div>
     </div>
   );
