@@ -1,5 +1,5 @@
 /** Backs up an ensemble: copies the files of one of its members, and has a temporary server load them. */
-import { findBackupMembers, withCompleteFiles, type BackupMember } from '../cluster/index.js';
+import { findBackupMembers, selectMembersWithCompleteFiles, type BackupMember } from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { gzip } from '../runtime/streams/compress.js';
@@ -52,7 +52,7 @@ export async function backUpMember(
 ): Promise<{ readonly manifest: BackupManifest; readonly member: BackupMember }> {
   const createdAt = new Date().toISOString();
   const found = request.members ?? (await findBackupMembers(context.engine, request.name, context));
-  const members = await withCompleteFiles(found, context);
+  const members = await selectMembersWithCompleteFiles(found, context);
   const [first, ...others] =
     request.since === undefined ? members : [await findCoveringMember(members, request.since, context)];
   for (let member = first; ;) {

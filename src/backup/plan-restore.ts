@@ -54,7 +54,7 @@ export const upRequest = (
   explicitSettings,
   yes: true,
   // Clients of the ensemble look for it where it was.
-  usualPort: name === backup.cluster ? backup.firstPort : undefined,
+  preferredPort: name === backup.cluster ? backup.firstPort : undefined,
 });
 
 /** Whether an image is missing only because a dry run pulls nothing. */

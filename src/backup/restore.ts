@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import {
-  AS_STORED,
+  UP_WITH_STORED_SETTINGS,
   bringUp,
   DEFAULT_CLUSTER,
   findRestoreTarget,
@@ -62,7 +62,10 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const sourceFile = isOwn ? (earlier?.source ?? join(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
     if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
     if (earlier?.isFilled) {
-      const result = await bringUp({ ...AS_STORED, ...upRequest(named, plan), explicitSettings: {}, dryRun }, context);
+      const result = await bringUp(
+        { ...UP_WITH_STORED_SETTINGS, ...upRequest(named, plan), explicitSettings: {}, dryRun },
+        context,
+      );
       return { ...result, backup, saved: earlier.saved ?? null };
     }
     const steps = describe(named, plan, target);

@@ -1,7 +1,7 @@
 /** Manages ZooKeeper ensembles on a container engine. Commands and other modules import only from here. */
 export type { Cluster, Member } from './health/status/describe.js';
 export { findBackupMembers, type BackupMember } from './health/backup-member.js';
-export { withCompleteFiles } from './actions/complete-members.js';
+export { selectMembersWithCompleteFiles } from './actions/complete-members.js';
 export type { CauseKind } from './health/problems/problem.js';
 export { removeContainers, takeDown, type RemovalResult } from './actions/down.js';
 export {
@@ -13,7 +13,7 @@ export {
   type Environment,
 } from './observe/environment.js';
 export { inspectEnsemble, type ClusterSettings } from './actions/inspect.js';
-export { execTarget, servingTarget, type ExecTarget } from './actions/exec.js';
+export { findExecTarget, findServingTarget, type ExecTarget } from './actions/exec.js';
 export { exportEnsemble, type ExportRequest, type ExportResult } from './logs/export.js';
 export { listClusters, listMemberStates, type ClusterSummary } from './observe/list.js';
 export { listMembers } from './health/status/list-members.js';
@@ -65,10 +65,10 @@ export {
   type StatusResult,
 } from './health/status/status.js';
 export { stopMembers } from './actions/stop.js';
-export { AS_STORED, bringUp, type UpResult } from './actions/up.js';
+export { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from './actions/up.js';
 export type { UpRequest } from './plan/up-request.js';
 export type { UpContext } from './gather/up-context.js';
-export { WAIT_STATES, waitFor, waitForServers, type WaitResult } from './actions/wait.js';
+export { WAIT_STATES, waitForEnsemble, waitForServers, type WaitResult } from './actions/wait.js';
 export { watchStatus, type StatusUpdate } from './health/status/watch-status.js';
 export { ZOOKEEPER_UID } from './member/files.js';
 export { addUsers, type AddedUser } from './actions/add-users.js';
@@ -97,7 +97,7 @@ export { hitMembers, type FaultResult } from './faults/hit-members.js';
 export { expireSessions } from './faults/expire.js';
 export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';
-export { nameForRun, withEnsemble } from './actions/run.js';
+export { generateRunName, withEnsemble } from './actions/run.js';
 export { traceEnsemble, traceFolder, type TraceEvent } from './logs/trace.js';
 export { traceSavedLogs } from './logs/trace-saved.js';
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';

@@ -25,7 +25,7 @@ export interface ImageChoice {
 export type PullPolicy = 'missing' | 'always' | 'never';
 
 /** A default image, and the built images that can replace it. */
-interface Preset extends BuiltImages {
+interface ImagePreset extends BuiltImages {
   readonly reference: string;
 }
 
@@ -33,7 +33,7 @@ export interface ImageRequest {
   /** The image the user gave; undefined for the default. */
   readonly explicitImage: string | undefined;
   /** If absent, the one for ZooKeeper. */
-  readonly preset?: Preset;
+  readonly preset?: ImagePreset;
   readonly pull: PullPolicy;
   readonly signal: AbortSignal;
   /** Gets the pull as a step, and the warning about a fallback. */
@@ -50,32 +50,33 @@ export interface ImageRequest {
  */
 export async function chooseImage(engine: Engine, request: ImageRequest): Promise<ImageChoice> {
   const preset = request.preset ?? zooKeeperPreset();
-  const wanted = request.explicitImage ?? preset.reference;
-  const chosen = (image: ImageSummary): ImageChoice => {
-    request.check?.(wanted, image);
-    return { wanted, used: wanted, id: image.id };
+  const reference = request.explicitImage ?? preset.reference;
+  const accept = (image: ImageSummary): ImageChoice => {
+    request.check?.(reference, image);
+    return { wanted: reference, used: reference, id: image.id };
   };
-  const local = request.pull === 'always' ? undefined : await engine.findImage(wanted);
-  if (local) return chosen(local);
+  const local = request.pull === 'always' ? undefined : await engine.findImage(reference);
+  if (local) return accept(local);
   const mayFallBack = request.explicitImage === undefined && request.pull !== 'always';
   const fallback = mayFallBack ? await findBuiltImage(engine, preset) : undefined;
-  const failure = request.pull === 'never' ? neverPulled(wanted) : await pull(engine, wanted, fallback, request);
+  const failure =
+    request.pull === 'never' ? pullForbiddenError(reference) : await pull(engine, reference, fallback, request);
   if (failure === undefined) {
-    const pulled = await engine.findImage(wanted);
-    if (pulled) return chosen(pulled);
+    const pulled = await engine.findImage(reference);
+    if (pulled) return accept(pulled);
   }
   if (fallback) {
     const used = fallback.reference;
-    request.observer.warn(`image ${wanted} is not available (${reasonOf(failure)}); using ${used} instead`);
-    return { wanted, used, id: fallback.id };
+    request.observer.warn(`image ${reference} is not available (${reasonOf(failure)}); using ${used} instead`);
+    return { wanted: reference, used, id: fallback.id };
   }
-  throw new ZkdError('engine-unavailable', `Image "${wanted}" is not available: ${reasonOf(failure)}`, {
+  throw new ZkdError('engine-unavailable', `Image "${reference}" is not available: ${reasonOf(failure)}`, {
     suggestions: [
       ...(failure instanceof ZkdError ? failure.suggestions : []),
       ...(request.suggestions ?? ['The same command with --image REFERENCE']),
       ...(mayFallBack && canSetupProvideImage(engine, request.pull) ? ['In a clone of zkd: bin/setup --yes'] : []),
     ],
-    details: { reason: 'image-unavailable', image: wanted },
+    details: { reason: 'image-unavailable', image: reference },
   });
 }
 
@@ -85,14 +86,14 @@ function canSetupProvideImage(engine: Engine, policy: PullPolicy): boolean {
   return policy === 'never' || (process.platform === 'linux' && existsSync('/etc/debian_version'));
 }
 
-function zooKeeperPreset(): Preset {
+function zooKeeperPreset(): ImagePreset {
   // With this variable, `bin/setup` builds into another repository.
   const configured = process.env['ZKD_IMAGE_REPOSITORY'];
   const repositories = configured ? ['zkd/zookeeper', configured] : ['zkd/zookeeper'];
   return { reference: DEFAULT_IMAGE, repositories, versionLabel: IMAGE_VERSION_LABEL };
 }
 
-const neverPulled = (reference: string): ZkdError =>
+const pullForbiddenError = (reference: string): ZkdError =>
   new ZkdError('engine-unavailable', `it is not on this engine, and --pull never forbids pulling`, {
     details: { image: reference },
   });
@@ -100,8 +101,8 @@ const neverPulled = (reference: string): ZkdError =>
 /** Returns the engine's own message if there is one. */
 function reasonOf(failure: unknown): string {
   if (failure === undefined) return 'the engine does not find it after the pull';
-  const words = failure instanceof ZkdError ? failure.details['engine'] : undefined;
-  return typeof words === 'string' ? words : messageOf(failure);
+  const engineMessage = failure instanceof ZkdError ? failure.details['engine'] : undefined;
+  return typeof engineMessage === 'string' ? engineMessage : messageOf(failure);
 }
 
 /** Pulls the image as a step of the progress. Returns the error if the pull fails. */

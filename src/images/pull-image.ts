@@ -12,9 +12,9 @@ export interface PullRequest {
 }
 
 /** With a fallback, the engine's first message has to arrive within this time after the request. */
-const FIRST_MESSAGE_MS = 5000;
+const FIRST_MESSAGE_TIMEOUT_MS = 5000;
 /** The limit for each later message. Docker sends one only every 512 KB, which takes long on a slow connection. */
-const NEXT_MESSAGE_MS = 120_000;
+const NEXT_MESSAGE_TIMEOUT_MS = 120_000;
 
 /**
  * Pulls the image. Returns the error if the pull fails or stalls, and undefined if it succeeds. Throws if the engine
@@ -35,11 +35,11 @@ export async function tryPull(engine: Engine, request: PullRequest): Promise<unk
     await engine.pullImage(reference, {
       signal: AbortSignal.any([stalled.signal, signal]),
       onRequest() {
-        expectMessageWithin(FIRST_MESSAGE_MS);
+        expectMessageWithin(FIRST_MESSAGE_TIMEOUT_MS);
         onProgress('waiting for the registry');
       },
       onProgress(progress) {
-        expectMessageWithin(NEXT_MESSAGE_MS);
+        expectMessageWithin(NEXT_MESSAGE_TIMEOUT_MS);
         if (progress.downloadedBytes > 0) onProgress(formatProgress(progress));
       },
     });

@@ -14,15 +14,15 @@ import { checkFolderOwner, type FolderTarget } from './folder-owner.js';
 import { UserFolder } from './user-folder.js';
 import {
   changeUsers,
-  noSuchUser,
-  observeSecure,
-  shown,
+  userNotFoundError,
+  observeSecureEnsemble,
+  toUser,
   type User,
   type UserChange,
   type UserRequest,
 } from './users.js';
 
-export interface AddRequest extends UserRequest {
+export interface AddUsersRequest extends UserRequest {
   readonly names: readonly string[];
   /** Each user gets a folder in it. */
   readonly out: string;
@@ -36,7 +36,7 @@ export interface AddedUser extends User {
 }
 
 /** What is done for one user. */
-interface Addition {
+interface UserAddition {
   readonly user: UserCertificate;
   readonly folder: UserFolder;
   /** Undefined if the folder has the key already. */
@@ -47,7 +47,7 @@ interface Addition {
   readonly isReused: boolean;
 }
 
-interface Ensemble extends Omit<FolderTarget, 'otherUsers'> {
+interface SecureEnsemble extends Omit<FolderTarget, 'otherUsers'> {
   readonly users: readonly UserCertificate[];
   /** The generation of `authority`. */
   readonly generation: number;
@@ -57,7 +57,7 @@ interface Ensemble extends Omit<FolderTarget, 'otherUsers'> {
  * Adds users, or renews their certificates. The files are written after all checks and before the members change, so
  * that no certificate is trusted whose key is lost. A dry run issues no certificate, so it lists no users.
  */
-export async function addUsers(request: AddRequest, context: UpContext): Promise<UserChange<AddedUser>> {
+export async function addUsers(request: AddUsersRequest, context: UpContext): Promise<UserChange<AddedUser>> {
   const startedAt = performance.now();
   const ensemble = await readEnsemble(request.cluster, context);
   const names = [...new Set(request.names)];
@@ -69,7 +69,7 @@ export async function addUsers(request: AddRequest, context: UpContext): Promise
     withAdditions(present, additions, ensemble),
   ).catch(async (error: unknown) => {
     // If the engine cannot tell, the original error says why.
-    await warnOfRecorded(additions, request, context).catch(() => undefined);
+    await warnAboutRecordedUsers(additions, request, context).catch(() => undefined);
     throw error;
   });
   const plan = [...steps, ...result.plan];
@@ -79,13 +79,13 @@ export async function addUsers(request: AddRequest, context: UpContext): Promise
     ...result,
     changed: result.changed || hasDelivered,
     plan,
-    users: additions.map(({ user, folder }) => ({ ...shown(user), folder: folder.path })),
+    users: additions.map(({ user, folder }) => ({ ...toUser(user), folder: folder.path })),
     tookMs: Math.round(performance.now() - startedAt),
   };
 }
 
-async function readEnsemble(cluster: string, { engine }: UpContext): Promise<Ensemble> {
-  const { observed, security } = await observeSecure(engine, cluster);
+async function readEnsemble(cluster: string, { engine }: UpContext): Promise<SecureEnsemble> {
+  const { observed, security } = await observeSecureEnsemble(engine, cluster);
   const [keys, { ZKD_CONNECT }] = await Promise.all([demandKeys(engine, observed), readEnvironment(engine, cluster)]);
   const { authority, generation } = keys;
   return { cluster, authority: authority.certificate, generation, connect: ZKD_CONNECT, users: security.users };
@@ -94,8 +94,8 @@ async function readEnsemble(cluster: string, { engine }: UpContext): Promise<Ens
 /** Returns the users with the new certificates, and notes for whom the current `ca.pem` is written. */
 function withAdditions(
   present: readonly UserCertificate[],
-  additions: readonly Addition[],
-  { generation }: Ensemble,
+  additions: readonly UserAddition[],
+  { generation }: SecureEnsemble,
 ): UserCertificate[] {
   const written = additions.map(({ user }) => user);
   const added = written.filter(({ id }) => present.every((other) => other.id !== id));
@@ -107,10 +107,10 @@ function withAdditions(
 /** Validates the request for one user, and issues a certificate if one is needed. Writes nothing. */
 async function planAddition(
   name: string,
-  request: AddRequest,
-  ensemble: Ensemble,
+  request: AddUsersRequest,
+  ensemble: SecureEnsemble,
   context: UpContext,
-): Promise<Addition> {
+): Promise<UserAddition> {
   const { cluster, out, validMs, renew } = request;
   const folder = new UserFolder(resolve(out, name));
   const { own, next } = await folder.find(ensemble.users.filter((user) => user.name === name));
@@ -119,13 +119,13 @@ async function planAddition(
   const isReused = !own && (await checkFolderOwner(folder, { ...ensemble, otherUsers }, context)) === 'earlier';
   await folder.checkWritable();
   const newest = newestOf(ensemble.users, name);
-  if (renew && !newest) throw noSuchUser(cluster, name);
-  const kept = { folder, identity: undefined, isReused };
+  if (renew && !newest) throw userNotFoundError(cluster, name);
+  const unchanged = { folder, identity: undefined, isReused };
   // Only the newest renewal is resumed, because `user rm --old` withdraws the keys of all others.
-  if (next && next === newest) return { ...kept, user: next, isStaged: true };
+  if (next && next === newest) return { ...unchanged, user: next, isStaged: true };
   const isDeliveryUnrecorded = own === newest && own?.pendingIn !== undefined;
-  if (own && (!renew || isDeliveryUnrecorded)) return { ...kept, user: own, isStaged: false };
-  if (newest && !renew) throw existsAlready(request, name);
+  if (own && (!renew || isDeliveryUnrecorded)) return { ...unchanged, user: own, isStaged: false };
+  if (newest && !renew) throw userExistsError(request, name);
   const { issueUser } = await import('../member/certificates.js');
   const { user: issued, identity } = await issueUser(name, validMs);
   const user = { ...issued, caGenerations: [] };
@@ -134,15 +134,19 @@ async function planAddition(
   return { folder, identity, isReused, user: renewed, isStaged: own !== undefined };
 }
 
-const describeAddition = ({ folder, identity, isStaged, isReused }: Addition): string[] => [
+const describeAddition = ({ folder, identity, isStaged, isReused }: UserAddition): string[] => [
   ...(isReused ? [`save the key of an earlier ensemble in a subfolder of ${folder.path}`] : []),
   folder.describeWrite(identity !== undefined || isStaged),
 ];
 
-async function writeFiles(additions: readonly Addition[], ensemble: Ensemble, { observer }: UpContext): Promise<void> {
+async function writeFiles(
+  additions: readonly UserAddition[],
+  ensemble: SecureEnsemble,
+  { observer }: UpContext,
+): Promise<void> {
   const { cluster, authority, connect } = ensemble;
   for (const { folder, identity, isStaged, isReused } of additions) {
-    const saved = isReused && (await folder.saveKeys());
+    const saved = isReused && (await folder.archiveKeys());
     if (saved) observer.warn(`${folder.path} had the key for another ensemble "${cluster}"; it is now in ${saved}`);
     await folder.writeSettings(authority, connect);
     if (identity) await folder.writeKey(identity, isStaged ? 'next' : 'own');
@@ -150,9 +154,9 @@ async function writeFiles(additions: readonly Addition[], ensemble: Ensemble, { 
 }
 
 /** After a failure, names what is recorded already. The error suggests `cluster up`, which cannot deliver a key. */
-async function warnOfRecorded(
-  additions: readonly Addition[],
-  { cluster }: AddRequest,
+async function warnAboutRecordedUsers(
+  additions: readonly UserAddition[],
+  { cluster }: AddUsersRequest,
   { engine, observer }: UpContext,
 ): Promise<void> {
   for (const { user, folder } of additions) {
@@ -160,8 +164,8 @@ async function warnOfRecorded(
     if (user.pendingIn !== undefined && (own ?? next))
       observer.warn(describeUnfinishedRenewal(cluster, user.name, dirname(folder.path)));
   }
-  const { security } = await observeSecure(engine, cluster);
-  const isRecorded = ({ user }: Addition): boolean => security.users.some(({ id }) => id === user.id);
+  const { security } = await observeSecureEnsemble(engine, cluster);
+  const isRecorded = ({ user }: UserAddition): boolean => security.users.some(({ id }) => id === user.id);
   const list = cmd`zkd cluster user ls --cluster ${cluster}`;
   for (const { user } of additions.filter(isRecorded))
     if (user.pendingIn === undefined)
@@ -169,23 +173,27 @@ async function warnOfRecorded(
 }
 
 /** Moves renewed keys into `user.pem`, and then records that. Returns whether there was anything to do. */
-async function deliverKeys(additions: readonly Addition[], request: AddRequest, context: UpContext): Promise<boolean> {
+async function deliverKeys(
+  additions: readonly UserAddition[],
+  request: AddUsersRequest,
+  context: UpContext,
+): Promise<boolean> {
   const staged = additions.filter(({ isStaged }) => isStaged);
-  for (const { folder } of staged) await folder.useNext();
+  for (const { folder } of staged) await folder.activateNextKey();
   const pending = additions.filter(({ user }) => user.pendingIn !== undefined).map(({ user }) => user.id);
   if (pending.length === 0) return staged.length > 0;
   await changeUsers(request, context, (present) =>
-    present.map((user) => (pending.includes(user.id) ? asDelivered(user) : user)),
+    present.map((user) => (pending.includes(user.id) ? markDelivered(user) : user)),
   );
   return true;
 }
 
-function asDelivered(user: UserCertificate): UserCertificate {
+function markDelivered(user: UserCertificate): UserCertificate {
   const { pendingIn: _, ...delivered } = user;
   return delivered;
 }
 
-const existsAlready = ({ cluster, names, out }: AddRequest, user: string): ZkdError =>
+const userExistsError = ({ cluster, names, out }: AddUsersRequest, user: string): ZkdError =>
   new ZkdError('conflict', `User "${user}" exists, and its key is not in "${out}": zkd keeps no copy`, {
     suggestions: [names.length === 1 ? '--renew' : `Leave out "${user}", or add that user separately with --renew`],
     details: { cluster, user },

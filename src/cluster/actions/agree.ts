@@ -7,22 +7,22 @@ import type { UpContext } from '../gather/up-context.js';
 import { formatConsequence, isSameConsequence, type Consequence } from '../plan/consequence.js';
 import type { Resize } from '../plan/resize-stage.js';
 
-type Confirmed = UpContext['confirmed'];
+type ConfirmedConsequences = UpContext['confirmed'];
 
-const suggestions = ['The same command with --yes'];
+const CONFIRM_SUGGESTIONS = ['The same command with --yes'];
 
 /** Returns the texts of the consequences that the user has not confirmed yet. */
-function unconfirmed(consequences: readonly Consequence[], confirmed: Confirmed = []): string[] {
+function formatUnconfirmed(consequences: readonly Consequence[], confirmed: ConfirmedConsequences = []): string[] {
   const isConfirmed = (consequence: Consequence): boolean =>
     confirmed.some((other) => isSameConsequence(other, consequence));
   return consequences.filter((consequence) => !isConfirmed(consequence)).map(formatConsequence);
 }
 
 /** Returns the texts of a question. One that comes after the first change must not claim that nothing has changed. */
-function textsOf(
+function buildQuestionTexts(
   name: string,
   consequences: readonly string[],
-  confirmed: Confirmed,
+  confirmed: ConfirmedConsequences,
 ): { meaning: string; declinedMessage: string } {
   const list = consequences.join('. It also means ');
   if (confirmed === undefined)
@@ -37,19 +37,19 @@ function textsOf(
 }
 
 /** Returns the question about a change of the present members, if one is needed. */
-export function membersQuestions(
+export function buildMemberQuestions(
   name: string,
   consequences: readonly Consequence[],
-  confirmed?: Confirmed,
+  confirmed?: ConfirmedConsequences,
 ): Question[] {
-  const questions = unconfirmed(consequences, confirmed);
+  const questions = formatUnconfirmed(consequences, confirmed);
   if (questions.length === 0) return [];
-  const { meaning, declinedMessage } = textsOf(name, questions, confirmed);
+  const { meaning, declinedMessage } = buildQuestionTexts(name, questions, confirmed);
   return [
     {
       text: `${meaning}. Continue?`,
       noTerminalError: new ZkdError('usage', `${meaning}. Confirm it with --yes`, {
-        suggestions,
+        suggestions: CONFIRM_SUGGESTIONS,
         details: { cluster: name, questions },
       }),
       declinedError: new ZkdError('refused', declinedMessage, { details: { cluster: name, override: '--yes' } }),
@@ -61,12 +61,16 @@ export function membersQuestions(
  * Returns the question about a change of size, if one is needed. Without a terminal this is exit 12 instead of 2,
  * because scripts rely on another size being refused.
  */
-export function resizeQuestions(resize: Resize, record: EnsembleRecord, confirmed: Confirmed): Question[] {
-  const questions = unconfirmed(resize.questions, confirmed);
+export function buildResizeQuestions(
+  resize: Resize,
+  record: EnsembleRecord,
+  confirmed: ConfirmedConsequences,
+): Question[] {
+  const questions = formatUnconfirmed(resize.questions, confirmed);
   if (questions.length === 0) return [];
   const { cluster } = record;
   const { size, observers } = resize.result.settings;
-  const { meaning, declinedMessage } = textsOf(cluster, questions, confirmed);
+  const { meaning, declinedMessage } = buildQuestionTexts(cluster, questions, confirmed);
   const details = {
     cluster,
     removed: resize.removed.map(({ id }) => id),
@@ -76,7 +80,10 @@ export function resizeQuestions(resize: Resize, record: EnsembleRecord, confirme
   return [
     {
       text: `${meaning}. Continue?`,
-      noTerminalError: new ZkdError('refused', `${meaning}. Confirm it with --yes`, { suggestions, details }),
+      noTerminalError: new ZkdError('refused', `${meaning}. Confirm it with --yes`, {
+        suggestions: CONFIRM_SUGGESTIONS,
+        details,
+      }),
       declinedError: new ZkdError('refused', declinedMessage, { details }),
     },
   ];

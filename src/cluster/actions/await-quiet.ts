@@ -8,12 +8,12 @@ import { volumeKey, type ObservedEnsemble, type ObservedMember } from '../observ
 import { membersOf } from '../observe/addresses.js';
 
 /** An incomplete ensemble counts as abandoned after this time without a change. */
-const QUIET_MS = 2000;
+const IDLE_MS = 2000;
 /** The same during a rolling step. Stopping a server may take ten seconds without any visible change. */
-const QUIET_TURN_MS = 12_000;
-const LOOK_EVERY_MS = 200;
+const IDLE_DURING_ROLL_MS = 12_000;
+const POLL_INTERVAL_MS = 200;
 
-export interface QuietOptions {
+export interface IdleWaitOptions {
   readonly name: string;
   readonly timeoutMs: number;
   readonly observer: StepObserver;
@@ -22,14 +22,16 @@ export interface QuietOptions {
 
 const containersOf = ({ members, orphans }: ObservedEnsemble): ObservedMember[] => [...members.values(), ...orphans];
 
-const quietMs = (observed: ObservedEnsemble): number =>
-  containersOf(observed).some(({ container }) => container.name === rollName(observed.name)) ? QUIET_TURN_MS : QUIET_MS;
+const requiredIdleMs = (observed: ObservedEnsemble): number =>
+  containersOf(observed).some(({ container }) => container.name === rollName(observed.name))
+    ? IDLE_DURING_ROLL_MS
+    : IDLE_MS;
 
 /**
  * Whether the ensemble looks incomplete: a container was never started, or a member has neither container nor data. The
  * latter can also be a snapshot taken between the listings of volumes and containers.
  */
-function isHalfMade(observed: ObservedEnsemble): boolean {
+function isIncomplete(observed: ObservedEnsemble): boolean {
   const hasData = (id: number): boolean =>
     observed.volumes.has(volumeKey(id, 'data')) && observed.volumes.has(volumeKey(id, 'datalog'));
   const isLost = ({ id }: { readonly id: number }): boolean => !observed.members.has(id) && !hasData(id);
@@ -38,7 +40,7 @@ function isHalfMade(observed: ObservedEnsemble): boolean {
   );
 }
 
-const stateOf = (observed: ObservedEnsemble): string =>
+const fingerprintOf = (observed: ObservedEnsemble): string =>
   JSON.stringify([
     containersOf(observed).map(({ id, container }) => [id, container.id, container.state]),
     observed.networks.length,
@@ -50,23 +52,23 @@ const stateOf = (observed: ObservedEnsemble): string =>
  * complete or nothing has changed for a while. A zkd that is merely slow is treated as dead and locked out; see
  * name-reservation.ts.
  */
-export async function lookWhenQuiet(
-  look: () => Promise<ObservedEnsemble>,
-  { name, timeoutMs, observer, signal }: QuietOptions,
+export async function waitUntilIdle(
+  observeEnsemble: () => Promise<ObservedEnsemble>,
+  { name, timeoutMs, observer, signal }: IdleWaitOptions,
 ): Promise<ObservedEnsemble> {
-  let observed = await look();
-  if (!isHalfMade(observed)) return observed;
+  let observed = await observeEnsemble();
+  if (!isIncomplete(observed)) return observed;
   const step = `check whether another zkd is creating ensemble "${name}"`;
   observer.start(step);
   let changedAt = performance.now();
   const isDecided = await retryUntil(
     async () => {
-      const next = await look();
-      if (stateOf(next) !== stateOf(observed)) changedAt = performance.now();
+      const next = await observeEnsemble();
+      if (fingerprintOf(next) !== fingerprintOf(observed)) changedAt = performance.now();
       observed = next;
-      return !isHalfMade(observed) || performance.now() - changedAt >= quietMs(observed) ? true : undefined;
+      return !isIncomplete(observed) || performance.now() - changedAt >= requiredIdleMs(observed) ? true : undefined;
     },
-    { timeoutMs: Math.max(timeoutMs, 2 * quietMs(observed)), intervalMs: LOOK_EVERY_MS, signal },
+    { timeoutMs: Math.max(timeoutMs, 2 * requiredIdleMs(observed)), intervalMs: POLL_INTERVAL_MS, signal },
   );
   if (!isDecided) {
     throw new ZkdError('conflict', `Another zkd is still creating ensemble "${name}"`, {
@@ -74,6 +76,6 @@ export async function lookWhenQuiet(
       details: { cluster: name },
     });
   }
-  observer.end(step, 'done', isHalfMade(observed) ? 'no; continuing its work' : 'yes; it has finished');
+  observer.end(step, 'done', isIncomplete(observed) ? 'no; continuing its work' : 'yes; it has finished');
   return observed;
 }

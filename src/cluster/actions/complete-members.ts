@@ -6,11 +6,11 @@ import { checkProgress } from '../health/checks/check-progress.js';
 import { observe } from '../observe/observe.js';
 import { describeUnsaved } from '../health/problems/progress-problems.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
-import { warnOfProblems } from './remember.js';
+import { warnAboutDataProblems } from './remember.js';
 import type { ActionContext } from '../../action-context.js';
 
 /** Returns the members whose files are complete, in the same order. Rejects with `refused` if there is none. */
-export async function withCompleteFiles(
+export async function selectMembersWithCompleteFiles(
   members: readonly [BackupMember, ...BackupMember[]],
   { engine, probe, observer, signal }: ActionContext,
 ): Promise<[BackupMember, ...BackupMember[]]> {
@@ -25,6 +25,6 @@ export async function withCompleteFiles(
       suggestions: ['Save the data first:', cmd`zkd cluster up ${name}`],
       details: { cluster: name, unsaved: unsaved.map(({ id }) => id) },
     });
-  warnOfProblems(name, check, { observer });
+  warnAboutDataProblems(name, check, { observer });
   return [first, ...others];
 }

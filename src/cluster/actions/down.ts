@@ -1,7 +1,7 @@
 /** `down` and `rm`: remove containers, the network and, only if requested, data volumes. */
 import { isUp, type Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
-import { endCuts } from '../apply/cut.js';
+import { endPartitions } from '../apply/cut.js';
 import { chooseVolumes, removeVolumes } from '../apply/remove-volumes.js';
 import { TEMPORARY_LABEL } from '../model/names.js';
 import { chooseMembers } from '../observe/choose-members.js';
@@ -9,15 +9,15 @@ import { removeFilesContainer } from '../observe/files/volume-access.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import {
-  foreignContainers,
-  foreignOnNetwork,
+  findExternalContainers,
+  networkInUseError,
   NO_NETWORKS,
   removeNetworks,
-  type ForeignContainer,
+  type ExternalContainer,
   type NetworkOutcome,
 } from '../apply/remove-networks.js';
-import { keepRecord } from '../apply/save-record.js';
-import { endContainer } from '../apply/stop-container.js';
+import { ensureRecordSaved } from '../apply/save-record.js';
+import { stopImmediately } from '../apply/stop-container.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -56,7 +56,7 @@ export interface DownRequest {
 const NO_VOLUMES = { removed: [], failed: [] };
 
 /** Limits the removal to temporary volumes: used unless the user asked to remove data volumes. */
-const leftoversOf = (observed: ObservedEnsemble): ObservedEnsemble => ({
+const withoutDataVolumes = (observed: ObservedEnsemble): ObservedEnsemble => ({
   ...observed,
   volumes: new Map(),
   settingsVolumes: [],
@@ -69,17 +69,18 @@ export async function takeDown(request: DownRequest, context: RemovalContext): P
   const startedAt = performance.now();
   const { engine } = context;
   const observed = await observe(engine, request.name);
-  const conflicts = await foreignContainers(engine, observed);
-  if (conflicts.length > 0 && !request.force) throw await foreignOnNetwork(engine, request.name, conflicts);
+  const conflicts = await findExternalContainers(engine, observed);
+  if (conflicts.length > 0 && !request.force) throw await networkInUseError(engine, request.name, conflicts);
   const all = [...observed.members.values(), ...observed.orphans];
-  const withVolumes = request.volumes ? observed : leftoversOf(observed);
+  const withVolumes = request.volumes ? observed : withoutDataVolumes(observed);
   const check = await checkRemoval(request, observed, all, context);
   const plan: ChangePlan<RemovalResult> = {
-    steps: networkSteps(observed, observed.networks, conflicts),
-    preview: () => foresee(observed, all, chooseVolumes(withVolumes, undefined).wanted, observed.networks.length),
+    steps: describeNetworkSteps(observed, observed.networks, conflicts),
+    preview: () =>
+      previewRemoval(observed, all, chooseVolumes(withVolumes, undefined).volumeNames, observed.networks.length),
     async apply() {
       await saveProgress(engine, check);
-      return finish({ ...(await removeAll(request, observed, conflicts, context)), startedAt });
+      return buildRemovalResult({ ...(await removeAll(request, observed, conflicts, context)), startedAt });
     },
   };
   return executeChange(plan, { dryRun: request.dryRun ?? false, yes: false, show: context.show });
@@ -99,14 +100,14 @@ async function checkRemoval(
 async function removeAll(
   request: DownRequest,
   observed: ObservedEnsemble,
-  conflicts: readonly ForeignContainer[],
+  conflicts: readonly ExternalContainer[],
   context: RemovalContext,
-): Promise<Omit<Outcome, 'startedAt'>> {
+): Promise<Omit<RemovalOutcome, 'startedAt'>> {
   const { engine } = context;
   const all = [...observed.members.values(), ...observed.orphans];
-  const withVolumes = request.volumes ? observed : leftoversOf(observed);
-  if (!request.volumes) await keepRecord(engine, observed);
-  await endCuts(engine, observed.cuts);
+  const withVolumes = request.volumes ? observed : withoutDataVolumes(observed);
+  if (!request.volumes) await ensureRecordSaved(engine, observed);
+  await endPartitions(engine, observed.cuts);
   const removal = removeMembers(all, observed.networks, context);
   const networksGone = removal.allDetached.then((allDetached) =>
     allDetached && !context.signal.aborted ? removeNetworks(observed, conflicts, context) : NO_NETWORKS,
@@ -114,16 +115,16 @@ async function removeAll(
   const [members, networks] = await Promise.all([removal.members, networksGone]);
   context.signal.throwIfAborted();
   const failures = members.filter(({ error }) => error !== null);
-  if (request.volumes) await removeCopies(engine, request.name);
+  if (request.volumes) await removeBackupContainers(engine, request.name);
   const volumes = failures.length > 0 ? NO_VOLUMES : await removeVolumes(withVolumes, undefined, engine);
   return { observed, members, volumes, networks };
 }
 
 /** Describes what a removal does besides removing containers and volumes, which its result lists. */
-function networkSteps(
+function describeNetworkSteps(
   observed: ObservedEnsemble,
   networks: ObservedEnsemble['networks'],
-  conflicts: readonly ForeignContainer[],
+  conflicts: readonly ExternalContainer[],
 ): string[] {
   const cut = activeCut(observed);
   return [
@@ -134,12 +135,12 @@ function networkSteps(
 }
 
 /** Removes the containers of killed backups, which have the data, too. */
-async function removeCopies(engine: Engine, name: string): Promise<void> {
+async function removeBackupContainers(engine: Engine, name: string): Promise<void> {
   const containers = await engine.listContainers({ [TEMPORARY_LABEL]: name });
   await Promise.all(containers.map(({ id }) => engine.removeContainer(id, { force: true, anonymousVolumes: true })));
 }
 
-export interface RemoveRequest {
+export interface RemoveContainersRequest {
   readonly name: string;
   /** Only these members; all when empty. */
   readonly members: readonly number[];
@@ -149,34 +150,37 @@ export interface RemoveRequest {
 }
 
 /** Removes stopped containers, and running ones only with `force`. The network is removed with the last container. */
-export async function removeContainers(request: RemoveRequest, context: RemovalContext): Promise<RemovalResult> {
+export async function removeContainers(
+  request: RemoveContainersRequest,
+  context: RemovalContext,
+): Promise<RemovalResult> {
   const startedAt = performance.now();
   const { engine } = context;
   const observed = await observe(engine, request.name);
   if (!observed.record) throw noSuchEnsemble(request.name);
   const chosen = withOrphans(chooseMembers(observed, request.members), observed);
   const running = chosen.filter(({ container }) => isUp(container));
-  if (running.length > 0 && !request.force) throw await whyNot(request, running, observed, context);
+  if (running.length > 0 && !request.force) throw await explainRunningMembers(request, running, observed, context);
   const ids = request.members.length > 0 ? request.members : undefined;
   const isAll = chosen.length === observed.members.size + observed.orphans.length;
-  const isNetworkUnused = isAll && (await foreignContainers(engine, observed)).length === 0;
+  const isNetworkUnused = isAll && (await findExternalContainers(engine, observed)).length === 0;
   const unused = isNetworkUnused ? observed.networks : [];
   const check = await checkRemoval(request, observed, chosen, context);
   const apply = async (): Promise<RemovalResult> => {
     await saveProgress(engine, check);
-    if (!request.volumes) await keepRecord(engine, observed);
-    await endCuts(engine, observed.cuts);
+    if (!request.volumes) await ensureRecordSaved(engine, observed);
+    await endPartitions(engine, observed.cuts);
     const members = await removeMembers(chosen, [], context).members;
     const failed = members.some(({ error }) => error !== null);
     const networks = isNetworkUnused && !failed ? await removeNetworks(observed, [], context) : NO_NETWORKS;
     if (request.volumes) await removeFilesContainer(engine, request.name);
     const volumes = request.volumes && !failed ? await removeVolumes(observed, ids, engine) : NO_VOLUMES;
-    return finish({ observed, members, volumes, networks, startedAt });
+    return buildRemovalResult({ observed, members, volumes, networks, startedAt });
   };
   const preview = (): RemovalResult =>
-    foresee(observed, chosen, request.volumes ? chooseVolumes(observed, ids).wanted : [], unused.length);
+    previewRemoval(observed, chosen, request.volumes ? chooseVolumes(observed, ids).volumeNames : [], unused.length);
   return executeChange(
-    { steps: networkSteps(observed, unused, []), preview, apply },
+    { steps: describeNetworkSteps(observed, unused, []), preview, apply },
     { dryRun: request.dryRun ?? false, yes: false, show: context.show },
   );
 }
@@ -189,8 +193,8 @@ function withOrphans(chosen: readonly ObservedMember[], { orphans }: ObservedEns
 /**
  * Exit 12 for running members. The message says that the quorum would be lost, if so, or else that they are running.
  */
-async function whyNot(
-  { name, members: ids, volumes }: RemoveRequest,
+async function explainRunningMembers(
+  { name, members: ids, volumes }: RemoveContainersRequest,
   running: readonly ObservedMember[],
   observed: ObservedEnsemble,
   { engine, probe, observer, signal }: RemovalContext,
@@ -202,7 +206,7 @@ async function whyNot(
       signal,
       observer,
     });
-    const loss = findQuorumLoss({ name, members, away: ids, command: 'rm' });
+    const loss = findQuorumLoss({ name, members, affected: ids, command: 'rm' });
     if (loss) return loss;
   }
   const flags = [...new Set(ids)].flatMap((id) => ['--member', id]);
@@ -218,7 +222,7 @@ async function whyNot(
   );
 }
 
-interface Removal {
+interface PendingRemoval {
   /** Resolves when no container is connected to the networks any more; to false if one may still be. Never rejects. */
   readonly allDetached: Promise<boolean>;
   /** Rejects with the reason of an abort. */
@@ -234,13 +238,13 @@ function removeMembers(
   members: readonly ObservedMember[],
   networks: readonly { readonly id: string }[],
   { engine, observer, signal }: RemovalContext,
-): Removal {
+): PendingRemoval {
   const each = members.map(({ id, container }) => {
     const step = `remove member ${id} (${container.name})`;
     observer.start(step);
     const stopped = (async (): Promise<void> => {
       signal.throwIfAborted();
-      if (isUp(container)) await endContainer(engine, container, signal);
+      if (isUp(container)) await stopImmediately(engine, container, signal);
     })();
     // The server has been asked to stop by now. If disconnecting fails, the container leaves the network when it has
     // stopped.
@@ -279,7 +283,7 @@ function removeMembers(
   };
 }
 
-interface Outcome {
+interface RemovalOutcome {
   readonly observed: ObservedEnsemble;
   readonly members: readonly MemberAction[];
   readonly volumes: { readonly removed: readonly string[]; readonly failed: readonly string[] };
@@ -288,13 +292,13 @@ interface Outcome {
 }
 
 /** The result that the removal would have. */
-const foresee = (
+const previewRemoval = (
   observed: ObservedEnsemble,
   chosen: readonly ObservedMember[],
   removed: readonly string[],
   networks: number,
 ): RemovalResult => ({
-  ...finish({
+  ...buildRemovalResult({
     observed,
     members: chosen.map(({ id, container }) => ({ id, container: container.name, action: 'removed', error: null })),
     volumes: { removed, failed: [] },
@@ -304,7 +308,7 @@ const foresee = (
   dryRun: true,
 });
 
-function finish({ observed, members, volumes, networks, startedAt }: Outcome): RemovalResult {
+function buildRemovalResult({ observed, members, volumes, networks, startedAt }: RemovalOutcome): RemovalResult {
   const result: RemovalResult = {
     cluster: observed.name,
     changed: members.some(({ action }) => action !== 'unchanged') || volumes.removed.length > 0 || networks.removed > 0,

@@ -24,13 +24,13 @@ export interface ExecTarget {
  * Finds a member by its id, or else the only one. Rejects with `not-found` if the ensemble, member or container does
  * not exist, and with `conflict` if the container is not running.
  */
-export async function execTarget(engine: Engine, name: string, member: number | undefined): Promise<ExecTarget> {
+export async function findExecTarget(engine: Engine, name: string, member: number | undefined): Promise<ExecTarget> {
   const observed = await observe(engine, name);
-  return target(engine, observed, runningMember(observed, member ?? onlyMember(observed)));
+  return createTarget(engine, observed, runningMember(observed, member ?? requireSingleMember(observed)));
 }
 
 /** Returns the id of the only member. Otherwise throws `usage`, the released exit code for a missing --member. */
-function onlyMember(observed: ObservedEnsemble): number {
+function requireSingleMember(observed: ObservedEnsemble): number {
   const { name } = observed;
   if (!observed.record) {
     const { message, suggestions, details } = noSuchEnsemble(name);
@@ -47,24 +47,24 @@ function onlyMember(observed: ObservedEnsemble): number {
  * Finds the first member that serves clients. Rejects with `not-found` if the ensemble does not exist, and with
  * `zookeeper-unavailable` if no member serves clients.
  */
-export async function servingTarget(engine: Engine, name: string, probe: ServerProbe): Promise<ExecTarget> {
+export async function findServingTarget(engine: Engine, name: string, probe: ServerProbe): Promise<ExecTarget> {
   const observed = await observe(engine, name);
   checkMembers(observed, []);
   const { members } = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS });
   const serving = members.find(({ health }) => health.status?.mode);
-  if (serving?.observed) return target(engine, observed, serving.observed);
+  if (serving?.observed) return createTarget(engine, observed, serving.observed);
   throw new ZkdError('zookeeper-unavailable', `No member of ensemble "${name}" serves clients`, {
     suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster shell ${name} --member ID`],
     details: { cluster: name },
   });
 }
 
-function target(engine: Engine, { record }: ObservedEnsemble, { id, container }: ObservedMember): ExecTarget {
-  const inUse = readRecord(container.labels) ?? record;
+function createTarget(engine: Engine, { record }: ObservedEnsemble, { id, container }: ObservedMember): ExecTarget {
+  const ownRecord = readRecord(container.labels) ?? record;
   return {
     member: id,
     container: container.name,
-    shell: ['zkCli.sh', ...zkCliArguments(inUse ? internalAddress(inUse, id) : '', record)],
+    shell: ['zkCli.sh', ...zkCliArguments(ownRecord ? internalAddress(ownRecord, id) : '', record)],
     start: (options) => engine.attachExec(container.id, options),
   };
 }

@@ -10,7 +10,7 @@ import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { withRollback } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { endContainer } from '../apply/stop-container.js';
+import { stopImmediately } from '../apply/stop-container.js';
 import type { UpContext } from '../gather/up-context.js';
 import { nameMembers, quorumOf, wantedMembers } from '../model/members.js';
 import type { RestoreMark, StoppedMembers } from '../model/record.js';
@@ -23,7 +23,7 @@ import { judge } from '../health/readiness.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { withFilesContainer } from '../placement/files-container.js';
 import { placementOf } from '../placement/placement-of.js';
-import { removeMark, setMark } from './restore-mark.js';
+import { removeRestoreMark, setRestoreMark } from './restore-mark.js';
 
 export interface FinalCopy {
   /** One of {@link findVotingSources}. */
@@ -34,13 +34,13 @@ export interface FinalCopy {
   readonly onFailure: (error: unknown) => void;
 }
 
-interface Target {
+interface CopyTarget {
   readonly name: string;
   readonly timeoutMs: number;
 }
 
 /** A stop that is still in flight during a rollback would end the member after its start. */
-const NEVER = new AbortController().signal;
+const UNINTERRUPTIBLE = new AbortController().signal;
 
 /** Like `findBackupMembers`, without observers: no write waits for them. */
 export async function findVotingSources(
@@ -48,10 +48,10 @@ export async function findVotingSources(
   name: string,
   options: BackupMemberOptions,
 ): Promise<[BackupMember, ...BackupMember[]]> {
-  const votes = ({ id, record }: BackupMember): boolean =>
+  const isVoting = ({ id, record }: BackupMember): boolean =>
     wantedMembers(record).some((member) => member.id === id && member.role === 'participant');
-  const [first, ...others] = (await findBackupMembers(engine, name, options)).filter(votes);
-  if (!first) throw unavailable(name, 'No voting member that can be copied is known to have all data');
+  const [first, ...others] = (await findBackupMembers(engine, name, options)).filter(isVoting);
+  if (!first) throw unavailableError(name, 'No voting member that can be copied is known to have all data');
   return [first, ...others];
 }
 
@@ -60,24 +60,24 @@ export async function findVotingSources(
  * kill, {@link restartAfterKill} makes it do so.
  */
 export async function takeFinalCopy(
-  target: Target,
+  target: CopyTarget,
   mark: Omit<RestoreMark, 'id'>,
-  final: FinalCopy,
+  finalCopy: FinalCopy,
   context: UpContext,
 ): Promise<void> {
   const { engine } = context;
   const { name } = target;
-  const { source } = final;
+  const { source } = finalCopy;
   const observed = await observe(engine, name);
   const members = [...observed.members.values()].filter(({ container }) => isUp(container)).map(({ id }) => id);
   const work = async (): Promise<void> => {
     const stopped = { members, quorum: await chooseQuorum(observed, source.id, context) };
     const placement = placementOf(engine, source.record.settings);
-    await setMark(engine, placement, name, { ...mark, id: randomBytes(4).toString('hex'), stopped });
-    await stopAndCopy(target, stopped, final, context);
+    await setRestoreMark(engine, placement, name, { ...mark, id: randomBytes(4).toString('hex'), stopped });
+    await stopAndCopy(target, stopped, finalCopy, context);
   };
   await withRollback(
-    () => work().catch((error: unknown) => final.onFailure(error)),
+    () => work().catch((error: unknown) => finalCopy.onFailure(error)),
     [
       {
         description: `start the members of ensemble "${name}" again`,
@@ -87,14 +87,14 @@ export async function takeFinalCopy(
       {
         description: `remove the volume that marks the restore of ensemble "${name}"`,
         suggestions: ['Run the same command again'],
-        run: () => removeMark(engine, name),
+        run: () => removeRestoreMark(engine, name),
       },
     ],
   );
 }
 
 /** Starts the members that a killed restore has stopped before their final copy was complete. */
-export async function restartAfterKill({ name, timeoutMs }: Target, context: UpContext): Promise<void> {
+export async function restartAfterKill({ name, timeoutMs }: CopyTarget, context: UpContext): Promise<void> {
   const { engine, probe, signal } = context;
   const stopped = (await observe(engine, name)).restore?.stopped;
   if (!stopped) return;
@@ -102,7 +102,7 @@ export async function restartAfterKill({ name, timeoutMs }: Target, context: UpC
   try {
     await startStopped(name, stopped.members, context);
   } finally {
-    await removeMark(engine, name);
+    await removeRestoreMark(engine, name);
   }
   const observed = await observe(engine, name, { details: true });
   await awaitReady(engine, observed, { timeoutMs, signal, probe, only: stopped.quorum, level: 'in-sync' });
@@ -129,15 +129,17 @@ async function chooseQuorum(
   const inSync = verdicts.filter((verdict) => verdict.inSync && voters.includes(verdict.id)).map(({ id }) => id);
   const needed = quorumOf(voters.length);
   if (!inSync.includes(source) || inSync.length < needed)
-    throw unavailable(observed.name, `Member ${source} is no longer in sync with a quorum`);
+    throw unavailableError(observed.name, `Member ${source} is no longer in sync with a quorum`);
   // A member with other data stops first, so that it is not elected if the members have to start again.
-  const good = inSync.filter((id) => verdicts.some((verdict) => verdict.id === id && verdict.sameData !== false));
-  const ranked = new Set([source, ...good.filter((id) => id === leader), ...good, ...inSync]);
+  const withSameData = inSync.filter((id) =>
+    verdicts.some((verdict) => verdict.id === id && verdict.sameData !== false),
+  );
+  const ranked = new Set([source, ...withSameData.filter((id) => id === leader), ...withSameData, ...inSync]);
   return [...ranked].slice(0, needed);
 }
 
 async function stopAndCopy(
-  { name, timeoutMs }: Target,
+  { name, timeoutMs }: CopyTarget,
   { members, quorum }: StoppedMembers,
   { source, copy }: FinalCopy,
   context: UpContext,
@@ -156,16 +158,16 @@ async function stopAndCopy(
   });
   const verified = ensemble.members.find((member) => member.id === id);
   if (ended !== 'ready' || !verified?.observed)
-    throw unavailable(name, `A write through member ${id} does not succeed`);
+    throw unavailableError(name, `A write through member ${id} does not succeed`);
   const zxid = verified.health.status?.zxid ?? source.zxid;
   const mounts = await placementOf(engine, record.settings).mountsOf(verified.observed.container);
   // Starting this container first keeps it out of the outage.
   await withFilesContainer(engine, { record, id, mounts }, async (containerId) => {
-    await refuseStarted(engine, name, quorum);
+    await refuseUnexpectedStart(engine, name, quorum);
     await stopMembers(name, quorum, context);
     await copy({ ...source, containerId, zxid });
   });
-  await refuseStarted(engine, name, []);
+  await refuseUnexpectedStart(engine, name, []);
 }
 
 async function stopMembers(
@@ -179,7 +181,7 @@ async function stopMembers(
   observer.start(step);
   const { members } = await observe(engine, name);
   const chosen = ids.flatMap((id) => members.get(id) ?? []);
-  await settleAll(chosen.map(({ container }) => endContainer(engine, container, NEVER)));
+  await settleAll(chosen.map(({ container }) => stopImmediately(engine, container, UNINTERRUPTIBLE)));
   observer.end(step, 'done');
 }
 
@@ -200,7 +202,7 @@ async function settleAll(tasks: readonly Promise<void>[]): Promise<void> {
 }
 
 /** The mark stops zkd, but not `docker start`. Other members that run could acknowledge writes without the source. */
-async function refuseStarted(engine: Engine, name: string, expected: readonly number[]): Promise<void> {
+async function refuseUnexpectedStart(engine: Engine, name: string, expected: readonly number[]): Promise<void> {
   const { members } = await observe(engine, name);
   const started = [...members.values()].filter(({ id, container }) => isUp(container) && !expected.includes(id));
   if (started.length === 0) return;
@@ -209,7 +211,7 @@ async function refuseStarted(engine: Engine, name: string, expected: readonly nu
   });
 }
 
-const unavailable = (name: string, message: string): ZkdError =>
+const unavailableError = (name: string, message: string): ZkdError =>
   new ZkdError('zookeeper-unavailable', message, {
     suggestions: [cmd`zkd cluster status ${name}`],
     details: { cluster: name },

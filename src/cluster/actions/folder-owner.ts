@@ -17,7 +17,7 @@ export interface FolderTarget {
   readonly otherUsers: readonly UserCertificate[];
 }
 
-type Probing = Pick<UpContext, 'probe' | 'signal'>;
+type ProbeContext = Pick<UpContext, 'probe' | 'signal'>;
 
 /**
  * Returns `earlier` for the files of an ensemble with the same name that seems to be removed: it was on the same host,
@@ -26,49 +26,50 @@ type Probing = Pick<UpContext, 'probe' | 'signal'>;
 export async function checkFolderOwner(
   folder: UserFolder,
   target: FolderTarget,
-  context: Probing,
+  context: ProbeContext,
 ): Promise<'same' | 'earlier'> {
   const { cluster } = target;
   const { own, authority } = await folder.readCertificates();
   if (!own && !authority) return 'same';
   if (!authority?.subject.startsWith(`CN=zkd ${cluster} `))
-    throw inUse(folder, `certificates that are not for ensemble "${cluster}"`);
+    throw folderInUseError(folder, `certificates that are not for ensemble "${cluster}"`);
   if (authority.subject === new X509Certificate(target.authority).subject) {
     // On macOS, "Shop" and "shop" are one folder.
     const other = (await folder.find(target.otherUsers)).own;
-    if (other) throw inUse(folder, `the key of user "${other.name}"`);
+    if (other) throw folderInUseError(folder, `the key of user "${other.name}"`);
     return 'same';
   }
   if (!own) return 'earlier';
-  const theirs = await folder.readServers();
-  const ours = parseConnectString(target.connect).servers;
-  const isElsewhere = theirs.length > 0 && !theirs.some(({ host }) => ours.some((server) => server.host === host));
-  const ourAddresses = ours.map(formatServer);
-  const otherPorts = theirs.filter((server) => !ourAddresses.includes(formatServer(server)));
-  if (isElsewhere || (await answersUser(folder, otherPorts, context))) {
-    const what = `the key for another ensemble "${cluster}", at ${theirs.map(formatServer).join(',')}`;
-    throw inUse(folder, what, 'If that ensemble no longer exists, remove the folder');
+  const folderServers = await folder.readServers();
+  const targetServers = parseConnectString(target.connect).servers;
+  const isElsewhere =
+    folderServers.length > 0 && !folderServers.some(({ host }) => targetServers.some((server) => server.host === host));
+  const targetAddresses = targetServers.map(formatServer);
+  const otherPorts = folderServers.filter((server) => !targetAddresses.includes(formatServer(server)));
+  if (isElsewhere || (await acceptsUser(folder, otherPorts, context))) {
+    const content = `the key for another ensemble "${cluster}", at ${folderServers.map(formatServer).join(',')}`;
+    throw folderInUseError(folder, content, 'If that ensemble no longer exists, remove the folder');
   }
   return 'earlier';
 }
 
 /** Whether one of these servers has a certificate of the folder's CA, and accepts the folder's key. */
-async function answersUser(
+async function acceptsUser(
   folder: UserFolder,
   servers: readonly ServerAddress[],
-  { probe: ask, signal }: Probing,
+  { probe: ask, signal }: ProbeContext,
 ): Promise<boolean> {
   const probe = async (server: ServerAddress): Promise<string> => {
     const tls = { ...(await folder.readTls()), serverName: 'localhost' };
     return ask({ ...server, tls }, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, signal });
   };
-  const answers = await Promise.allSettled(servers.map(probe));
+  const responses = await Promise.allSettled(servers.map(probe));
   signal.throwIfAborted();
-  return answers.some(({ status }) => status === 'fulfilled');
+  return responses.some(({ status }) => status === 'fulfilled');
 }
 
-const inUse = ({ path }: UserFolder, what: string, ...suggestions: string[]): ZkdError =>
-  new ZkdError('conflict', `Folder "${path}" has ${what}`, {
+const folderInUseError = ({ path }: UserFolder, content: string, ...suggestions: string[]): ZkdError =>
+  new ZkdError('conflict', `Folder "${path}" has ${content}`, {
     suggestions: ['Use another folder with --out', ...suggestions],
     details: { file: path },
   });

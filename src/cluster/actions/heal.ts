@@ -1,6 +1,6 @@
 /** `heal`: ends every fault of an ensemble, and waits until it is ready. */
 import { retryUntil } from '../../runtime/async/retry-until.js';
-import { clearRoutes, endCuts } from '../apply/cut.js';
+import { clearRoutes, endPartitions } from '../apply/cut.js';
 import { nameCut } from '../model/fault.js';
 import { nameMembers } from '../model/members.js';
 import { activeCut, observeForFault } from '../observe/faults.js';
@@ -23,7 +23,7 @@ export interface HealResult {
 }
 
 /** A member that was alone doubles its pauses between votes, up to a minute. A restart is sooner than that. */
-const LOOKING_MS = 8000;
+const ELECTION_TIMEOUT_MS = 8000;
 
 export async function heal({ name, timeoutMs }: HealRequest, context: ActionContext): Promise<HealResult> {
   const startedAt = performance.now();
@@ -31,9 +31,9 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
   const observed = await observeForFault(engine, name);
   await checkStart(observed, [], context);
   const cut = activeCut(observed);
-  await endCuts(engine, observed.cuts);
+  await endPartitions(engine, observed.cuts);
   const started = await startMembers({ name, members: [], wait: false, timeoutMs }, context);
-  const back = started.members.filter(({ action }) => action === 'started').map(({ id }) => id);
+  const restarted = started.members.filter(({ action }) => action === 'started').map(({ id }) => id);
   const cleared = await Promise.all(
     [...observed.members.values()]
       .filter(({ container }) => container.state === 'running' || container.state === 'paused')
@@ -43,9 +43,9 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
   );
   const steps = [
     ...(cut ? [`ended the ${nameCut(cut)}`] : []),
-    ...(back.length > 0 ? [`let ${nameMembers(back)} run again`] : []),
+    ...(restarted.length > 0 ? [`let ${nameMembers(restarted)} run again`] : []),
     ...cleared.flat(),
-    ...(await restartLooking(observed, context)),
+    ...(await restartLeaderlessMembers(observed, context)),
   ];
   await awaitStarted({ name, members: [], timeoutMs }, observed, context);
   return { cluster: name, changed: steps.length > 0, steps, tookMs: Math.round(performance.now() - startedAt) };
@@ -53,23 +53,28 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
 
 /** Ends a fault of the network for `up`, which does the rest itself. Also removes the containers of past faults. */
 export async function endNetworkFault(observed: ObservedEnsemble, context: ActionContext): Promise<void> {
-  await endCuts(context.engine, observed.cuts);
+  await endPartitions(context.engine, observed.cuts);
   if (!activeCut(observed)) return;
-  for (const step of await restartLooking(observed, context)) context.observer.warn(step);
+  for (const step of await restartLeaderlessMembers(observed, context)) context.observer.warn(step);
 }
 
 /** Restarts members that have run all the time, and do not find their leader soon. Says what it has done. */
-async function restartLooking(before: ObservedEnsemble, { engine, probe, signal }: ActionContext): Promise<string[]> {
+async function restartLeaderlessMembers(
+  before: ObservedEnsemble,
+  { engine, probe, signal }: ActionContext,
+): Promise<string[]> {
   const observed = await observe(engine, before.name);
-  const findLooking = async () => {
+  const findLeaderless = async () => {
     const { members } = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
-    const looking = members.filter(({ health }) => health.silence === 'not-serving');
-    return looking.flatMap(({ id }) => before.members.get(id) ?? []).filter((one) => one.container.state === 'running');
+    const leaderless = members.filter(({ health }) => health.silence === 'not-serving');
+    return leaderless
+      .flatMap(({ id }) => before.members.get(id) ?? [])
+      .filter((one) => one.container.state === 'running');
   };
-  const patience = { timeoutMs: LOOKING_MS, intervalMs: 250, signal };
-  if (await retryUntil(async () => (await findLooking()).length === 0 || undefined, patience)) return [];
+  const pollOptions = { timeoutMs: ELECTION_TIMEOUT_MS, intervalMs: 250, signal };
+  if (await retryUntil(async () => (await findLeaderless()).length === 0 || undefined, pollOptions)) return [];
   return Promise.all(
-    (await findLooking()).map(async ({ id, container }) => {
+    (await findLeaderless()).map(async ({ id, container }) => {
       await engine.restartContainer(container.id, { timeoutMs: 10_000 });
       return `restarted member ${id}, which was still looking for its leader`;
     }),

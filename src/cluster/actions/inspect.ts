@@ -33,15 +33,16 @@ export async function inspectEnsemble(engine: Engine, name: string): Promise<Ins
   const { text, rejected } = await formatSpecFile(document);
   const warnings = [
     ...rejected.map((field) => `"${field}" is commented out, because a file cannot contain its value`),
-    ...unfinishedChanges(record, observed),
-    ...(record.security?.goal === 'both' ? [PLAIN_CLIENTS] : []),
+    ...describeUnfinishedChanges(record, observed),
+    ...(record.security?.goal === 'both' ? [PLAIN_CLIENTS_WARNING] : []),
   ];
   return { document, file: text, warnings };
 }
 
-const PLAIN_CLIENTS = 'the ensemble still accepts plain clients; to keep that, use this file with --allow-plain';
+const PLAIN_CLIENTS_WARNING =
+  'the ensemble still accepts plain clients; to keep that, use this file with --allow-plain';
 
-function unfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): Suggestion[] {
+function describeUnfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): Suggestion[] {
   const { joining, leaving } = membershipOf(record);
   const outdated = outdatedMembers(record, wantedMembers(record), observed).map(({ member }) => member);
   const ids = [...outdated, ...joining, ...leaving].map(({ id }) => id);

@@ -6,9 +6,9 @@ import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { executeChange } from '../../runtime/change.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { applyPlan } from '../apply/apply.js';
-import { anotherIsChanging } from '../apply/name-reservation.js';
+import { concurrentChangeError } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
-import { rollingStepsOf } from '../apply/rolling-steps.js';
+import { createRollingSteps } from '../apply/rolling-steps.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { Security } from '../model/security.js';
 import { saveProgress, type ProgressCheck } from '../health/checks/check-progress.js';
@@ -23,10 +23,10 @@ import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planLockOut, type LockOutPlan } from '../plan/plan-lock-out.js';
 import { withRemovals } from '../plan/plan-users.js';
 import { formatPlan } from '../plan/plan.js';
-import { membersQuestions } from './agree.js';
+import { buildMemberQuestions } from './agree.js';
 import { checkShutdown } from './remember.js';
 import { startMembers } from './start.js';
-import { AS_STORED, type UpResult } from './up.js';
+import { UP_WITH_STORED_SETTINGS, type UpResult } from './up.js';
 
 export interface LockOutRequest {
   readonly timeoutMs: number;
@@ -44,64 +44,64 @@ export interface PreparedLockOut {
 /** Plans the lock-out without changing anything. `security` is the record's, without the removed users. */
 export async function prepareLockOut(
   observed: ObservedEnsemble,
-  present: EnsembleRecord,
+  currentRecord: EnsembleRecord,
   security: Security,
   { timeoutMs }: LockOutRequest,
   { engine, probe, observer, signal }: UpContext,
 ): Promise<PreparedLockOut> {
   refuseUnfinishedRestore(observed);
   refuseBlind(engine, observed);
-  const [behind, { health, view }] = await Promise.all([
+  const [outdatedTrust, { health, view }] = await Promise.all([
     findOtherUsers(engine, observed, security),
     readClusterHealth(engine, observed, { timeoutMs, signal, probe, observer }),
   ]);
-  const record = changedRecord(present, [], {
-    ...present,
+  const record = changedRecord(currentRecord, [], {
+    ...currentRecord,
     explicitSettings: {},
-    security: withRemovals(observed, security, behind),
+    security: withRemovals(observed, security, outdatedTrust),
   });
-  const trusting = behind.filter((trust) => removedIds(security, trust).length > 0).map(({ id }) => id);
+  const trusting = outdatedTrust.filter((trust) => removedIds(security, trust).length > 0).map(({ id }) => id);
   const plan = planLockOut(observed, record, trusting, health);
   refuseDisputedSync(view, plan.operations);
   return { observed, plan };
 }
 
-type Outcome = Pick<UpResult, 'changed' | 'plan' | 'outages'>;
+type LockOutOutcome = Pick<UpResult, 'changed' | 'plan' | 'outages'>;
 
 /** Asks about an outage, and then applies the plan. */
 export async function lockOut(
   { observed, plan }: PreparedLockOut,
   request: LockOutRequest,
   context: UpContext,
-): Promise<Outcome> {
+): Promise<LockOutOutcome> {
   const { engine, observer, signal } = context;
   const { name } = observed;
   const { timeoutMs, dryRun, yes } = request;
   const order = syncingMembers(plan.operations);
   const progress = await checkRestarts(observed, order, context);
   const steps = formatPlan(plan);
-  const questions = membersQuestions(name, plan.questions, context.confirmed);
-  const outcome = (outages: readonly Outage[]): Outcome => ({ changed: steps.length > 0, plan: steps, outages });
+  const questions = buildMemberQuestions(name, plan.questions, context.confirmed);
+  const outcome = (outages: readonly Outage[]): LockOutOutcome => ({ changed: steps.length > 0, plan: steps, outages });
   const warn = (consequence: string): void => observer.warn(`this change of ensemble "${name}" means ${consequence}`);
-  const preview = (): Outcome => {
+  const preview = (): LockOutOutcome => {
     plan.implied.forEach(warn);
     for (const consequence of plan.questions) warn(yes ? consequence : `${consequence}. It needs --yes`);
     return outcome([]);
   };
-  const apply = async (): Promise<Outcome> => {
-    if (questions.length > 0 && !yes) await refuseChanged(observed, context);
+  const apply = async (): Promise<LockOutOutcome> => {
+    if (questions.length > 0 && !yes) await refuseChangedRecord(observed, context);
     plan.implied.forEach(warn);
     await saveProgress(engine, progress);
-    const ways = [request.continuation];
-    const rollingSteps = rollingStepsOf(
-      { name, timeoutMs, verb: 'restarted', order, ways, isForced: false, skipped: plan.unavailable },
+    const recoveryCommands = [request.continuation];
+    const rollingSteps = createRollingSteps(
+      { name, timeoutMs, verb: 'restarted', order, recoveryCommands, isForced: false, skipped: plan.unavailable },
       context,
     );
     await applyPlan({ engine, plan, observed, observer, signal, rollingSteps });
     await startStopped({ observed, plan }, timeoutMs, context);
     return outcome(rollingSteps.outages);
   };
-  const options = changeOptionsOf({ ...AS_STORED, name, timeoutMs, dryRun, yes }, context);
+  const options = changeOptionsOf({ ...UP_WITH_STORED_SETTINGS, name, timeoutMs, dryRun, yes }, context);
   return executeChange({ steps, questions, preview, apply }, options);
 }
 
@@ -146,7 +146,7 @@ async function startStopped({ observed, plan }: PreparedLockOut, timeoutMs: numb
 }
 
 /** Rejects if the record has changed while the question was open. */
-async function refuseChanged({ name, record: before }: ObservedEnsemble, { engine }: UpContext): Promise<void> {
+async function refuseChangedRecord({ name, record: before }: ObservedEnsemble, { engine }: UpContext): Promise<void> {
   const { record } = await observe(engine, name);
-  if (record?.ensemble !== before?.ensemble || record?.revision !== before?.revision) throw anotherIsChanging(name);
+  if (record?.ensemble !== before?.ensemble || record?.revision !== before?.revision) throw concurrentChangeError(name);
 }

@@ -68,17 +68,17 @@ export async function actOnMembers(tasks: readonly MemberTask[], options: TaskOp
   const [first] = errors;
   if (errors.length === 0) return result;
   if (errors.length === 1 && !changed) throw first;
-  throw notAll(result, errors, action);
+  throw combineFailures(result, errors, action);
 }
 
-function notAll(result: ActionResult, errors: readonly unknown[], action: TaskOptions['action']): ZkdError {
+function combineFailures(result: ActionResult, errors: readonly unknown[], action: TaskOptions['action']): ZkdError {
   const failures = result.members.flatMap(({ container, error }) => (error === null ? [] : [`${container}: ${error}`]));
   const [code, ...others] = new Set(
     errors.map((error): ExitCodeName => (error instanceof ZkdError ? error.code : 'failure')),
   );
-  const isOfOneKind = !result.changed && others.length === 0;
+  const hasSingleCause = !result.changed && others.length === 0;
   return new ZkdError(
-    isOfOneKind && code ? code : 'partial',
+    hasSingleCause && code ? code : 'partial',
     `Not all members of ensemble "${result.cluster}" could be ${action}: ${failures.join('; ')}`,
     {
       suggestions: [cmd`zkd cluster ps ${result.cluster}`, 'Run the same command again'],

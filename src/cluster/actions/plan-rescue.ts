@@ -9,14 +9,14 @@ import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/obser
 import { isRotationUnfinished } from '../observe/security/rotation.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { refuseBlind } from '../observe/addresses.js';
-import { demandHosts } from '../placement/regroup.js';
+import { requireAvailableHosts } from '../placement/regroup.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
-import { warnOfRecordProblem } from '../gather/recover-record.js';
+import { warnAboutRecordProblem } from '../gather/recover-record.js';
 import { refuseUnsavedRescue } from '../gather/unfit-data.js';
 import type { UpContext } from '../gather/up-context.js';
 import { keepSecure } from '../plan/lost-record.js';
-import { lookWhenQuiet } from './await-quiet.js';
-import { mostRecent, readSurvivor, unknownSurvivor, type Survivor } from './survivors.js';
+import { waitUntilIdle } from './await-quiet.js';
+import { findMostRecent, readSurvivor, unknownSurvivor, type Survivor } from './survivors.js';
 
 export interface RescuePlan {
   readonly observed: ObservedEnsemble;
@@ -38,9 +38,9 @@ export async function planRescue(
   { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
   { engine, probe, observer, signal }: UpContext,
 ): Promise<RescuePlan> {
-  const look = (): Promise<ObservedEnsemble> => observe(engine, name, { details: true, readsVolumes: true });
-  const observed = keepSecure(await lookWhenQuiet(look, { name, timeoutMs, observer, signal }));
-  warnOfRecordProblem(observed, observer);
+  const observeEnsemble = (): Promise<ObservedEnsemble> => observe(engine, name, { details: true, readsVolumes: true });
+  const observed = keepSecure(await waitUntilIdle(observeEnsemble, { name, timeoutMs, observer, signal }));
+  warnAboutRecordProblem(observed, observer);
   const { record } = observed;
   if (!record) throw noSuchEnsemble(name);
   refuseUnfinishedRestore(observed);
@@ -58,9 +58,9 @@ export async function planRescue(
   const resumed = { observed, record, isResumed: true, lost, alive, survivors: [], best: undefined };
   if (lost.length === 0 && (isAlone || isGrowing)) return resumed;
   if (lost.length === 0 && (await isRotationUnfinished(engine, observed))) return { ...resumed, onlyRotates: true };
-  if (serving.length === 0) demandHosts(record, observed.hosts ?? []);
-  if (voters.length - lost.length >= quorumOf(voters.length)) throw quorumCanReturn(name, voters, lost);
-  if (alive.length === 0) throw nothingLeft(explained);
+  if (serving.length === 0) requireAvailableHosts(record, observed.hosts ?? []);
+  if (voters.length - lost.length >= quorumOf(voters.length)) throw rescueNotNeededError(name, voters, lost);
+  if (alive.length === 0) throw noDataLeftError(explained);
   refuseBlind(engine, observed);
   await refuseUnsavedRescue(engine, view);
   const survivors = await Promise.all(
@@ -78,7 +78,7 @@ export async function planRescue(
 
 function chooseSurvivor(survivors: readonly Survivor[]): Survivor | undefined {
   if (survivors.length === 1) return survivors[0];
-  return survivors.every(({ zxid }) => zxid !== null) ? mostRecent(survivors) : undefined;
+  return survivors.every(({ zxid }) => zxid !== null) ? findMostRecent(survivors) : undefined;
 }
 
 /** Describes what the user has to confirm. */
@@ -88,19 +88,19 @@ export function describeLoss({ alive, best, lost }: RescuePlan): string {
     const loss = `later changes, which only ${nameMembers(lost)} or a member that does not start had, are lost`;
     return `${started}, and continues with the most recent data among them: ${loss}`;
   }
-  const when = best.lastChangeAt === null ? '' : ` of ${best.lastChangeAt}`;
-  const data = `the data of member ${best.member}, whose last change is ${best.zxid ?? 'unknown'}${when}`;
+  const timeSuffix = best.lastChangeAt === null ? '' : ` of ${best.lastChangeAt}`;
+  const data = `the data of member ${best.member}, whose last change is ${best.zxid ?? 'unknown'}${timeSuffix}`;
   const damage = best.damaged ? ', and whose tree does not match its digests' : '';
   return `that it continues with ${data}${damage}: later changes, which only ${nameMembers(lost)} had, are lost`;
 }
 
 /** Whether a later plan does what the user has confirmed for an earlier one. */
-export const isAsConfirmed = (confirmed: RescuePlan, later: RescuePlan): boolean =>
-  later.record.ensemble === confirmed.record.ensemble &&
-  later.lost.join() === confirmed.lost.join() &&
-  (confirmed.best === undefined || later.best?.member === confirmed.best.member);
+export const matchesConfirmedPlan = (confirmed: RescuePlan, current: RescuePlan): boolean =>
+  current.record.ensemble === confirmed.record.ensemble &&
+  current.lost.join() === confirmed.lost.join() &&
+  (confirmed.best === undefined || current.best?.member === confirmed.best.member);
 
-function quorumCanReturn(name: string, voters: readonly WantedMember[], lost: readonly number[]): ZkdError {
+function rescueNotNeededError(name: string, voters: readonly WantedMember[], lost: readonly number[]): ZkdError {
   const alive = voters.length - lost.length;
   return new ZkdError(
     'refused',
@@ -109,7 +109,7 @@ function quorumCanReturn(name: string, voters: readonly WantedMember[], lost: re
   );
 }
 
-function nothingLeft(view: EnsembleView): ZkdError {
+function noDataLeftError(view: EnsembleView): ZkdError {
   const { name } = view.observed;
   // `up` does not remove files that a server cannot load.
   const startEmpty: Suggestion[] = view.members.some(isUnloadable)

@@ -13,16 +13,19 @@ import { viewMembers, type EnsembleView } from '../health/view.js';
 import type { ActionContext } from '../../action-context.js';
 
 /** A server that hangs must not delay its own stop. */
-const QUICK_PROBE_MS = 500;
+const QUICK_PROBE_TIMEOUT_MS = 500;
 
 /** Has no members if they cannot be queried, because that must not fail the command. */
 export const viewQuickly = (
   observed: ObservedEnsemble,
   { engine, probe, signal }: ActionContext,
 ): Promise<EnsembleView> =>
-  viewMembers(engine, observed, { probe, timeoutMs: QUICK_PROBE_MS, signal }).catch(() => ({ observed, members: [] }));
+  viewMembers(engine, observed, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(() => ({
+    observed,
+    members: [],
+  }));
 
-export interface Shutdown {
+export interface ShutdownRequest {
   /** The members whose servers are ended. */
   readonly ids: readonly number[];
   readonly force: boolean;
@@ -34,26 +37,28 @@ export interface Shutdown {
  */
 export async function checkShutdown(
   observed: ObservedEnsemble,
-  { ids, force }: Shutdown,
+  { ids, force }: ShutdownRequest,
   context: ActionContext,
 ): Promise<ProgressCheck> {
   const { name } = observed;
   const view = await viewQuickly(observed, context);
   const { engine, probe, signal } = context;
-  const compared = compareIfMismatched(engine, view, { probe, timeoutMs: QUICK_PROBE_MS, signal }).catch(() => []);
+  const compared = compareIfMismatched(engine, view, { probe, timeoutMs: QUICK_PROBE_TIMEOUT_MS, signal }).catch(
+    () => [],
+  );
   const check = withComparison(await unlessAborted(checkProgress(engine, view), signal), await compared);
-  const ended = check.unsaved.filter(({ id }) => ids.includes(id));
-  if (ended.length === 0) return check;
+  const atRisk = check.unsaved.filter(({ id }) => ids.includes(id));
+  if (atRisk.length === 0) return check;
   const voters = view.members.filter(isVoter);
   const intact = voters.filter(({ id, health }) => health.status?.mode && check.unsaved.every((one) => one.id !== id));
-  const causes = ended.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
+  const causes = atRisk.map((member) => `member ${member.id}: ${describeUnsaved(member)}`);
   if (force || intact.length >= quorumOf(voters.length)) {
     for (const cause of causes) context.observer.warn(advice`${cause}; continue with ${cmd`zkd cluster up ${name}`}`);
     return check;
   }
-  const unsaved = ended.map(({ id }) => id);
-  const what = `Ending ${nameMembers(unsaved)} of ensemble "${name}" may lose acknowledged writes`;
-  throw new ZkdError('refused', [what, ...causes].join('\n  '), {
+  const unsaved = atRisk.map(({ id }) => id);
+  const message = `Ending ${nameMembers(unsaved)} of ensemble "${name}" may lose acknowledged writes`;
+  throw new ZkdError('refused', [message, ...causes].join('\n  '), {
     suggestions: [
       'Save the data first:',
       cmd`zkd cluster up ${name}`,
@@ -70,10 +75,10 @@ export async function recordProgress(
 ): Promise<void> {
   const check = await checkProgress(engine, view);
   await refreshProgress(engine, withComparison(check, describeCluster(view, engine.endpoint, []).members));
-  warnOfProblems(view.observed.name, check, { observer });
+  warnAboutDataProblems(view.observed.name, check, { observer });
 }
 
-export function warnOfProblems(
+export function warnAboutDataProblems(
   name: string,
   check: ProgressCheck,
   { observer }: Pick<ActionContext, 'observer'>,

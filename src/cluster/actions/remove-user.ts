@@ -12,10 +12,17 @@ import { readTrust, unreachableMembers } from '../observe/security/trust.js';
 import { isRemoval, userStates } from '../observe/security/user-states.js';
 import type { LockOutPlan } from '../plan/plan-lock-out.js';
 import { lockOut, prepareLockOut, type LockOutRequest, type PreparedLockOut } from './lock-out.js';
-import { changeUsers, noSuchUser, observeSecure, shown, type UserChange, type UserRequest } from './users.js';
+import {
+  changeUsers,
+  userNotFoundError,
+  observeSecureEnsemble,
+  toUser,
+  type UserChange,
+  type UserRequest,
+} from './users.js';
 import { topologyOf } from '../topology/topology-of.js';
 
-export interface RemoveRequest extends UserRequest {
+export interface RemoveUserRequest extends UserRequest {
   readonly name: string;
   /** The user's newest certificate stays. */
   readonly onlyOld: boolean;
@@ -28,28 +35,29 @@ export interface UserRemoval extends UserChange {
   readonly unknownMembers: readonly number[];
 }
 
-type Outcome = Pick<UserChange, 'changed' | 'plan' | 'outages'>;
-type Filter = (present: readonly UserCertificate[]) => UserCertificate[];
+type RemovalOutcome = Pick<UserChange, 'changed' | 'plan' | 'outages'>;
+type UserFilter = (present: readonly UserCertificate[]) => UserCertificate[];
 
 /** Resolves when no member that zkd can reach trusts the removed certificates, or has a connection of them. */
-export async function removeUser(request: RemoveRequest, context: UpContext): Promise<UserRemoval> {
+export async function removeUser(request: RemoveUserRequest, context: UpContext): Promise<UserRemoval> {
   const startedAt = performance.now();
   const { cluster, name, onlyOld, dryRun = false } = request;
-  const { observed, security } = await observeSecure(context.engine, cluster);
+  const { observed, security } = await observeSecureEnsemble(context.engine, cluster);
   if (onlyOld) refuseRemovalOfOld(cluster, security.users, name);
   const own = security.users.filter((user) => user.name === name);
-  if (own.length === 0 && !(await mayBeUnfinished(observed, security, name, context))) throw noSuchUser(cluster, name);
+  if (own.length === 0 && !(await mayBeUnfinished(observed, security, name, context)))
+    throw userNotFoundError(cluster, name);
   const removed = onlyOld ? own.slice(0, -1) : own;
   const isRemoved = (user: User): boolean => (onlyOld ? removed.some(({ id }) => id === user.id) : user.name === name);
-  const remaining: Filter = (present) => present.filter((user) => !isRemoved(user));
+  const remaining: UserFilter = (present) => present.filter((user) => !isRemoved(user));
   const { changed, plan, outages } = await removeFromMembers(observed, remaining, request, context);
   const unknownMembers = dryRun ? unreachableMembers(observed) : await verifyRemoval(request, context);
-  if (unknownMembers.length > 0) warnOfLostHosts(unknownMembers, request, context);
-  warnOfOldKeys(observed, name, context);
+  if (unknownMembers.length > 0) warnAboutLostHosts(unknownMembers, request, context);
+  warnAboutOldKeys(observed, name, context);
   if (security.goal !== 'only')
     context.observer.warn(`ensemble "${cluster}" is not secure yet: plain clients still get in`);
   const tookMs = Math.round(performance.now() - startedAt);
-  return { cluster, changed, plan, outages, dryRun, tookMs, users: removed.map(shown), unknownMembers };
+  return { cluster, changed, plan, outages, dryRun, tookMs, users: removed.map(toUser), unknownMembers };
 }
 
 /** Returns whether an earlier removal of a user whom the record no longer has may have been interrupted. */
@@ -76,27 +84,27 @@ async function mayBeUnfinished(
  */
 async function removeFromMembers(
   observed: ObservedEnsemble,
-  remaining: Filter,
-  request: RemoveRequest,
+  remaining: UserFilter,
+  request: RemoveUserRequest,
   context: UpContext,
-): Promise<Outcome> {
+): Promise<RemovalOutcome> {
   const { cluster, timeoutMs, dryRun = false, yes = false } = request;
-  const emergency: LockOutRequest = { timeoutMs, dryRun, yes, continuation: suggestRemoval(request) };
+  const lockOutRequest: LockOutRequest = { timeoutMs, dryRun, yes, continuation: suggestRemoval(request) };
   const prepare = async (): Promise<PreparedLockOut> => {
-    const current = await observeSecure(context.engine, cluster);
+    const current = await observeSecureEnsemble(context.engine, cluster);
     const security = { ...current.security, users: remaining(current.security.users) };
-    return prepareLockOut(current.observed, current.record, security, emergency, context);
+    return prepareLockOut(current.observed, current.record, security, lockOutRequest, context);
   };
-  const finish = async (prepared: PreparedLockOut, hasBegun: boolean): Promise<Outcome> => {
-    const outcome = await lockOut(prepared, emergency, { ...context, confirmed: hasBegun ? [] : undefined });
-    warnOfUnavailable(prepared.plan, context);
-    return { ...outcome, changed: outcome.changed || hasBegun };
+  const finish = async (prepared: PreparedLockOut, hasStarted: boolean): Promise<RemovalOutcome> => {
+    const outcome = await lockOut(prepared, lockOutRequest, { ...context, confirmed: hasStarted ? [] : undefined });
+    warnAboutUnavailableMembers(prepared.plan, context);
+    return { ...outcome, changed: outcome.changed || hasStarted };
   };
   if (cannotRoll(observed)) return finish(await prepare(), false);
   try {
     return await changeUsers(request, context, remaining);
   } catch (error) {
-    if (context.signal.aborted || !mayBeOfMember(error)) throw error;
+    if (context.signal.aborted || !mayBeCausedByMember(error)) throw error;
     const prepared = await prepare();
     if (!isLockOutNeeded(prepared, observed)) throw error;
     context.observer.warn(`the rolling restart is not possible: ${messageOf(error)}`);
@@ -112,7 +120,7 @@ function cannotRoll(observed: ObservedEnsemble): boolean {
 }
 
 /** Whether an unavailable member can have caused the error. */
-const mayBeOfMember = (error: unknown): boolean =>
+const mayBeCausedByMember = (error: unknown): boolean =>
   error instanceof ZkdError && !hasCode(error, 'usage') && !hasReason(error, 'claimed');
 
 /** If the roll itself has broken its last member, nothing is left to lock out, and the failure has to be reported. */
@@ -122,9 +130,9 @@ function isLockOutNeeded({ plan }: PreparedLockOut, before: ObservedEnsemble): b
 }
 
 /** Rejects with `partial` if a member still trusts a removed certificate. Returns the members that are unknown. */
-async function verifyRemoval(request: RemoveRequest, { engine }: UpContext): Promise<number[]> {
+async function verifyRemoval(request: RemoveUserRequest, { engine }: UpContext): Promise<number[]> {
   const { cluster, name } = request;
-  const { observed, record, security } = await observeSecure(engine, cluster);
+  const { observed, record, security } = await observeSecureEnsemble(engine, cluster);
   const removals = userStates(observed, security, await readTrust(engine, observed)).filter(isRemoval);
   const own = removals.filter((removal) => removal.name === name);
   const pending = [...new Set(own.flatMap(({ pendingMembers }) => pendingMembers))];
@@ -143,7 +151,7 @@ async function verifyRemoval(request: RemoveRequest, { engine }: UpContext): Pro
   return own.length > 0 ? unreachableMembers(observed) : [];
 }
 
-function warnOfUnavailable({ record, members, unavailable }: LockOutPlan, { observer }: UpContext): void {
+function warnAboutUnavailableMembers({ record, members, unavailable }: LockOutPlan, { observer }: UpContext): void {
   if (unavailable.length === 0) return;
   const voters = members.filter(({ role }) => role === 'participant');
   const hasQuorum = voters.filter(({ id }) => !unavailable.includes(id)).length >= quorumOf(voters.length);
@@ -152,19 +160,19 @@ function warnOfUnavailable({ record, members, unavailable }: LockOutPlan, { obse
   observer.warn(advice`ensemble "${record.cluster}" ${state}, and this command does not repair that: ${status}`);
 }
 
-function warnOfLostHosts(ids: readonly number[], { name }: RemoveRequest, { observer }: UpContext): void {
+function warnAboutLostHosts(ids: readonly number[], { name }: RemoveUserRequest, { observer }: UpContext): void {
   observer.warn(
     `${nameMembers(ids)} may still let ${name} in: a server on a lost host keeps its users until the swarm reaches that host again and restarts it`,
   );
 }
 
 /** A server that has left the ensemble keeps its users, and can follow again until the keys are rotated. */
-function warnOfOldKeys(observed: ObservedEnsemble, user: string, { observer }: UpContext): void {
+function warnAboutOldKeys(observed: ObservedEnsemble, user: string, { observer }: UpContext): void {
   if (!isRotationDue(observed.record?.security)) return;
   const finish = cmd`zkd cluster up ${observed.name} --rotate-keys`;
   observer.warn(advice`a former member may still let ${user} in, until the keys are rotated: ${finish}`);
 }
 
-function suggestRemoval({ cluster, name, onlyOld }: RemoveRequest): Suggestion {
+function suggestRemoval({ cluster, name, onlyOld }: RemoveUserRequest): Suggestion {
   return cmd`zkd cluster user rm ${name} ${onlyOld ? ['--old'] : []} --cluster ${cluster}`;
 }

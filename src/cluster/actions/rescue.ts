@@ -8,19 +8,19 @@ import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { placementOf } from '../placement/placement-of.js';
-import { aroundOne, shrinkWarnings } from '../placement/regroup.js';
+import { buildSeedRecord, checkForShrinkage } from '../placement/regroup.js';
 import { planOperations } from '../plan/plan-operations.js';
 import { applyPlan } from '../apply/apply.js';
-import { membersQuestions } from './agree.js';
+import { buildMemberQuestions } from './agree.js';
 import { saveRecord } from '../apply/save-record.js';
-import { endContainer } from '../apply/stop-container.js';
+import { stopImmediately } from '../apply/stop-container.js';
 import { startEpoch, type PlanEpoch } from './start-epoch.js';
-import { mostRecent, readSurvivor, type Survivor } from './survivors.js';
-import { AS_STORED, bringUp, type UpResult } from './up.js';
+import { findMostRecent, readSurvivor, type Survivor } from './survivors.js';
+import { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from './up.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import type { UpContext } from '../gather/up-context.js';
-import { describeLoss, isAsConfirmed, planRescue, type RescuePlan } from './plan-rescue.js';
+import { describeLoss, matchesConfirmedPlan, planRescue, type RescuePlan } from './plan-rescue.js';
 import { unfinishedError } from './unfinished.js';
 
 export interface RescueRequest {
@@ -43,11 +43,11 @@ export interface RescueContext extends UpContext {
   readonly planEpoch: PlanEpoch;
 }
 
-type Outcome = Pick<RescueResult, 'cluster' | 'lost' | 'survivors' | 'from'>;
+type RescueOutcome = Pick<RescueResult, 'cluster' | 'lost' | 'survivors' | 'from'>;
 
 /** How long a server may need to load its data before it names its last transaction. */
-const LOAD_MS = 30_000;
-const STOP_MS = 10_000;
+const LOAD_TIMEOUT_MS = 30_000;
+const STOP_TIMEOUT_MS = 10_000;
 
 /**
  * Refuses while a quorum can still return. Safe to repeat: if it was interrupted, the same command, or `up` later on,
@@ -61,17 +61,19 @@ export async function rescueEnsemble(request: RescueRequest, context: RescueCont
   const found = { lost, survivors, from: best?.member ?? null };
   const finish = async (): Promise<UpResult> => {
     if (!dryRun) await removeFormerMembers(name, context);
-    return bringUp({ ...AS_STORED, name, timeoutMs, dryRun, yes: yes || !plan.onlyRotates }, context);
+    return bringUp({ ...UP_WITH_STORED_SETTINGS, name, timeoutMs, dryRun, yes: yes || !plan.onlyRotates }, context);
   };
-  const resume = async (): Promise<Outcome> => ({ cluster: (await finish()).cluster, ...found });
-  const change: ChangePlan<Outcome> = plan.isResumed
+  const resume = async (): Promise<RescueOutcome> => ({ cluster: (await finish()).cluster, ...found });
+  const change: ChangePlan<RescueOutcome> = plan.isResumed
     ? { preview: resume, apply: resume }
     : {
-        questions: membersQuestions(name, [describeLoss(plan)]),
+        questions: buildMemberQuestions(name, [describeLoss(plan)]),
         preview: () => ({ cluster: null, ...found }),
         async apply() {
           const chosen = await keepOneMember(request, plan, context);
-          const { cluster } = await finish().catch((error: unknown) => Promise.reject(notFinished(error, name)));
+          const { cluster } = await finish().catch((error: unknown) =>
+            Promise.reject(unfinishedRescueError(error, name)),
+          );
           return { cluster, lost, ...chosen };
         },
       };
@@ -84,26 +86,29 @@ async function keepOneMember(
   request: RescueRequest,
   confirmed: RescuePlan,
   context: RescueContext,
-): Promise<Pick<Outcome, 'survivors' | 'from'>> {
+): Promise<Pick<RescueOutcome, 'survivors' | 'from'>> {
   const { engine, signal } = context;
   const { name, yes } = request;
   const plan = yes ? confirmed : await planRescue(request, context);
-  if (!isAsConfirmed(confirmed, plan)) throw changedMeanwhile(name);
+  if (!matchesConfirmedPlan(confirmed, plan)) throw ensembleChangedError(name);
   const { record, alive, observed } = plan;
   await startSurvivors(record, alive, observed, context);
-  const timeoutMs = Math.min(request.timeoutMs, LOAD_MS);
+  const timeoutMs = Math.min(request.timeoutMs, LOAD_TIMEOUT_MS);
   const survivors = await Promise.all(alive.map((member) => readSurvivor(engine, member, { timeoutMs, signal })));
-  const best = mostRecent(survivors);
+  const best = findMostRecent(survivors);
   const chosen = alive.find(({ id }) => id === best?.member);
-  if (!best || !chosen) throw noneStarts(name, alive);
-  if (!yes && confirmed.best && confirmed.best.member !== best.member) throw otherMember(name, confirmed.best, best);
+  if (!best || !chosen) throw noSurvivorError(name, alive);
+  if (!yes && confirmed.best && confirmed.best.member !== best.member)
+    throw differentSurvivorError(name, confirmed.best, best);
   if (best.damaged) context.observer.warn(`the tree of member ${best.member} does not match its digests`);
   const choice = { ...plan, chosen, lastChangeAt: best.lastChangeAt, timeoutMs: request.timeoutMs };
-  await continueWith(choice, context).catch((error: unknown) => Promise.reject(notFinished(error, name)));
+  await continueWithSurvivor(choice, context).catch((error: unknown) =>
+    Promise.reject(unfinishedRescueError(error, name)),
+  );
   return { survivors, from: best.member };
 }
 
-const notFinished = (error: unknown, name: string): ZkdError =>
+const unfinishedRescueError = (error: unknown, name: string): ZkdError =>
   unfinishedError(error, `The rescue of ensemble "${name}" is not finished`, {
     suggestions: ['Run the same command again: it finishes the work'],
   });
@@ -120,26 +125,26 @@ async function startSurvivors(
 ): Promise<void> {
   const network = record.settings.network ?? networkName(record.cluster);
   const health = { leader: null, healthy: new Set<number>() };
-  const wanted = { name: record.cluster, record, members: alive, network, observed, outdated: [], health };
-  const operations = planOperations({ ...wanted, acceptDataLoss: false });
+  const request = { name: record.cluster, record, members: alive, network, observed, outdated: [], health };
+  const operations = planOperations({ ...request, acceptDataLoss: false });
   const plan = { record, members: wantedMembers(record), network, operations };
   const running = alive
     .flatMap(({ id }) => observed.members.get(id)?.container ?? [])
     .filter(({ state }) => state === 'running');
   await Promise.all([
     applyPlan({ engine, plan, observed, observer, signal }),
-    ...running.map(({ id }) => engine.restartContainer(id, { timeoutMs: STOP_MS })),
+    ...running.map(({ id }) => engine.restartContainer(id, { timeoutMs: STOP_TIMEOUT_MS })),
   ]);
 }
 
-interface Choice extends Pick<RescuePlan, 'record' | 'alive'>, Pick<Survivor, 'lastChangeAt'> {
+interface SurvivorChoice extends Pick<RescuePlan, 'record' | 'alive'>, Pick<Survivor, 'lastChangeAt'> {
   readonly chosen: WantedMember;
   readonly timeoutMs: number;
 }
 
 /** Makes one member the only one of the ensemble, and plans new members in place of the others. */
-async function continueWith(
-  { chosen, record, alive, lastChangeAt, timeoutMs }: Choice,
+async function continueWithSurvivor(
+  { chosen, record, alive, lastChangeAt, timeoutMs }: SurvivorChoice,
   context: RescueContext,
 ): Promise<void> {
   const { engine, observer, signal } = context;
@@ -148,8 +153,8 @@ async function continueWith(
   const { members, hosts } = await observe(engine, record.cluster, { details: true });
   const own = members.get(chosen.id);
   if (!own) throw noSuchEnsemble(record.cluster);
-  const next = aroundOne(record, chosen.id, { hosts, renumber: true });
-  for (const warning of shrinkWarnings(record, next)) observer.warn(warning);
+  const next = buildSeedRecord(record, chosen.id, { hosts, renumber: true });
+  for (const warning of checkForShrinkage(record, next)) observer.warn(warning);
   const placement = placementOf(engine, record.settings);
   const containerId = own.container.id;
   const secrets = placement.secrets(record, () => [containerId]);
@@ -157,11 +162,11 @@ async function continueWith(
   // until the record is saved, because only their logs show a repeated command that their data cannot be loaded.
   const others = alive.filter(({ id }) => id !== chosen.id).flatMap(({ id }) => members.get(id) ?? []);
   await removeMembers(others, context);
-  await endContainer(engine, own.container, signal);
+  await stopImmediately(engine, own.container, signal);
   // First its data, then its configuration, then the record: without the last step the same command does all again.
   await startEpoch({ record, member: own, lastChangeAt, timeoutMs }, context);
   const voter = { ...chosen, role: 'participant' } as const;
-  await placement.forgetServers({ containerId, member: voter, members: [voter], record: next, secrets });
+  await placement.resetServerList({ containerId, member: voter, members: [voter], record: next, secrets });
   // A label of its container still names it an observer.
   if (chosen.role === 'observer' && !record.settings.ephemeral) await engine.removeContainer(containerId);
   await saveRecord(engine, next);
@@ -181,19 +186,19 @@ async function removeFormerMembers(name: string, context: UpContext): Promise<vo
 async function removeMembers(members: readonly ObservedMember[], { engine, signal }: UpContext): Promise<void> {
   await Promise.all(
     members.map(async ({ container }) => {
-      await endContainer(engine, container, signal);
+      await stopImmediately(engine, container, signal);
       await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
     }),
   );
 }
 
-const changedMeanwhile = (name: string): ZkdError =>
+const ensembleChangedError = (name: string): ZkdError =>
   new ZkdError('conflict', `Ensemble "${name}" has changed since the rescue was planned, so nothing was done`, {
     suggestions: ['Run the same command again'],
     details: { cluster: name },
   });
 
-function otherMember(name: string, confirmed: Survivor, best: Survivor): ZkdError {
+function differentSurvivorError(name: string, confirmed: Survivor, best: Survivor): ZkdError {
   const finding = `member ${best.member} has the most recent usable data, not member ${confirmed.member}`;
   return new ZkdError('partial', `After a restart, ${finding}. Nothing of ensemble "${name}" was removed`, {
     suggestions: ['Run the same command again'],
@@ -201,7 +206,7 @@ function otherMember(name: string, confirmed: Survivor, best: Survivor): ZkdErro
   });
 }
 
-function noneStarts(name: string, alive: readonly WantedMember[]): ZkdError {
+function noSurvivorError(name: string, alive: readonly WantedMember[]): ZkdError {
   const ids = alive.map(({ id }) => id);
   return new ZkdError('timeout', `No server of ensemble "${name}" tells how recent its data is: ${nameMembers(ids)}`, {
     suggestions: [

@@ -8,7 +8,7 @@ import { hasReason, ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { executeChange } from '../../runtime/change.js';
 import { rollBack, type Rollback } from '../../runtime/rollback.js';
-import type { Made } from '../apply/apply-context.js';
+import type { CreatedResources } from '../apply/apply-context.js';
 import { membershipOf, type MemberEntry, type WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { gatherEvidence } from '../health/checks/evidence.js';
@@ -23,27 +23,27 @@ import { formatPlan } from '../plan/plan.js';
 import { prepareResize } from '../gather/resize.js';
 import { type ResizePlan } from '../plan/resize-plan.js';
 import { suggestContinuation, type UpRequest } from '../plan/up-request.js';
-import { applyPlan, takenAway } from '../apply/apply.js';
+import { applyPlan, concurrentRemovalError } from '../apply/apply.js';
 import type { JoinWaits } from '../apply/join-member.js';
 import type { Outage } from '../apply/roll.js';
-import { rollingStepsOf } from '../apply/rolling-steps.js';
-import { anotherIsChanging } from '../apply/name-reservation.js';
+import { createRollingSteps } from '../apply/rolling-steps.js';
+import { concurrentChangeError } from '../apply/name-reservation.js';
 import { isOutdated, refuseOutdated, saveRecord } from '../apply/save-record.js';
 import type { ServerListWaits } from '../apply/server-list.js';
-import { afterFailure, notReady } from '../apply/up-failure.js';
-import { changeOptionsOf, sayOtherPorts, withoutPort, type UpContext } from '../gather/up-context.js';
+import { cleanUpAfterFailure, notReadyError } from '../apply/up-failure.js';
+import { changeOptionsOf, warnAboutPortRetry, contextForPortRetry, type UpContext } from '../gather/up-context.js';
 import type { Resize } from '../plan/resize-stage.js';
-import { resizeQuestions } from './agree.js';
+import { buildResizeQuestions } from './agree.js';
 
 /** The record as if all of these were its members, to ask them for their state. */
-const withAll = (record: EnsembleRecord, members: readonly MemberEntry[]): EnsembleRecord => ({
+const withMembers = (record: EnsembleRecord, members: readonly MemberEntry[]): EnsembleRecord => ({
   ...record,
   membership: { ...membershipOf(record), members },
 });
 
 /** Plans again from the present state, since making the ensemble whole may have changed it. */
-export async function resizeAsAgreed(
-  agreed: Resize,
+export async function resizeEnsemble(
+  confirmedPlan: Resize,
   request: UpRequest,
   context: UpContext,
 ): Promise<readonly Outage[]> {
@@ -51,23 +51,23 @@ export async function resizeAsAgreed(
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const observed = await correctMembers(engine, await observe(engine, request.name, { details: true }), probe);
   const { record } = observed;
-  if (!record) throw takenAway(request.name);
+  if (!record) throw concurrentRemovalError(request.name);
   const plan = await prepareResize(request, observed, record, context);
   if (!plan) return [];
-  const isAgreed =
-    plan.removed.every(({ id }) => agreed.removed.some((other) => other.id === id)) &&
-    (plan.restarted === undefined || agreed.restarted !== undefined);
+  const isConfirmed =
+    plan.removed.every(({ id }) => confirmedPlan.removed.some((other) => other.id === id)) &&
+    (plan.restarted === undefined || confirmedPlan.restarted !== undefined);
   const apply = async (): Promise<readonly Outage[]> => {
     try {
-      return await resize({ ...request, record, observed }, plan, context);
+      return await applyResize({ ...request, record, observed }, plan, context);
     } catch (error) {
-      const again = request.keepOnFailure ? undefined : withoutPort(error, context);
-      if (!again) throw error;
-      sayOtherPorts(error, context);
-      return resizeAsAgreed(plan, request, again);
+      const retryContext = request.keepOnFailure ? undefined : contextForPortRetry(error, context);
+      if (!retryContext) throw error;
+      warnAboutPortRetry(error, context);
+      return resizeEnsemble(plan, request, retryContext);
     }
   };
-  const questions = isAgreed ? [] : resizeQuestions(plan, record, context.confirmed);
+  const questions = isConfirmed ? [] : buildResizeQuestions(plan, record, context.confirmed);
   return executeChange(
     { steps: formatPlan(plan), questions, preview: () => [], apply },
     changeOptionsOf(request, context),
@@ -81,35 +81,38 @@ interface ResizeRequest extends UpRequest {
 }
 
 /** Carries the plan out. After a failure, new members that the others do not count on yet are removed. */
-async function resize(request: ResizeRequest, plan: ResizePlan, context: UpContext): Promise<readonly Outage[]> {
+async function applyResize(request: ResizeRequest, plan: ResizePlan, context: UpContext): Promise<readonly Outage[]> {
   const { name, timeoutMs, record, observed } = request;
   const { engine, observer, signal } = context;
-  const made: Made = { containers: [], networks: [] };
+  const created: CreatedResources = { containers: [], networks: [] };
   const order = plan.restarted ? [plan.restarted.id] : [];
-  const ways = [suggestContinuation(request)];
-  const rollingSteps = rollingStepsOf({ name, timeoutMs, verb: 'restarted', order, ways, isForced: false }, context);
-  const resizeWaits = waitsFor(plan, request, context);
+  const recoveryCommands = [suggestContinuation(request)];
+  const rollingSteps = createRollingSteps(
+    { name, timeoutMs, verb: 'restarted', order, recoveryCommands, isForced: false },
+    context,
+  );
+  const resizeWaits = createResizeWaits(plan, request, context);
   try {
-    await applyPlan({ engine, plan, observed, observer, signal, made, rollingSteps, resizeWaits });
+    await applyPlan({ engine, plan, observed, observer, signal, created, rollingSteps, resizeWaits });
     return rollingSteps.outages;
   } catch (error) {
     if (hasReason(error, 'claimed') || (await isOutdated(engine, plan.record).catch(() => false)))
-      throw await resolveConflict(error, { request, plan, made, engine });
-    const failure = await afterFailure(error, request, {
+      throw await resolveConflict(error, { request, plan, created, engine });
+    const failure = await cleanUpAfterFailure(error, request, {
       engine,
-      made,
+      created,
       observed,
       plan: { ...plan, isCreation: false },
     });
-    const isOurs = plan.record.revision > record.revision && !isUnderWay(record);
+    const isStartedByThisRun = plan.record.revision > record.revision && !hasPendingMembers(record);
     // Otherwise the next `up` finishes the change.
-    if (!isOurs || made.isKept || request.keepOnFailure) throw failure;
-    throw await rollBack(failure, [restoreRecord(record, plan, engine)]);
+    if (!isStartedByThisRun || created.isKept || request.keepOnFailure) throw failure;
+    throw await rollBack(failure, [cancelChangeRollback(record, plan, engine)]);
   }
 }
 
 /** Calls off a change of the members. As long as it stays saved, any later `up` continues it. */
-function restoreRecord(record: EnsembleRecord, plan: ResizePlan, engine: Engine): Rollback {
+function cancelChangeRollback(record: EnsembleRecord, plan: ResizePlan, engine: Engine): Rollback {
   const { size, observers } = record.settings;
   const undo = cmd`zkd cluster up ${record.cluster} --size ${size} --observers ${observers}`;
   return {
@@ -128,15 +131,15 @@ async function resolveConflict(
   {
     request: { name, record },
     plan,
-    made,
+    created,
     engine,
-  }: { request: ResizeRequest; plan: ResizePlan; made: Made; engine: Engine },
+  }: { request: ResizeRequest; plan: ResizePlan; created: CreatedResources; engine: Engine },
 ): Promise<unknown> {
-  const later = (await observe(engine, name)).record;
+  const latest = (await observe(engine, name)).record;
   const isAsPlanned = [record, plan.record, plan.result].some(({ membership }) =>
-    isDeepStrictEqual(membership, later?.membership),
+    isDeepStrictEqual(membership, latest?.membership),
   );
-  if (!later || isAsPlanned) return anotherIsChanging(name, error);
+  if (!latest || isAsPlanned) return concurrentChangeError(name, error);
   const conflict = new ZkdError('conflict', `Another zkd has changed the members of ensemble "${name}" meanwhile`, {
     cause: error,
     suggestions: [cmd`zkd cluster status ${name}`],
@@ -144,11 +147,11 @@ async function resolveConflict(
   });
   return rollBack(
     conflict,
-    made.containers.map((id) => removeUnstarted(id, engine)),
+    created.containers.map((id) => removeUnstartedRollback(id, engine)),
   );
 }
 
-const removeUnstarted = (id: string, engine: Engine): Rollback => ({
+const removeUnstartedRollback = (id: string, engine: Engine): Rollback => ({
   description: `remove container ${id.slice(0, 12)}`,
   suggestions: [cmd`docker rm --volumes ${id.slice(0, 12)}`],
   async run() {
@@ -162,26 +165,26 @@ const removeUnstarted = (id: string, engine: Engine): Rollback => ({
   },
 });
 
-const isUnderWay = (record: EnsembleRecord): boolean => {
+const hasPendingMembers = (record: EnsembleRecord): boolean => {
   const { joining, leaving } = membershipOf(record);
   return joining.length + leaving.length > 0;
 };
 
-function waitsFor(
+function createResizeWaits(
   plan: ResizePlan,
   { name, timeoutMs, observed }: ResizeRequest,
   { engine, probe: ask, signal }: UpContext,
 ): JoinWaits & ServerListWaits {
-  const view = async (further: readonly WantedMember[]): Promise<EnsembleView> => {
-    const now = await observe(engine, name, { details: true });
-    const record = withAll(plan.record, [...plan.members, ...further]);
-    return viewMembers(engine, { ...now, record }, { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  const view = async (additional: readonly WantedMember[]): Promise<EnsembleView> => {
+    const current = await observe(engine, name, { details: true });
+    const record = withMembers(plan.record, [...plan.members, ...additional]);
+    return viewMembers(engine, { ...current, record }, { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
   };
   return {
     timeoutMs,
     signal,
     refuseOutdated: () => refuseOutdated(engine, plan.record),
-    view: async (further): Promise<readonly MemberView[]> => (await view(further)).members,
+    view: async (additional): Promise<readonly MemberView[]> => (await view(additional)).members,
     async serves(member) {
       // Its container may be new, so the address follows from the record.
       const planned = {
@@ -191,10 +194,10 @@ function waitsFor(
       };
       return isServing(await addressOf(engine, planned, member), { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
     },
-    async notJoined(member) {
+    async joinTimeoutError(member) {
       const ensemble = await gatherEvidence(engine, await view([member]));
       const readiness = judge(ensemble.members, { only: [member.id] });
-      return notReady(name, timeoutMs, { ensemble, readiness, ended: 'timeout' });
+      return notReadyError(name, timeoutMs, { ensemble, readiness, ended: 'timeout' });
     },
   };
 }

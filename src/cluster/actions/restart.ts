@@ -4,7 +4,7 @@
  */
 import { isUp } from '../../engine/index.js';
 import { applyPlan } from '../apply/apply.js';
-import { lookWhenQuiet } from './await-quiet.js';
+import { waitUntilIdle } from './await-quiet.js';
 import { chooseMembers } from '../observe/choose-members.js';
 import type { ActionResult } from './member-actions.js';
 import { networkName } from '../model/names.js';
@@ -16,15 +16,15 @@ import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { Outage } from '../apply/roll.js';
-import { neverStarted, notThere } from '../plan/start-plan.js';
-import { rollingStepsOf } from '../apply/rolling-steps.js';
+import { neverStartedError, missingContainersError } from '../plan/start-plan.js';
+import { createRollingSteps } from '../apply/rolling-steps.js';
 import { createStartGate } from '../apply/start-gate.js';
 import { saveProgress } from '../health/checks/check-progress.js';
 import { checkShutdown } from './remember.js';
 import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, refuseBlind } from '../observe/addresses.js';
 import { readClusterHealth } from '../gather/cluster-health.js';
-import { refuseEmptied } from '../apply/unfit-data.js';
+import { refuseEmptiedMembers } from '../apply/unfit-data.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
 
@@ -52,7 +52,7 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
   const startedAt = performance.now();
   const { engine, probe, observer, signal } = context;
   const { name, members, force, timeoutMs } = request;
-  const observed = await lookWhenQuiet(() => observe(engine, name, { details: true, readsVolumes: true }), {
+  const observed = await waitUntilIdle(() => observe(engine, name, { details: true, readsVolumes: true }), {
     name,
     timeoutMs,
     observer,
@@ -60,30 +60,38 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
   });
   if (!observed.record) throw noSuchEnsemble(name);
   refuseUnfinishedRestore(observed);
-  const there = chooseMembers(observed, members);
-  const unstarted = there.filter(({ container }) => container.state === 'created');
-  if (unstarted.length > 0) throw neverStarted(name, unstarted);
+  const existing = chooseMembers(observed, members);
+  const unstarted = existing.filter(({ container }) => container.state === 'created');
+  if (unstarted.length > 0) throw neverStartedError(name, unstarted);
   const missing = members.length > 0 ? [] : membersOf(observed).filter(({ id }) => !observed.members.has(id));
-  if (missing.length > 0) throw notThere(name, missing, 'conflict');
-  const chosen = there.map(({ id }) => id);
-  if (!force && there.some(({ container }) => isUp(container))) refuseBlind(engine, observed);
-  await refuseEmptied(observed, context);
-  const { health: seen, view } = await readClusterHealth(engine, observed, { timeoutMs, signal, probe, observer });
+  if (missing.length > 0) throw missingContainersError(name, missing, 'conflict');
+  const chosen = existing.map(({ id }) => id);
+  if (!force && existing.some(({ container }) => isUp(container))) refuseBlind(engine, observed);
+  await refuseEmptiedMembers(observed, context);
+  const { health: memberHealth, view } = await readClusterHealth(engine, observed, {
+    timeoutMs,
+    signal,
+    probe,
+    observer,
+  });
   // Members are restarted one at a time, so each is checked separately.
-  const risked = members.length > 0 && !force ? chosen : [];
-  for (const id of risked) {
-    const loss = findQuorumLoss({ name, members: view.members, away: [id], command: 'restart' });
+  const guarded = members.length > 0 && !force ? chosen : [];
+  for (const id of guarded) {
+    const loss = findQuorumLoss({ name, members: view.members, affected: [id], command: 'restart' });
     if (loss) throw loss;
   }
-  const plan = planRestart(observed, observed.record, chosen, seen, force);
+  const plan = planRestart(observed, observed.record, chosen, memberHealth, force);
   refuseDisputedSync(view, plan.operations);
   await saveProgress(engine, await checkShutdown(observed, { ids: chosen, force }, context));
   const order = plan.operations.flatMap((operation) =>
     operation.kind === 'restart-member' ? [operation.member.id] : [],
   );
   const flags = [...members.flatMap((id) => ['--member', id]), ...(force ? ['--force'] : [])];
-  const ways = [cmd`zkd cluster restart ${name} ${flags}`];
-  const rollingSteps = rollingStepsOf({ name, timeoutMs, verb: 'restarted', order, ways, isForced: force }, context);
+  const recoveryCommands = [cmd`zkd cluster restart ${name} ${flags}`];
+  const rollingSteps = createRollingSteps(
+    { name, timeoutMs, verb: 'restarted', order, recoveryCommands, isForced: force },
+    context,
+  );
   const startGate = createStartGate(observed, plan, timeoutMs, context);
   await applyPlan({ engine, plan, observed, observer, signal, rollingSteps, startGate });
   await awaitStarted({ name, members, timeoutMs }, observed, context);

@@ -6,7 +6,12 @@ import { observe } from '../observe/observe.js';
 import type { Placement } from '../placement/placement.js';
 
 /** Marks the ensemble before it loses an earlier mark. */
-export async function setMark(engine: Engine, placement: Placement, name: string, mark: RestoreMark): Promise<void> {
+export async function setRestoreMark(
+  engine: Engine,
+  placement: Placement,
+  name: string,
+  mark: RestoreMark,
+): Promise<void> {
   const { restore } = await observe(engine, name);
   const volume = restoreVolumeName(name, mark.id);
   await placement.createLabelVolume(volume, restoreMarkLabels(name, mark));
@@ -14,7 +19,7 @@ export async function setMark(engine: Engine, placement: Placement, name: string
   await Promise.all(earlier.map((other) => engine.removeVolume(other.name)));
 }
 
-export async function removeMark(engine: Engine, name: string): Promise<void> {
+export async function removeRestoreMark(engine: Engine, name: string): Promise<void> {
   const { restore } = await observe(engine, name);
   await Promise.all((restore?.volumes ?? []).map((volume) => engine.removeVolume(volume.name)));
 }

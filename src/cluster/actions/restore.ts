@@ -7,26 +7,26 @@
 import { randomBytes } from 'node:crypto';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { keepRecord, saveRecord } from '../apply/save-record.js';
+import { ensureRecordSaved, saveRecord } from '../apply/save-record.js';
 import { firstPort } from '../model/members.js';
 import type { EnsembleRecord, RestoreMark } from '../model/record.js';
 import type { GivenSettings, Settings } from '../model/settings.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
 import { observe, type ObservedEnsemble, type ObservedRestore } from '../observe/observe.js';
 import { placementOf } from '../placement/placement-of.js';
-import { shrinkWarnings } from '../placement/regroup.js';
+import { checkForShrinkage } from '../placement/regroup.js';
 import type { Plan } from '../plan/plan.js';
 import { makePlan } from '../gather/members.js';
-import { warnOfRecordProblem } from '../gather/recover-record.js';
+import { warnAboutRecordProblem } from '../gather/recover-record.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { membersQuestions } from './agree.js';
-import { lookWhenQuiet } from './await-quiet.js';
-import { endContainer } from '../apply/stop-container.js';
+import { buildMemberQuestions } from './agree.js';
+import { waitUntilIdle } from './await-quiet.js';
+import { stopImmediately } from '../apply/stop-container.js';
 import { takeFinalCopy, type FinalCopy } from './final-copy.js';
-import { removeMark, setMark } from './restore-mark.js';
+import { removeRestoreMark, setRestoreMark } from './restore-mark.js';
 import { bringUp, type UpResult } from './up.js';
 import { unfinishedError } from './unfinished.js';
-import { currentImage } from '../gather/image.js';
+import { resolveImage } from '../gather/image.js';
 import { refuseBlind } from '../observe/addresses.js';
 import type { Question } from '../../runtime/consent.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -101,7 +101,7 @@ export async function planRestoredMembers(request: RestoreUpRequest, context: Up
   const { name, explicitSettings } = request;
   const up = asUpRequest({ ...request, yes: true }, true);
   const observed = await observeTarget(context.engine, name, explicitSettings.network ?? undefined);
-  warnOfRecordProblem(observed, context.observer);
+  warnAboutRecordProblem(observed, context.observer);
   const seed = await planSeed(up, observed, context);
   const emptied: ObservedEnsemble = {
     ...observed,
@@ -114,7 +114,7 @@ export async function planRestoredMembers(request: RestoreUpRequest, context: Up
   const { lines, warnings } = await planUp(up, emptied, context);
   for (const warning of warnings) context.observer.warn(warning);
   if (observed.record && request.wait) refuseBlind(context.engine, observed);
-  return { lines, questions: membersQuestions(name, seed?.questions ?? []) };
+  return { lines, questions: buildMemberQuestions(name, seed?.questions ?? []) };
 }
 
 /** Rejects with `conflict` if the name belongs to another ensemble than when the restore was planned. */
@@ -139,12 +139,12 @@ export async function prepareRestoreTarget(
   refuseOtherEnsemble(observed, planned);
   if (!observed.record) return undefined;
   const emptied = { ...observed, members: new Map<number, never>() };
-  const { id } = await currentImage(observed.record, emptied, context, asUpRequest(request, false));
+  const { id } = await resolveImage(observed.record, emptied, context, asUpRequest(request, false));
   // With an image the volumes can be read, and their record may name another one.
   return observed.recordProblem === 'no-image' ? prepareRestoreTarget(request, planned, context) : id;
 }
 
-export interface Replacement extends Omit<RestoreMark, 'id' | 'stopped'>, Omit<MemberData, 'id'> {
+export interface DataReplacement extends Omit<RestoreMark, 'id' | 'stopped'>, Omit<MemberData, 'id'> {
   /** Completes the backup `saved` after writes have stopped. */
   readonly finalCopy: FinalCopy | undefined;
 }
@@ -157,30 +157,30 @@ export interface Replacement extends Omit<RestoreMark, 'id' | 'stopped'>, Omit<M
 export async function restoreEnsemble(
   request: RestoreUpRequest,
   planned: RestoreTarget,
-  { write, finalCopy, ...about }: Replacement,
+  { write, finalCopy, ...markFields }: DataReplacement,
   context: UpContext,
 ): Promise<UpResult> {
   const { engine, observer, signal } = context;
   const { name, timeoutMs } = request;
-  const observed = await lookWhenQuiet(() => observeTarget(engine, name), { name, timeoutMs, observer, signal });
+  const observed = await waitUntilIdle(() => observeTarget(engine, name), { name, timeoutMs, observer, signal });
   const data = { id: randomBytes(4).toString('hex'), write };
   const up = asUpRequest(request, false);
   refuseOtherEnsemble(observed, planned);
   const placement = placementOf(engine, observed.record?.settings ?? up.explicitSettings);
   const seeded = (await planSeed(up, observed, context))?.record;
   // The data volumes may have the only copy of the record.
-  await keepRecord(engine, observed);
-  if (finalCopy) await takeFinalCopy(request, about, finalCopy, context);
+  await ensureRecordSaved(engine, observed);
+  if (finalCopy) await takeFinalCopy(request, markFields, finalCopy, context);
   try {
-    await setMark(engine, placement, name, { id: data.id, ...about });
+    await setRestoreMark(engine, placement, name, { id: data.id, ...markFields });
     await removeData(finalCopy ? await observe(engine, name) : observed, seeded, context);
     // `--replace` is the consent: a question now would leave the work half done.
     return await bringUp({ ...up, yes: true }, { ...context, data });
   } catch (error) {
     // If the engine does not tell what is left, the rollback reports that.
-    const left = await observe(engine, name).catch(() => undefined);
-    const isUnfinished = planned.ensemble !== undefined || !left || left.record !== undefined;
-    throw await rollBack(isUnfinished ? unfinished(error, name, about.saved ?? null) : error, [
+    const remaining = await observe(engine, name).catch(() => undefined);
+    const isUnfinished = planned.ensemble !== undefined || !remaining || remaining.record !== undefined;
+    throw await rollBack(isUnfinished ? unfinishedRestoreError(error, name, markFields.saved ?? null) : error, [
       {
         description: `remove the volume that marks the restore of ensemble "${name}"`,
         suggestions: [],
@@ -193,7 +193,7 @@ export async function restoreEnsemble(
 /** Removes the mark of a restore if nothing else is left of the ensemble. */
 async function removeUnusedMark(engine: Engine, name: string): Promise<void> {
   const { record } = await observe(engine, name);
-  if (!record) await removeMark(engine, name);
+  if (!record) await removeRestoreMark(engine, name);
 }
 
 /** Where only one member can get the data: the record in which the others join it. */
@@ -212,7 +212,7 @@ async function planSeed(
     ? { record: observed.record }
     : await makePlan(request, observed, context);
   const seeded = await seed(record, !observed.record);
-  for (const warning of [...warnings, ...shrinkWarnings(record, seeded)]) context.observer.warn(warning);
+  for (const warning of [...warnings, ...checkForShrinkage(record, seeded)]) context.observer.warn(warning);
   return { record: seeded, questions };
 }
 
@@ -231,7 +231,7 @@ async function removeData(
   observer.start(step);
   await Promise.all(
     all.map(async ({ container }) => {
-      if (container.state !== 'created') await endContainer(engine, container, signal);
+      if (container.state !== 'created') await stopImmediately(engine, container, signal);
       await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
     }),
   );
@@ -243,7 +243,7 @@ async function removeData(
 }
 
 /** The error, with what to do about an ensemble that has lost its old data and not got the new one. */
-function unfinished(error: unknown, name: string, saved: string | null): ZkdError {
+function unfinishedRestoreError(error: unknown, name: string, saved: string | null): ZkdError {
   const before = saved === null ? '' : `; the data before is in ${saved}`;
   return unfinishedError(error, `The restore of ensemble "${name}" is not finished${before}`, {
     suggestions: ['Run the same command again: it finishes the work'],

@@ -1,7 +1,7 @@
 /** Begins the next step of a rotation of the keys by saving it in the record. A roll then brings it to the members. */
 import { runThenCleanUp } from '../../runtime/rollback.js';
-import { createContainer, anotherIsChanging } from '../apply/name-reservation.js';
-import { endStep } from '../apply/roll.js';
+import { createContainer, concurrentChangeError } from '../apply/name-reservation.js';
+import { releaseReservation } from '../apply/roll.js';
 import { refuseOutdated, saveRecord } from '../apply/save-record.js';
 import type { UpContext } from '../gather/up-context.js';
 import { membershipOf, wantedMembers } from '../model/members.js';
@@ -22,7 +22,8 @@ export async function advanceRotation(name: string, isRequested: boolean, contex
   const state = keyStateOf(record.security);
   const keys = nextKeyState(state, isRequested);
   if (!keys) return;
-  if (!isSettled(record, observed) || (await findOtherKeys(engine, observed)).length > 0) throw anotherIsChanging(name);
+  if (!isSettled(record, observed) || (await findOtherKeys(engine, observed)).length > 0)
+    throw concurrentChangeError(name);
   signal.throwIfAborted();
   const next = { ...record, security: { ...record.security, keys }, revision: record.revision + 1 };
   if (keys.generation === state.generation) {
@@ -31,7 +32,7 @@ export async function advanceRotation(name: string, isRequested: boolean, contex
   }
   const step = 'create a new CA';
   observer.start(step);
-  await beginGeneration(observed, { record, next, inUse: caGenerationsInUse(record.security) }, context);
+  await startGeneration(observed, { record, next, inUse: caGenerationsInUse(record.security) }, context);
   observer.end(step, 'done');
 }
 
@@ -41,7 +42,7 @@ function isSettled(record: EnsembleRecord, observed: ObservedEnsemble): boolean 
   return joining.length + leaving.length === 0 && members.every(({ id }) => observed.members.has(id));
 }
 
-interface Generation {
+interface GenerationChange {
   readonly record: EnsembleRecord;
   readonly next: EnsembleRecord;
   /** The generations of `ca.pem` that users may have. */
@@ -52,9 +53,9 @@ interface Generation {
  * Stores new keys, and only then the record that names them, so that they are found after a kill. Holds the reservation
  * of a roll meanwhile: otherwise two zkd could give the members different keys.
  */
-async function beginGeneration(
+async function startGeneration(
   observed: ObservedEnsemble,
-  { record, next, inUse }: Generation,
+  { record, next, inUse }: GenerationChange,
   { engine }: UpContext,
 ): Promise<void> {
   const placement = placementOf(engine, record.settings);
@@ -67,11 +68,14 @@ async function beginGeneration(
   const network = record.settings.network ?? networkName(record.cluster);
   const secrets = placement.secrets(record, () => containers);
   const spec = await placement.spec(first, { record, members, network, observed, secrets });
-  const reservation = await createContainer({ ...spec, name: rollName(record.cluster) }, { engine, record, made: [] });
+  const reservation = await createContainer(
+    { ...spec, name: rollName(record.cluster) },
+    { engine, record, created: [] },
+  );
   const store = async (): Promise<void> => {
     await refuseOutdated(engine, record);
     await placement.storeNextKeys(record, keys, containers);
     await saveRecord(engine, next);
   };
-  await runThenCleanUp(store, endStep(reservation, { engine, record }));
+  await runThenCleanUp(store, releaseReservation(reservation, { engine, record }));
 }

@@ -9,9 +9,9 @@ import { DAY_MS, type UserCertificate } from '../model/security.js';
 import { demandKeys } from '../observe/security/keys.js';
 import { observe } from '../observe/observe.js';
 
-const NAME = 'zkd-run';
+const RUN_USER_NAME = 'zkd-run';
 /** As long as `user add` gives by default: the command may run for any time. */
-const VALID_MS = 3650 * DAY_MS;
+const CERTIFICATE_VALIDITY_MS = 3650 * DAY_MS;
 
 export interface RunUser {
   readonly user: UserCertificate;
@@ -20,7 +20,7 @@ export interface RunUser {
 
 export async function issueRunUser(): Promise<RunUser> {
   const { issueUser } = await import('../member/certificates.js');
-  return issueUser(NAME, VALID_MS);
+  return issueUser(RUN_USER_NAME, CERTIFICATE_VALIDITY_MS);
 }
 
 /** The name has the ensemble's random id, so that a later run finds the folder of a killed one. */

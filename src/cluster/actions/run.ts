@@ -16,7 +16,7 @@ import type { UpContext } from '../gather/up-context.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { issueRunUser, removeRunFiles, withRunFiles } from './run-user.js';
 
-export const nameForRun = (): string => `run-${randomBytes(4).toString('hex')}`;
+export const generateRunName = (): string => `run-${randomBytes(4).toString('hex')}`;
 
 /**
  * `work` resolves with whether it has succeeded. If not, the logs go into the folder `logs`. The environment of a
@@ -38,19 +38,19 @@ export async function withEnsemble(
     abandoned.length > 0 ? await validate({ ...request, explicitSettings }, abandoned, context) : undefined;
   await removeAbandoned(abandoned, context);
   const owner = JSON.stringify(self);
-  const afterwards = { ...context, signal: new AbortController().signal };
-  const finish = async (isMade: boolean, isGood: boolean): Promise<void> => {
-    if (!isMade && (await ownerOf(name, context)) !== owner) return;
-    if (!isGood && logs !== undefined)
-      await exportEnsemble({ name, directory: logs, members: [] }, afterwards).then(
+  const cleanupContext = { ...context, signal: new AbortController().signal };
+  const finish = async (isCreated: boolean, hasSucceeded: boolean): Promise<void> => {
+    if (!isCreated && (await findOwner(name, context)) !== owner) return;
+    if (!hasSucceeded && logs !== undefined)
+      await exportEnsemble({ name, directory: logs, members: [] }, cleanupContext).then(
         ({ dir }) => observer.warn(`the run has failed; the logs are in ${dir}`),
         (error: unknown) => observer.warn(`the logs were not exported: ${messageOf(error)}`),
       );
-    if (!isGood && request.keepOnFailure) observer.warn(`ensemble "${name}" is kept until the next such run`);
-    else await remove(name, afterwards);
+    if (!hasSucceeded && request.keepOnFailure) observer.warn(`ensemble "${name}" is kept until the next such run`);
+    else await tryRemoveEnsemble(name, cleanupContext);
   };
   let result: UpResult | undefined;
-  let isGood = false;
+  let hasSucceeded = false;
   try {
     const keepOnFailure = request.keepOnFailure || logs !== undefined;
     // The members trust this user from their first start, so none has to restart.
@@ -62,17 +62,17 @@ export async function withEnsemble(
     );
     const environment = await readEnvironment(engine, name);
     const target = { engine, name, connect: environment.ZKD_CONNECT };
-    isGood = runUser
+    hasSucceeded = runUser
       ? await withRunFiles(runUser, target, (variables) => work({ ...environment, ...variables }))
       : await work(environment);
     return result;
   } finally {
-    await finish(result !== undefined, isGood);
+    await finish(result !== undefined, hasSucceeded);
   }
 }
 
 /** A failure is a warning: the exit code belongs to the command, and the next run tries again. */
-async function remove(name: string, context: UpContext): Promise<void> {
+async function tryRemoveEnsemble(name: string, context: UpContext): Promise<void> {
   await takeDown({ name, volumes: true, force: true }, context).catch((error: unknown) => {
     context.signal.throwIfAborted();
     context.observer.warn(`ensemble "${name}" was not removed: ${messageOf(error)}`);
@@ -80,7 +80,7 @@ async function remove(name: string, context: UpContext): Promise<void> {
 }
 
 /** Undefined also if the ensemble cannot be read. */
-async function ownerOf(name: string, { engine }: UpContext): Promise<string | undefined> {
+async function findOwner(name: string, { engine }: UpContext): Promise<string | undefined> {
   const observed = await observe(engine, name).catch(() => undefined);
   return observed?.record
     ? observed.record.owner
@@ -96,7 +96,7 @@ async function findAbandoned(self: ProcessOwner, context: UpContext): Promise<st
   const names = new Set(parts.flat().flatMap((part) => part.labels[LABEL.cluster] ?? []));
   const found = await Promise.all(
     Array.from(names, async (name) => {
-      const owner = await ownerOf(name, context);
+      const owner = await findOwner(name, context);
       return owner !== undefined && (await isProvenDead(owner, self, engine)) ? [name] : [];
     }),
   );
@@ -110,7 +110,7 @@ async function removeAbandoned(names: readonly string[], context: UpContext): Pr
       const { record } = await observe(context.engine, name);
       // The files may belong to another account. Without the ensemble they are harmless.
       if (record?.security) await removeRunFiles(record.ensemble).catch(() => undefined);
-      await remove(name, context);
+      await tryRemoveEnsemble(name, context);
     }),
   );
 }
@@ -125,10 +125,10 @@ async function validate(request: UpRequest, abandoned: readonly string[], contex
 
 /** Plans the run. If an abandoned ensemble is in its way, validates a request that avoids that conflict. */
 async function preview(request: UpRequest, abandoned: readonly string[], context: UpContext): Promise<UpResult> {
-  const standIn = await avoidAbandoned(request, abandoned, context);
-  const result = await bringUp(standIn, context);
+  const substitute = await avoidAbandoned(request, abandoned, context);
+  const result = await bringUp(substitute, context);
   const removals = abandoned.map((name) => `remove ensemble "${name}", which an earlier run has left`);
-  const creation = standIn === request ? result.plan : [`create ensemble "${request.name}"`];
+  const creation = substitute === request ? result.plan : [`create ensemble "${request.name}"`];
   return { ...result, plan: [...removals, ...creation] };
 }
 
@@ -144,16 +144,16 @@ async function avoidAbandoned(
     observers = DEFAULT_SETTINGS.observers,
     alias = [],
   } = request.explicitSettings;
-  const isWanted = (port: number): boolean =>
+  const isRequested = (port: number): boolean =>
     typeof clientPort === 'number' && port >= clientPort && port < clientPort + size + observers;
-  let standIn = abandoned.includes(request.name) ? { ...request, name: nameForRun() } : request;
+  let substitute = abandoned.includes(request.name) ? { ...request, name: generateRunName() } : request;
   for (const name of abandoned) {
     const { record } = await observe(engine, name);
     if (!record) continue;
-    if (Object.values(record.ports).some(isWanted))
-      standIn = { ...standIn, explicitSettings: { ...standIn.explicitSettings, clientPort: 'auto' } };
+    if (Object.values(record.ports).some(isRequested))
+      substitute = { ...substitute, explicitSettings: { ...substitute.explicitSettings, clientPort: 'auto' } };
     if (record.settings.alias.some((one) => alias.includes(one)))
-      standIn = { ...standIn, explicitSettings: { ...standIn.explicitSettings, alias: [] } };
+      substitute = { ...substitute, explicitSettings: { ...substitute.explicitSettings, alias: [] } };
   }
-  return standIn;
+  return substitute;
 }

@@ -7,7 +7,7 @@ import type { Cluster, Member } from '../health/status/describe.js';
 import { observe } from '../observe/observe.js';
 import { withComparison } from '../health/checks/record-comparison.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { viewQuickly, warnOfProblems } from './remember.js';
+import { viewQuickly, warnAboutDataProblems } from './remember.js';
 
 export interface SaveContext extends UpContext {
   /** Does what `up --rebuild` does. */
@@ -18,7 +18,7 @@ export interface SaveContext extends UpContext {
  * A rebuilt member gets a snapshot from the leader's memory. That is the quickest way, but needs a quorum of the
  * others. So members are rebuilt one at a time, the leader last.
  */
-export async function saveUnsaved(
+export async function saveUnsavedData(
   unsaved: readonly Unsaved[],
   request: UpRequest,
   context: SaveContext,
@@ -38,10 +38,10 @@ export async function saveUnsaved(
 export async function recordAfterUp(request: UpRequest, ready: Cluster | null, context: SaveContext): Promise<void> {
   let check = await checkAndRecord(request, context, ready?.members);
   if (request.wait && check && check.unsaved.length > 0) {
-    await saveUnsaved(check.unsaved, request, context);
+    await saveUnsavedData(check.unsaved, request, context);
     check = await checkAndRecord(request, context);
   }
-  if (check) warnOfProblems(request.name, check, context);
+  if (check) warnAboutDataProblems(request.name, check, context);
 }
 
 /** Undefined if the engine does not answer. */

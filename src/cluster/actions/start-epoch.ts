@@ -23,24 +23,24 @@ export type PlanEpoch = (state: MemberState & { readonly lastChangeAt: string | 
   readonly log: { readonly name: string; readonly content: Buffer };
 };
 
-type Target = Omit<FilesCommand, 'command'>;
+type ScriptTarget = Omit<FilesCommand, 'command'>;
 
 /** Linux limits the length of each argument to 128 KB. */
-const ARGUMENT = /.{1,65536}/g;
+const ARGUMENT_CHUNK = /.{1,65536}/g;
 /** The time that a host of a swarm gets to start a script, in addition to the time for the work. */
-const START_MS = 30_000;
+const SCRIPT_START_TIMEOUT_MS = 30_000;
 
 /** Safe to repeat: the member then gets a higher epoch again. */
 export async function startEpoch(
-  { lastChangeAt, ...target }: Target & { readonly lastChangeAt: string | null },
+  { lastChangeAt, ...target }: ScriptTarget & { readonly lastChangeAt: string | null },
   { engine, planEpoch }: { readonly engine: Engine; readonly planEpoch: PlanEpoch },
 ): Promise<void> {
   const { epoch, log } = planEpoch({ ...(await readState(engine, target)), lastChangeAt });
-  const parts = log.content.toString('base64').match(ARGUMENT) ?? [];
+  const parts = log.content.toString('base64').match(ARGUMENT_CHUNK) ?? [];
   await runScript(engine, target, 'start a new epoch', [WRITE_EPOCH, 'write-epoch', String(epoch), log.name, ...parts]);
 }
 
-async function readState(engine: Engine, target: Target): Promise<MemberState> {
+async function readState(engine: Engine, target: ScriptTarget): Promise<MemberState> {
   const action = 'read the sessions';
   const heapMib = Math.floor(target.record.settings.heapBytes / MIB);
   const limits = [heapMib, Math.ceil(target.timeoutMs / 1000)].map(String);
@@ -53,21 +53,26 @@ async function readState(engine: Engine, target: Target): Promise<MemberState> {
   const sessions = valuesOf('Session');
   // The output of a swarm's job is not always complete.
   if (zxid === undefined || accepted === undefined || count !== BigInt(sessions.length))
-    throw failed(action, target, 'the answer is incomplete');
+    throw scriptError(action, target, 'the answer is incomplete');
   return { epoch: Math.max(epochOf(zxid), Number(accepted)), sessions };
 }
 
-async function runScript(engine: Engine, target: Target, action: string, script: readonly string[]): Promise<string> {
+async function runScript(
+  engine: Engine,
+  target: ScriptTarget,
+  action: string,
+  script: readonly string[],
+): Promise<string> {
   const { exitCode, stdout, stderr } = await placementOf(engine, target.record.settings).runOnFiles({
     ...target,
     command: ['/bin/bash', '-c', ...script],
-    timeoutMs: target.timeoutMs + START_MS,
+    timeoutMs: target.timeoutMs + SCRIPT_START_TIMEOUT_MS,
   });
   if (exitCode === 0) return stdout.toString();
-  throw failed(action, target, stderr.toString().trim() || `exit code ${exitCode}`);
+  throw scriptError(action, target, stderr.toString().trim() || `exit code ${exitCode}`);
 }
 
-const failed = (action: string, { record, member }: Target, reason: string): ZkdError =>
+const scriptError = (action: string, { record, member }: ScriptTarget, reason: string): ZkdError =>
   new ZkdError('failure', `Cannot ${action} in the data of member ${member.id}: ${reason}`, {
     details: { cluster: record.cluster, member: member.id },
   });

@@ -1,5 +1,5 @@
 /** `start`: starts existing containers with `applyPlan`, including the checks before every start, and then waits. */
-import { applyPlan, takenAway } from '../apply/apply.js';
+import { applyPlan, concurrentRemovalError } from '../apply/apply.js';
 import { awaitReady } from '../health/await-ready.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
 import { recordProgress } from './remember.js';
@@ -7,9 +7,9 @@ import { quorumOf, type WantedMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planStart, type StartPlan } from '../plan/start-plan.js';
-import { refuseEmptied } from '../apply/unfit-data.js';
+import { refuseEmptiedMembers } from '../apply/unfit-data.js';
 import { createStartGate } from '../apply/start-gate.js';
-import { notReady } from '../apply/up-failure.js';
+import { notReadyError } from '../apply/up-failure.js';
 import { membersOf } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 import { checkDisputedSync } from '../gather/disputes.js';
@@ -55,7 +55,7 @@ export async function checkStart(
   if (!observed.record) throw noSuchEnsemble(observed.name);
   refuseUnfinishedRestore(observed);
   const planned = planStart(observed, observed.record, members);
-  if (planned.plan.operations.length > 0) await refuseEmptied(observed, context);
+  if (planned.plan.operations.length > 0) await refuseEmptiedMembers(observed, context);
   await checkDisputedSync(observed, planned.plan.operations, context);
   return planned;
 }
@@ -70,18 +70,18 @@ export async function awaitStarted(
   const { name, timeoutMs } = request;
   const only = [...new Set(request.members)];
   const voters = membersOf(before).filter(({ role }) => role === 'participant');
-  const runs = ({ id }: WantedMember): boolean => {
-    const there = before.members.get(id);
-    return only.length === 0 || only.includes(id) || there?.container.state === 'running';
+  const willRun = ({ id }: WantedMember): boolean => {
+    const existing = before.members.get(id);
+    return only.length === 0 || only.includes(id) || existing?.container.state === 'running';
   };
-  const running = voters.filter(runs).length;
+  const running = voters.filter(willRun).length;
   if (running < quorumOf(voters.length)) {
     observer.warn(
       `${running} of ${voters.length} voting members run, ${quorumOf(voters.length)} are needed: not waiting for a quorum`,
     );
     return;
   }
-  const step = waitStep(only);
+  const step = describeWait(only);
   observer.start(step);
   const result = await awaitReady(engine, await observe(engine, name, { details: true }), {
     timeoutMs,
@@ -92,12 +92,12 @@ export async function awaitStarted(
       observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
   });
   observer.end(step, result.ended === 'ready' ? 'done' : 'failed');
-  if (result.ended === 'gone') throw takenAway(name);
-  if (result.ended !== 'ready') throw notReady(name, timeoutMs, result);
+  if (result.ended === 'gone') throw concurrentRemovalError(name);
+  if (result.ended !== 'ready') throw notReadyError(name, timeoutMs, result);
   await recordProgress(result.ensemble, context);
 }
 
-function waitStep(only: readonly number[]): string {
+function describeWait(only: readonly number[]): string {
   if (only.length === 0) return 'wait until the ensemble is ready';
   return only.length > 1
     ? `wait until members ${only.join(', ')} are in sync`

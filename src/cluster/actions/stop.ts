@@ -1,5 +1,5 @@
 /**
- * `stop`: stops members' containers in parallel. Containers, data and identity are kept, and the engine does not
+ * `stopMember`: stops members' containers in parallel. Containers, data and identity are kept, and the engine does not
  * restart them.
  */
 import { isUp } from '../../engine/index.js';
@@ -44,14 +44,14 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
       signal,
       observer,
     });
-    const loss = findQuorumLoss({ name, members, away: chosen.map(({ id }) => id), command: 'stop' });
+    const loss = findQuorumLoss({ name, members, affected: chosen.map(({ id }) => id), command: 'stop' });
     if (loss) throw loss;
   }
   const check = await checkShutdown(observed, { ids: chosen.map(({ id }) => id), force }, context);
   const tasks = chosen.map((member) => ({
     id: member.id,
     container: member.container.name,
-    act: isUp(member.container) ? () => stop(member, context) : undefined,
+    act: isUp(member.container) ? () => stopMember(member, context) : undefined,
   }));
   // The engine writes files into stopped containers, too.
   const [result] = await Promise.all([
@@ -61,7 +61,10 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
   return result;
 }
 
-async function stop({ id, container }: ObservedMember, { engine, observer, signal }: ActionContext): Promise<void> {
+async function stopMember(
+  { id, container }: ObservedMember,
+  { engine, observer, signal }: ActionContext,
+): Promise<void> {
   const step = `stop member ${id} (${container.name})`;
   observer.start(step);
   try {

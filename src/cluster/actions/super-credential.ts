@@ -14,34 +14,38 @@ import { placementOf } from '../placement/placement-of.js';
 import type { CredentialCache } from '../placement/placement.js';
 
 /** How long a reconnect waits for the engine before it tries again. */
-const REFRESH_MS = 10_000;
+const REFRESH_TIMEOUT_MS = 10_000;
 
 /** Returns the access for sessions of the super user. Rejects with `zookeeper-unavailable` if no member is running. */
 export async function readSuperUserAccess(engine: Engine, name: string): Promise<Access> {
   const cache: CredentialCache = new Map();
-  const read = async (): Promise<SessionAccess> => readCurrent(engine, await observe(engine, name), cache);
+  const read = async (): Promise<SessionAccess> => readCurrentAccess(engine, await observe(engine, name), cache);
   // Another server may take the port of a member that stops. So without the engine's answer, no server is contacted.
   const refresh = async (): Promise<SessionAccess> =>
-    (await waitAtMost(REFRESH_MS, read()).catch(() => undefined)) ?? { servers: [] };
+    (await waitAtMost(REFRESH_TIMEOUT_MS, read()).catch(() => undefined)) ?? { servers: [] };
   return { ...(await read()), isSuperUser: true, refresh };
 }
 
-async function readCurrent(engine: Engine, observed: ObservedEnsemble, cache: CredentialCache): Promise<SessionAccess> {
+async function readCurrentAccess(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  cache: CredentialCache,
+): Promise<SessionAccess> {
   const { name, record } = observed;
   if (!record) throw noSuchEnsemble(name);
   refuseBlind(engine, observed);
   const network = record.settings.network ?? networkName(name);
   const running = membersOf(observed).flatMap((member) => {
     const found = observed.members.get(member.id);
-    return found && holdsItsAddress(found, network) ? [{ member, found }] : [];
+    return found && ownsItsAddress(found, network) ? [{ member, found }] : [];
   });
-  if (running.length === 0) throw unavailable(name, `No member of ensemble "${name}" is running`);
+  if (running.length === 0) throw unavailableError(name, `No member of ensemble "${name}" is running`);
   const containers = running.map(({ found }) => found.container);
   const perMember = await placementOf(engine, record.settings).readCredentials(record, containers, cache);
   // The credentials differ during a rotation. A server ignores those that are not its own.
   const credentials = [...new Set(perMember.flatMap((credential) => credential ?? []))];
   if (credentials.length === 0)
-    throw unavailable(name, `No member of ensemble "${name}" has the password of the super user`);
+    throw unavailableError(name, `No member of ensemble "${name}" has the password of the super user`);
   const addresses = await Promise.all(running.map(({ member }) => addressOf(engine, observed, member)));
   return {
     servers: addresses.flatMap((address) => (address ? [{ host: address.host, port: address.port }] : [])),
@@ -50,12 +54,12 @@ async function readCurrent(engine: Engine, observed: ObservedEnsemble, cache: Cr
   };
 }
 
-function holdsItsAddress({ container }: ObservedMember, network: string): boolean {
+function ownsItsAddress({ container }: ObservedMember, network: string): boolean {
   const isAttached = container.networks.some(({ name }) => name === network);
   return container.state === 'running' && container.trouble === undefined && isAttached;
 }
 
-function unavailable(name: string, message: string): ZkdError {
+function unavailableError(name: string, message: string): ZkdError {
   return new ZkdError('zookeeper-unavailable', message, {
     suggestions: [cmd`zkd cluster status ${name}`],
     details: { cluster: name },

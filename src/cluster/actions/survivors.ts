@@ -14,15 +14,15 @@ export interface Survivor {
   readonly damaged: boolean;
 }
 
-const LOG_LINES_READ = 20_000;
+const MAX_LOG_LINES = 20_000;
 /** A server that looks for a leader names the last transaction that it has. An observer names a negative number. */
-const PROPOSED = /New election\. My id = \d+, proposed zxid=(0x[0-9a-f]+)/;
-const LOADED = /Snapshot loaded in \d+ ms, highest zxid is (0x[0-9a-f]+)/;
+const PROPOSED_ZXID = /New election\. My id = \d+, proposed zxid=(0x[0-9a-f]+)/;
+const LOADED_ZXID = /Snapshot loaded in \d+ ms, highest zxid is (0x[0-9a-f]+)/;
 /** The tree is not the one that its files describe. The server starts nevertheless. */
-const MISMATCH = /Digests are not matching|First digest mismatch|is not covering the snapshot digest/;
-const LOG_TIME = 'stat -c %Y /datalog/version-2/log.* 2>/dev/null | sort -n | tail -n 1';
+const DIGEST_MISMATCH = /Digests are not matching|First digest mismatch|is not covering the snapshot digest/;
+const LAST_WRITE_TIME_COMMAND = 'stat -c %Y /datalog/version-2/log.* 2>/dev/null | sort -n | tail -n 1';
 
-type Report = Pick<Survivor, 'zxid' | 'damaged'>;
+type LoggedState = Pick<Survivor, 'zxid' | 'damaged'>;
 
 export const unknownSurvivor = (member: number): Survivor => ({
   member,
@@ -31,24 +31,24 @@ export const unknownSurvivor = (member: number): Survivor => ({
   damaged: false,
 });
 
-const signed = (zxid: string): bigint => BigInt.asIntN(64, BigInt(zxid));
+const toSignedZxid = (zxid: string): bigint => BigInt.asIntN(64, BigInt(zxid));
 
 /** Reads what a server has logged about its data since its last start; undefined until it looks for a leader. */
-async function readReport(engine: Engine, container: string): Promise<Report | undefined> {
+async function readLoggedState(engine: Engine, container: string): Promise<LoggedState | undefined> {
   const since = (await engine.findContainer(container))?.startedAt;
   if (!since) return undefined;
   let proposed: string | undefined;
   let loaded: string | undefined;
   let damaged = false;
-  for await (const { line } of engine.logs(container, { tail: LOG_LINES_READ, since })) {
-    proposed = PROPOSED.exec(line)?.[1] ?? proposed;
-    loaded = LOADED.exec(line)?.[1] ?? loaded;
-    damaged ||= MISMATCH.test(line);
+  for await (const { line } of engine.logs(container, { tail: MAX_LOG_LINES, since })) {
+    proposed = PROPOSED_ZXID.exec(line)?.[1] ?? proposed;
+    loaded = LOADED_ZXID.exec(line)?.[1] ?? loaded;
+    damaged ||= DIGEST_MISMATCH.test(line);
   }
   if (proposed === undefined) return undefined;
-  if (signed(proposed) >= 0n) return { zxid: proposed, damaged };
+  if (toSignedZxid(proposed) >= 0n) return { zxid: proposed, damaged };
   // A server without any data has loaded -1, or 0 at its first start.
-  return { zxid: loaded !== undefined && signed(loaded) > 0n ? loaded : null, damaged };
+  return { zxid: loaded !== undefined && toSignedZxid(loaded) > 0n ? loaded : null, damaged };
 }
 
 /**
@@ -61,8 +61,8 @@ export async function readSurvivor(
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): Promise<Survivor> {
   const container = (await engine.findContainer(name))?.id ?? name;
-  const report = await retryUntil(() => readReport(engine, container), { timeoutMs, intervalMs: 500, signal });
-  const command = ['sh', '-c', LOG_TIME];
+  const report = await retryUntil(() => readLoggedState(engine, container), { timeoutMs, intervalMs: 500, signal });
+  const command = ['sh', '-c', LAST_WRITE_TIME_COMMAND];
   const beside = (error: unknown) => {
     if (!hasReason(error, 'on-another-host')) throw error;
     return engine.swarm.execBeside(container, { command });
@@ -91,9 +91,9 @@ export async function readSurvivor(
  * Returns the survivor with the most recent data; undefined if no server tells. Of several, it returns the first that
  * is not known to be damaged.
  */
-export function mostRecent(survivors: readonly Survivor[]): Survivor | undefined {
+export function findMostRecent(survivors: readonly Survivor[]): Survivor | undefined {
   const zxidOf = ({ zxid }: Survivor): bigint => BigInt(zxid ?? 0);
-  const telling = survivors.filter(({ zxid }) => zxid !== null);
-  const newest = telling.filter((one) => telling.every((other) => zxidOf(one) >= zxidOf(other)));
+  const withZxid = survivors.filter(({ zxid }) => zxid !== null);
+  const newest = withZxid.filter((one) => withZxid.every((other) => zxidOf(one) >= zxidOf(other)));
   return newest.find(({ damaged }) => !damaged) ?? newest[0];
 }

@@ -10,11 +10,11 @@ export function unfinishedError(
   leftBehind: string,
   { suggestions = [], details }: Omit<ZkdErrorOptions, 'cause'> = {},
 ): ZkdError {
-  const known = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error), { cause: error });
-  const code = hasCode(known, 'usage', 'not-found', 'conflict', 'refused') ? 'partial' : known.code;
-  return new ZkdError(code, `${known.message}\n${leftBehind}`, {
-    cause: known.cause,
-    suggestions: [...suggestions, ...known.suggestions],
-    details: { ...known.details, ...details },
+  const original = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error), { cause: error });
+  const code = hasCode(original, 'usage', 'not-found', 'conflict', 'refused') ? 'partial' : original.code;
+  return new ZkdError(code, `${original.message}\n${leftBehind}`, {
+    cause: original.cause,
+    suggestions: [...suggestions, ...original.suggestions],
+    details: { ...original.details, ...details },
   });
 }

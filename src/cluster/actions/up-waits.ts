@@ -1,8 +1,8 @@
 /** The waits of `up`, and the ensemble as it is after them. */
 import type { Engine } from '../../engine/index.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
-import { takenAway } from '../apply/apply.js';
-import { notReady } from '../apply/up-failure.js';
+import { concurrentRemovalError } from '../apply/apply.js';
+import { notReadyError } from '../apply/up-failure.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { WantedMember } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
@@ -32,23 +32,23 @@ export async function awaitMembers(
   return result;
 }
 
-const ANSWER_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /** Also resolves after a timeout; the wait for readiness that follows reports the failure. */
-export async function awaitAnswer(
+export async function awaitResponse(
   members: readonly WantedMember[],
   observed: ObservedEnsemble,
   timeoutMs: number,
   { engine, probe, signal }: UpContext,
 ): Promise<void> {
-  const isUp = async (member: WantedMember): Promise<boolean> =>
+  const responds = async (member: WantedMember): Promise<boolean> =>
     isAnswering(await addressOf(engine, observed, member), { probe, timeoutMs: 1000, signal });
   const look = async (): Promise<true | undefined> =>
-    (await Promise.all(members.map(isUp))).every(Boolean) ? true : undefined;
-  await retryUntil(look, { timeoutMs, intervalMs: ANSWER_EVERY_MS, signal });
+    (await Promise.all(members.map(responds))).every(Boolean) ? true : undefined;
+  await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
 }
 
-export async function currentCluster(name: string, { engine, probe, signal }: UpContext): Promise<Cluster> {
+export async function describeCurrentCluster(name: string, { engine, probe, signal }: UpContext): Promise<Cluster> {
   const view = await viewMembers(engine, await observe(engine, name, { details: true }), {
     probe,
     timeoutMs: 500,
@@ -57,8 +57,8 @@ export async function currentCluster(name: string, { engine, probe, signal }: Up
   return describeCluster(view, engine.endpoint, []);
 }
 
-export async function readyCluster(request: UpRequest, result: AwaitResult, engine: Engine): Promise<Cluster> {
+export async function requireReadyCluster(request: UpRequest, result: AwaitResult, engine: Engine): Promise<Cluster> {
   if (result.ended === 'ready') return describeCluster(result.ensemble, engine.endpoint, []);
-  if (result.ended === 'gone') throw takenAway(request.name);
-  throw notReady(request.name, request.timeoutMs, result);
+  if (result.ended === 'gone') throw concurrentRemovalError(request.name);
+  throw notReadyError(request.name, request.timeoutMs, result);
 }

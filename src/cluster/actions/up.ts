@@ -5,10 +5,10 @@ import { executeChange } from '../../runtime/change.js';
 import type { Question } from '../../runtime/consent.js';
 import { warnOnce } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { anotherIsChanging } from '../apply/name-reservation.js';
+import { concurrentChangeError } from '../apply/name-reservation.js';
 import type { Outage } from '../apply/roll.js';
-import { keepRecord } from '../apply/save-record.js';
-import { setAsideUnfit } from '../apply/unfit-data.js';
+import { ensureRecordSaved } from '../apply/save-record.js';
+import { setAsideUnusableData } from '../apply/unfit-data.js';
 import { refreshProgress, saveProgress } from '../health/checks/check-progress.js';
 import { type Cluster } from '../health/status/describe.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
@@ -18,21 +18,21 @@ import { planPreparation } from '../gather/preparation.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { formatPreparation, stateAfter, type Preparation } from '../plan/preparation.js';
 import { recoverRecord } from '../gather/recover-record.js';
-import { changeOptionsOf, sayOtherPorts, withoutPort, type UpContext } from '../gather/up-context.js';
+import { changeOptionsOf, warnAboutPortRetry, contextForPortRetry, type UpContext } from '../gather/up-context.js';
 import { planUp } from '../gather/up.js';
 import { formatConsequence, type Consequence } from '../plan/consequence.js';
 import { refuseUnreachableChange } from '../plan/reach-guards.js';
 import { refuseUnsavedRoll } from '../plan/unsaved-guards.js';
 import type { Stage, UpPlan } from '../plan/stages.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { membersQuestions, resizeQuestions } from './agree.js';
-import { lookWhenQuiet } from './await-quiet.js';
+import { buildMemberQuestions, buildResizeQuestions } from './agree.js';
+import { waitUntilIdle } from './await-quiet.js';
 import { endNetworkFault } from './heal.js';
-import { makeWhole } from './make-whole.js';
-import { resizeAsAgreed } from './resize.js';
+import { reconcileMembers } from './make-whole.js';
+import { resizeEnsemble } from './resize.js';
 import { advanceRotation } from './rotate-keys.js';
-import { recordAfterUp, saveUnsaved, type SaveContext } from './save-unsaved.js';
-import { awaitMembers, currentCluster, readyCluster } from './up-waits.js';
+import { recordAfterUp, saveUnsavedData, type SaveContext } from './save-unsaved.js';
+import { awaitMembers, describeCurrentCluster, requireReadyCluster } from './up-waits.js';
 
 export interface UpResult {
   readonly cluster: Cluster | null;
@@ -44,7 +44,7 @@ export interface UpResult {
   readonly tookMs: number;
 }
 
-const RESERVATION_ATTEMPTS = 5;
+const MAX_ATTEMPTS = 5;
 
 /**
  * Creates the ensemble, or updates it to the requested settings. Safe to repeat at any time, even after a SIGKILL or
@@ -65,20 +65,20 @@ export async function bringUp(request: UpRequest, context: UpContext): Promise<U
       // Another zkd is working on the same name: start again from the new state. `run` and a restore must create a new
       // ensemble, so they fail. A member that has not reloaded its users needs a new plan, too.
       const isNew = request.mode === 'run' || context.data !== undefined;
-      if (isNew || attempt === RESERVATION_ATTEMPTS || !hasReason(error, 'claimed', 'not-reloaded')) throw error;
+      if (isNew || attempt === MAX_ATTEMPTS || !hasReason(error, 'claimed', 'not-reloaded')) throw error;
     }
   }
 }
 
 const withRebuild = ({ name, timeoutMs }: UpRequest, context: UpContext): SaveContext => ({
   ...context,
-  rebuild: (id) => bringUpOnce({ ...AS_STORED, name, timeoutMs, rebuild: [id] }, context),
+  rebuild: (id) => bringUpOnce({ ...UP_WITH_STORED_SETTINGS, name, timeoutMs, rebuild: [id] }, context),
 });
 
-type Outcome = Omit<UpResult, 'dryRun' | 'tookMs'>;
+type UpOutcome = Omit<UpResult, 'dryRun' | 'tookMs'>;
 
 /** Observes, plans and validates without any change. The first change comes after the last question. */
-async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outcome> {
+async function bringUpOnce(request: UpRequest, context: UpContext): Promise<UpOutcome> {
   const observed = await observeEnsemble(request, context, { waitsUntilIdle: !request.dryRun && !context.data });
   const preparation = await planPreparation(request, observed, context);
   const expected = stateAfter(preparation, observed);
@@ -87,29 +87,29 @@ async function bringUpOnce(request: UpRequest, context: UpContext): Promise<Outc
   const prepared = formatPreparation(preparation);
   const steps = [...prepared, ...plan.lines];
   const questions = questionsOf(plan, request, expected, context);
-  const preview = (): Outcome => {
+  const preview = (): UpOutcome => {
     const hint = request.yes ? '' : '. It needs --yes';
     for (const consequence of consequencesOf(plan))
       context.observer.warn(`this change of ensemble "${request.name}" means ${formatConsequence(consequence)}${hint}`);
     return { cluster: null, changed: steps.length > 0, plan: steps, outages: [] };
   };
-  const apply = async (): Promise<Outcome> => {
-    const begun = withConfirmed(context, consequencesOf(plan));
+  const apply = async (): Promise<UpOutcome> => {
+    const confirmedContext = withConfirmed(context, consequencesOf(plan));
     const mayBeStale = questions.length > 0 && !request.yes;
     const current = mayBeStale ? await observeAfterPrompt(observed, preparation, request, context) : observed;
     await context.beforeChange?.();
-    await keepRecord(context.engine, current);
+    await ensureRecordSaved(context.engine, current);
     if (request.mode === 'up') await endNetworkFault(current, context);
     if (steps.length === 0) {
       const saved = refreshProgress(context.engine, preparation.running);
-      const [outcome] = await Promise.all([applyStages(plan, request, observed, begun), saved]);
+      const [outcome] = await Promise.all([applyStages(plan, request, observed, confirmedContext), saved]);
       return outcome;
     }
     await saveProgress(context.engine, preparation.running);
-    if (prepared.length === 0) return applyStages(plan, request, observed, begun);
-    await saveUnsaved(preparation.unsaved ?? [], request, withRebuild(request, context));
-    await setAsideUnfit(preparation, request, current, context);
-    const rest = await continueAfterPreparation(plan, request, begun);
+    if (prepared.length === 0) return applyStages(plan, request, observed, confirmedContext);
+    await saveUnsavedData(preparation.unsaved ?? [], request, withRebuild(request, context));
+    await setAsideUnusableData(preparation, request, current, context);
+    const rest = await continueAfterPreparation(plan, request, confirmedContext);
     return { ...rest, changed: true, plan: [...prepared, ...rest.plan] };
   };
   return executeChange({ steps, questions, preview, apply }, changeOptionsOf(request, context));
@@ -124,10 +124,12 @@ async function observeEnsemble(
   const { name, timeoutMs, explicitSettings, mode } = request;
   const { engine, observer, signal, probe, data } = context;
   const options = { networkName: explicitSettings.network ?? undefined, readsVolumes: mode === 'up' };
-  const look = (): Promise<ObservedEnsemble> => observe(engine, name, options);
-  const found = await (waitsUntilIdle ? lookWhenQuiet(look, { name, timeoutMs, observer, signal }) : look());
+  const observeOnce = (): Promise<ObservedEnsemble> => observe(engine, name, options);
+  const found = await (waitsUntilIdle
+    ? waitUntilIdle(observeOnce, { name, timeoutMs, observer, signal })
+    : observeOnce());
   if (!data) refuseUnfinishedRestore(found);
-  const recovered = await recoverRecord(found, request, context, look);
+  const recovered = await recoverRecord(found, request, context, observeOnce);
   return correctMembers(engine, recovered, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
 }
 
@@ -157,8 +159,8 @@ function questionsOf(
   { confirmed }: UpContext,
 ): Question[] {
   return stages.flatMap((stage) => {
-    if (stage.kind === 'members') return membersQuestions(name, stage.plan.questions, confirmed);
-    return stage.kind === 'resize' && record ? resizeQuestions(stage.plan, record, confirmed) : [];
+    if (stage.kind === 'members') return buildMemberQuestions(name, stage.plan.questions, confirmed);
+    return stage.kind === 'resize' && record ? buildResizeQuestions(stage.plan, record, confirmed) : [];
   });
 }
 
@@ -168,28 +170,32 @@ function questionsOf(
  */
 async function observeAfterPrompt(
   before: ObservedEnsemble,
-  shown: Preparation,
+  confirmedPlan: Preparation,
   request: UpRequest,
   context: UpContext,
 ): Promise<ObservedEnsemble> {
   const observed = await observeEnsemble(request, context);
-  if (observed.record?.ensemble !== before.record?.ensemble) throw otherEnsemble(request.name);
-  if (observed.record?.revision !== before.record?.revision) throw anotherIsChanging(request.name);
+  if (observed.record?.ensemble !== before.record?.ensemble) throw ensembleReplacedError(request.name);
+  if (observed.record?.revision !== before.record?.revision) throw concurrentChangeError(request.name);
   const current = await planPreparation(request, observed, context);
-  if (!isDeepStrictEqual({ ...current, running: undefined }, { ...shown, running: undefined }))
-    throw anotherIsChanging(request.name);
+  if (!isDeepStrictEqual({ ...current, running: undefined }, { ...confirmedPlan, running: undefined }))
+    throw concurrentChangeError(request.name);
   return observed;
 }
 
-function otherEnsemble(name: string): ZkdError {
+function ensembleReplacedError(name: string): ZkdError {
   const message = `Ensemble "${name}" was created or removed while the question was open, so nothing was changed`;
   return new ZkdError('conflict', message, { suggestions: [cmd`zkd cluster ls`], details: { cluster: name } });
 }
 
 /** Plans the other stages again from the real state. Asks only about consequences that were not confirmed. */
-async function continueAfterPreparation(shown: UpPlan, request: UpRequest, context: UpContext): Promise<Outcome> {
+async function continueAfterPreparation(
+  confirmedPlan: UpPlan,
+  request: UpRequest,
+  context: UpContext,
+): Promise<UpOutcome> {
   const observed = await observeEnsemble(request, context);
-  const plannedImage = observed.record && shown.stages[0].plan.record.image;
+  const plannedImage = observed.record && confirmedPlan.stages[0].plan.record.image;
   const plan = await planStages(request, observed, { ...context, plannedImage });
   return executeChange(
     {
@@ -202,21 +208,21 @@ async function continueAfterPreparation(shown: UpPlan, request: UpRequest, conte
   );
 }
 
-const outcomeOf = ({ lines }: UpPlan): Outcome => ({
+const outcomeOf = ({ lines }: UpPlan): UpOutcome => ({
   cluster: null,
   changed: lines.length > 0,
   plan: lines,
   outages: [],
 });
 
-type Applied = Partial<Outcome> & Pick<Outcome, 'outages'>;
+type StageOutcome = Partial<UpOutcome> & Pick<UpOutcome, 'outages'>;
 
 async function applyStages(
   plan: UpPlan,
   request: UpRequest,
   observed: ObservedEnsemble,
   context: UpContext,
-): Promise<Outcome> {
+): Promise<UpOutcome> {
   let outcome = outcomeOf(plan);
   for (const stage of plan.stages) {
     // Later stages replace the containers, whose labels are the only sign that the members have the restored data.
@@ -225,9 +231,9 @@ async function applyStages(
       const { cluster = null, outages } = await applyStage(stage, request, observed, context);
       outcome = { ...outcome, cluster, outages: [...outcome.outages, ...outages] };
     } catch (error) {
-      const withOtherPorts = stage.kind === 'members' && stage.isMovable && withoutPort(error, context);
+      const withOtherPorts = stage.kind === 'members' && stage.mayChangePorts && contextForPortRetry(error, context);
       if (!withOtherPorts) throw error;
-      sayOtherPorts(error, context);
+      warnAboutPortRetry(error, context);
       return bringUpOnce(request, withOtherPorts);
     }
   }
@@ -245,31 +251,31 @@ async function applyStage(
   request: UpRequest,
   observed: ObservedEnsemble,
   context: UpContext,
-): Promise<Applied> {
+): Promise<StageOutcome> {
   const { engine } = context;
   switch (stage.kind) {
     case 'members':
-      return makeWhole(stage, request, observed, context);
+      return reconcileMembers(stage, request, observed, context);
     case 'resize':
-      return { outages: await resizeAsAgreed(stage.plan, request, context) };
+      return { outages: await resizeEnsemble(stage.plan, request, context) };
     case 'rotate-keys':
       await advanceRotation(request.name, stage.isRequested, context);
       return { outages: [] };
     case 'plan-again':
       return bringUpOnce(stage.request, { ...withConfirmed(context, stage.implied), data: undefined });
     case 'wait': {
-      if (!stage.awaited) return { cluster: await currentCluster(request.name, context), outages: [] };
+      if (!stage.awaited) return { cluster: await describeCurrentCluster(request.name, context), outages: [] };
       const result = await awaitMembers(request, context, {
         only: stage.awaited,
         step: 'wait until all members are in sync',
       });
-      return { cluster: await readyCluster(request, result, engine), outages: [] };
+      return { cluster: await requireReadyCluster(request, result, engine), outages: [] };
     }
   }
 }
 
 /** An `up` that another command runs to finish its work. */
-export const AS_STORED = {
+export const UP_WITH_STORED_SETTINGS = {
   mode: 'up',
   explicitSettings: {},
   pull: 'missing',

@@ -13,14 +13,14 @@ import { formatIdentity, type Identity } from '../model/keys.js';
 import type { UserCertificate } from '../model/security.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
 
-const OWN = 'user.pem';
-const AUTHORITY = 'ca.pem';
+const KEY_FILE = 'user.pem';
+const CA_FILE = 'ca.pem';
 /** A renewed key until all members trust it: Java clients read theirs again for each connection. */
-const NEXT = 'user.next.pem';
+const NEXT_KEY_FILE = 'user.next.pem';
 
-const filesIn = (folder: string): ClientFiles => ({ own: join(folder, OWN), authority: join(folder, AUTHORITY) });
+const filesIn = (folder: string): ClientFiles => ({ own: join(folder, KEY_FILE), authority: join(folder, CA_FILE) });
 
-const certificateIn = (file: string): Promise<X509Certificate | undefined> =>
+const readCertificate = (file: string): Promise<X509Certificate | undefined> =>
   readFile(file)
     .then((pem) => new X509Certificate(pem))
     .catch(() => undefined);
@@ -30,14 +30,16 @@ export class UserFolder {
 
   /** Those of these certificates whose keys are here. */
   async find(users: readonly UserCertificate[]): Promise<Record<'own' | 'next', UserCertificate | undefined>> {
-    const [own, next] = (await Promise.all([OWN, NEXT].map((name) => certificateIn(join(this.path, name))))).map(
-      (found) => users.find(({ issuer }) => found?.verify(new X509Certificate(issuer).publicKey)),
-    );
+    const [own, next] = (
+      await Promise.all([KEY_FILE, NEXT_KEY_FILE].map((name) => readCertificate(join(this.path, name))))
+    ).map((found) => users.find(({ issuer }) => found?.verify(new X509Certificate(issuer).publicKey)));
     return { own, next };
   }
 
   async readCertificates(): Promise<Record<'own' | 'authority', X509Certificate | undefined>> {
-    const [own, authority] = await Promise.all([OWN, AUTHORITY].map((name) => certificateIn(join(this.path, name))));
+    const [own, authority] = await Promise.all(
+      [KEY_FILE, CA_FILE].map((name) => readCertificate(join(this.path, name))),
+    );
     return { own, authority };
   }
 
@@ -63,55 +65,55 @@ export class UserFolder {
   }
 
   /** Copies the keys and their CA into a new subfolder, and returns its path. Undefined if there is no key. */
-  async saveKeys(): Promise<string | undefined> {
-    const keys = [OWN, NEXT].filter((name) => existsSync(join(this.path, name)));
+  async archiveKeys(): Promise<string | undefined> {
+    const keys = [KEY_FILE, NEXT_KEY_FILE].filter((name) => existsSync(join(this.path, name)));
     if (keys.length === 0) return undefined;
-    const failed = (error: unknown): Promise<never> => Promise.reject(this.#unwritable(error));
-    const copy = new UserFolder(await mkdtemp(join(this.path, 'replaced-')).catch(failed));
-    for (const name of [AUTHORITY, ...keys])
-      await copy.#write(name, await readFile(join(this.path, name), 'utf8').catch(failed), 0o600);
-    await rm(join(this.path, NEXT), { force: true });
+    const fail = (error: unknown): Promise<never> => Promise.reject(this.#writeError(error));
+    const copy = new UserFolder(await mkdtemp(join(this.path, 'replaced-')).catch(fail));
+    for (const name of [CA_FILE, ...keys])
+      await copy.#write(name, await readFile(join(this.path, name), 'utf8').catch(fail), 0o600);
+    await rm(join(this.path, NEXT_KEY_FILE), { force: true });
     return copy.path;
   }
 
   /** Rejects with `usage` if files cannot be written here. */
   async checkWritable(): Promise<void> {
-    await checkCreatable(this.path).catch((error: unknown) => Promise.reject(this.#unwritable(error)));
+    await checkCreatable(this.path).catch((error: unknown) => Promise.reject(this.#writeError(error)));
   }
 
   /** Describes what will be written, as a line of a plan. */
   describeWrite(hasNewKey: boolean): string {
     if (!hasNewKey) return `write the settings in ${this.path}, and keep the key`;
-    const isReplaced = existsSync(join(this.path, OWN));
+    const isReplaced = existsSync(join(this.path, KEY_FILE));
     return `${isReplaced ? 'replace the' : 'write a'} key and settings in ${this.path}`;
   }
 
   async writeSettings(authority: string, connect: string): Promise<void> {
-    await mkdir(this.path, { recursive: true }).catch((error: unknown) => Promise.reject(this.#unwritable(error)));
+    await mkdir(this.path, { recursive: true }).catch((error: unknown) => Promise.reject(this.#writeError(error)));
     for (const [name, text] of Object.entries({
-      [AUTHORITY]: authority,
+      [CA_FILE]: authority,
       ...clientSettings(filesIn(this.path), connect),
     }))
       await this.#write(name, text, 0o644);
   }
 
   writeKey(identity: Identity, as: 'own' | 'next'): Promise<void> {
-    return this.#write(as === 'own' ? OWN : NEXT, formatIdentity(identity), 0o600);
+    return this.#write(as === 'own' ? KEY_FILE : NEXT_KEY_FILE, formatIdentity(identity), 0o600);
   }
 
-  async useNext(): Promise<void> {
-    await rename(join(this.path, NEXT), join(this.path, OWN));
+  async activateNextKey(): Promise<void> {
+    await rename(join(this.path, NEXT_KEY_FILE), join(this.path, KEY_FILE));
   }
 
   #write(name: string, text: string, mode: number): Promise<void> {
-    const how = {
+    const options = {
       temporaryPathOf: (target: string) => `${target}.part`,
-      toWriteError: (error: unknown) => this.#unwritable(error),
+      toWriteError: (error: unknown) => this.#writeError(error),
     };
-    return replaceFile(join(this.path, name), how, (write, handle) => write(text).then(() => handle.chmod(mode)));
+    return replaceFile(join(this.path, name), options, (write, handle) => write(text).then(() => handle.chmod(mode)));
   }
 
-  #unwritable(error: unknown): ZkdError {
+  #writeError(error: unknown): ZkdError {
     return new ZkdError('usage', `Cannot write into "${this.path}": ${messageOf(error)}`, {
       details: { file: this.path },
     });
@@ -119,7 +121,7 @@ export class UserFolder {
 }
 
 /** Where containers have the files of their user. */
-const INSIDE = '/zkd-user';
+const CONTAINER_FOLDER = '/zkd-user';
 
 /**
  * A user's files and variables for a container. Every user of the container can read them: that of an image is unknown.
@@ -130,23 +132,24 @@ export async function readUserFolder(
 ): Promise<{ readonly files: readonly FileEntry[]; readonly env: Readonly<Record<string, string>> }> {
   const { ca, cert, key } = await new UserFolder(folder).readTls();
   const texts = {
-    [AUTHORITY]: String(ca),
-    [OWN]: `${String(key)}${String(cert)}`,
-    ...clientSettings(filesIn(INSIDE), connect),
+    [CA_FILE]: String(ca),
+    [KEY_FILE]: `${String(key)}${String(cert)}`,
+    ...clientSettings(filesIn(CONTAINER_FOLDER), connect),
   };
   return {
-    files: folderInside(Object.entries(texts).map(([name, content]) => [`${INSIDE}/${name}`, content])),
-    env: zkdVariables(filesIn(INSIDE), connect),
+    files: toContainerEntries(Object.entries(texts).map(([name, content]) => [`${CONTAINER_FOLDER}/${name}`, content])),
+    env: zkdVariables(filesIn(CONTAINER_FOLDER), connect),
   };
 }
 
-const folderInside = (files: Iterable<readonly [string, string | Buffer]>): FileEntry[] =>
-  [{ path: INSIDE, mode: 0o755 }, ...Array.from(files, ([path, content]) => ({ path, content, mode: 0o444 }))].map(
-    (file) => ({ ...file, uid: 0, gid: 0 }),
-  );
+const toContainerEntries = (files: Iterable<readonly [string, string | Buffer]>): FileEntry[] =>
+  [
+    { path: CONTAINER_FOLDER, mode: 0o755 },
+    ...Array.from(files, ([path, content]) => ({ path, content, mode: 0o444 })),
+  ].map((file) => ({ ...file, uid: 0, gid: 0 }));
 
 /** From one container into another, if it has these files. */
 export async function copyUserFolder(engine: Engine, from: string, to: string): Promise<void> {
-  const files = await engine.readFiles(from, INSIDE);
-  if (files.size > 0) await engine.writeFiles(to, folderInside(files));
+  const files = await engine.readFiles(from, CONTAINER_FOLDER);
+  if (files.size > 0) await engine.writeFiles(to, toContainerEntries(files));
 }

@@ -9,7 +9,7 @@ import { noSuchEnsemble, observe } from '../observe/observe.js';
 import { readTrust } from '../observe/security/trust.js';
 import { userStates, type UserState } from '../observe/security/user-states.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { AS_STORED, bringUp, type UpResult } from './up.js';
+import { UP_WITH_STORED_SETTINGS, bringUp, type UpResult } from './up.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { UpContext } from '../gather/up-context.js';
 
@@ -26,9 +26,9 @@ export interface UserChange<Entry = User> extends Pick<UpResult, 'changed' | 'dr
   readonly users: readonly Entry[];
 }
 
-export const shown = ({ name, id, expiresAt }: UserCertificate): User => ({ name, id, expiresAt });
+export const toUser = ({ name, id, expiresAt }: UserCertificate): User => ({ name, id, expiresAt });
 
-export async function observeSecure(engine: Engine, name: string) {
+export async function observeSecureEnsemble(engine: Engine, name: string) {
   const observed = await observe(engine, name, { readsVolumes: true });
   if (!observed.record) throw noSuchEnsemble(name);
   const { security } = observed.record;
@@ -41,7 +41,7 @@ export async function observeSecure(engine: Engine, name: string) {
 
 /** Lists the certificates of the record, and removed ones that a member may still accept. */
 export async function listUsers(engine: Engine, cluster: string): Promise<UserState[]> {
-  const { observed, security } = await observeSecure(engine, cluster);
+  const { observed, security } = await observeSecureEnsemble(engine, cluster);
   return userStates(observed, security, await readTrust(engine, observed));
 }
 
@@ -56,13 +56,13 @@ export async function changeUsers(
     return true;
   };
   const { changed, plan, outages, tookMs } = await bringUp(
-    { ...AS_STORED, yes: dryRun, name: cluster, timeoutMs, users, dryRun },
+    { ...UP_WITH_STORED_SETTINGS, yes: dryRun, name: cluster, timeoutMs, users, dryRun },
     { ...context, confirm },
   );
   return { cluster, changed, plan, outages, dryRun, tookMs };
 }
 
-export const noSuchUser = (cluster: string, user: string): ZkdError =>
+export const userNotFoundError = (cluster: string, user: string): ZkdError =>
   new ZkdError('not-found', `Ensemble "${cluster}" has no user "${user}"`, {
     suggestions: [cmd`zkd cluster user ls --cluster ${cluster}`],
     details: { cluster, user },

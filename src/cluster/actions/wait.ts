@@ -11,7 +11,7 @@ import type { MemberCause } from '../health/readiness.js';
 import type { StatusResult } from '../health/status/status.js';
 import { recordProgress } from './remember.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import { notReady } from '../apply/up-failure.js';
+import { notReadyError } from '../apply/up-failure.js';
 import { membersOf } from '../observe/addresses.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
@@ -38,7 +38,7 @@ export interface WaitResult {
  * - `gone`: no container, network or data volume is left, so that `ls` no longer lists the ensemble.
  * A timeout is exit 7 with the causes. If the ensemble does not exist, this is exit 3, or success for `gone`.
  */
-export async function waitFor(request: WaitRequest, context: ActionContext): Promise<WaitResult> {
+export async function waitForEnsemble(request: WaitRequest, context: ActionContext): Promise<WaitResult> {
   const startedAt = performance.now();
   const { name } = request;
   const observed = await observe(context.engine, name, { details: true });
@@ -48,7 +48,7 @@ export async function waitFor(request: WaitRequest, context: ActionContext): Pro
   try {
     await (request.for === 'ready'
       ? awaitReadiness(request, observed, step, context)
-      : awaitEnd(request, step, context));
+      : awaitShutdown(request, step, context));
     context.observer.end(step, 'done');
   } catch (error) {
     if (!context.signal.aborted) context.observer.end(step, 'failed');
@@ -75,11 +75,11 @@ async function awaitReadiness(
   });
   if (result.ended === 'ready') return recordProgress(result.ensemble, context);
   if (result.ended === 'gone') throw noSuchEnsemble(name);
-  throw notReady(name, timeoutMs, result, remedyFor(result.ensemble.observed));
+  throw notReadyError(name, timeoutMs, result, suggestStart(result.ensemble.observed));
 }
 
 /** Suggests the command that starts stopped or missing members, if there are any. */
-function remedyFor(observed: ObservedEnsemble): Suggestion[] {
+function suggestStart(observed: ObservedEnsemble): Suggestion[] {
   const states = membersOf(observed).map(({ id }) => observed.members.get(id)?.container.state);
   if (states.some((state) => state === undefined || state === 'created')) return [cmd`zkd cluster up ${observed.name}`];
   return states.some((state) => state === 'exited' || state === 'paused')
@@ -91,39 +91,41 @@ function remedyFor(observed: ObservedEnsemble): Suggestion[] {
  * Each check needs three engine requests: check often at first, when the end is likely to be near, and less often
  * later.
  */
-const intervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 100 : 500);
+const pollIntervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 100 : 500);
 
-async function awaitEnd(
-  { name, for: wanted, timeoutMs }: WaitRequest,
+async function awaitShutdown(
+  { name, for: desiredState, timeoutMs }: WaitRequest,
   step: string,
   context: ActionContext,
 ): Promise<void> {
   const { engine, observer, signal } = context;
-  const left = wanted === 'stopped' ? stillUp : stillThere;
+  const describeRemaining = desiredState === 'stopped' ? describeRunningMembers : describeRemainingResources;
   let causes: readonly string[] = [];
-  const look = async (): Promise<true | undefined> => {
-    causes = left(await observe(engine, name));
+  const poll = async (): Promise<true | undefined> => {
+    causes = describeRemaining(await observe(engine, name));
     observer.update(step, causes.join('; '));
     return causes.length === 0 ? true : undefined;
   };
-  if (await retryUntil(look, { timeoutMs, intervalMs, signal })) return;
-  const words = causes.map((cause) => `  ${cause}`);
+  if (await retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal })) return;
+  const causeLines = causes.map((cause) => `  ${cause}`);
   throw new ZkdError(
     'timeout',
-    [`Ensemble "${name}" is not ${wanted} within ${formatDurationMs(timeoutMs)}`, ...words].join('\n'),
+    [`Ensemble "${name}" is not ${desiredState} within ${formatDurationMs(timeoutMs)}`, ...causeLines].join('\n'),
     {
-      suggestions: [wanted === 'stopped' ? cmd`zkd cluster stop ${name}` : cmd`zkd cluster down ${name} --volumes`],
-      details: { cluster: name, for: wanted, causes },
+      suggestions: [
+        desiredState === 'stopped' ? cmd`zkd cluster stop ${name}` : cmd`zkd cluster down ${name} --volumes`,
+      ],
+      details: { cluster: name, for: desiredState, causes },
     },
   );
 }
 
-const stillUp = ({ members }: ObservedEnsemble): string[] =>
+const describeRunningMembers = ({ members }: ObservedEnsemble): string[] =>
   [...members.values()]
     .filter(({ container }) => isUp(container))
     .map(({ id, container }) => `member ${id}: ${container.state}`);
 
-const stillThere = ({ members, orphans, networks, volumes }: ObservedEnsemble): string[] => [
+const describeRemainingResources = ({ members, orphans, networks, volumes }: ObservedEnsemble): string[] => [
   ...[...members.values(), ...orphans].map(({ container }) => `container ${container.name}: ${container.state}`),
   ...networks.map(({ name }) => `network ${name}`),
   ...[...volumes.values()].map(({ name }) => `data volume ${name}`),
@@ -140,14 +142,14 @@ export async function waitForServers(
   const step = `wait until ${cluster} is ready`;
   let causes: readonly MemberCause[] = [];
   const lines = (): string[] => causes.map(({ member, cause }) => `member ${member}: ${cause}`);
-  const look = async (): Promise<StatusResult | undefined> => {
+  const poll = async (): Promise<StatusResult | undefined> => {
     const { status } = await checkServers(connection, { probe, signal });
     ({ causes } = status);
     observer.update(step, lines().join('; '));
     return status.healthy ? status : undefined;
   };
   observer.start(step);
-  const ready = await retryUntil(look, { timeoutMs, intervalMs, signal });
+  const ready = await retryUntil(poll, { timeoutMs, intervalMs: pollIntervalMs, signal });
   observer.end(step, ready ? 'done' : 'failed');
   if (!ready)
     throw new ZkdError(

@@ -14,7 +14,7 @@ import type { RollingSteps } from './roll.js';
 import type { ServerListWaits } from './server-list.js';
 
 /** Ids of the resources a run has created, in order of creation. */
-export interface Made {
+export interface CreatedResources {
   readonly containers: string[];
   readonly networks: string[];
   /** Nothing is removed, even if the run fails. */
@@ -31,7 +31,7 @@ export interface ApplyRequest {
   readonly observer: StepObserver;
   readonly signal: AbortSignal;
   /** Created resources are added here, for callers that remove them after a failure. */
-  readonly made?: Made;
+  readonly created?: CreatedResources;
   /** How to wait for members whose data others need. Required only for plans that restore members. */
   readonly waits?: DataWaits;
   readonly startGate?: StartGate;
@@ -49,20 +49,20 @@ export interface DataWaits {
   /** Waits until these members are in sync; rejects with `refused` if that does not happen. */
   awaitQuorum(ids: readonly number[]): Promise<void>;
   /** Waits until these members answer on their client ports, with or without a quorum. Resolves after a timeout too. */
-  awaitAnswer(members: readonly WantedMember[]): Promise<void>;
+  awaitResponse(members: readonly WantedMember[]): Promise<void>;
 }
 
 export interface ApplyContext extends ApplyRequest {
-  readonly made: Made;
+  readonly created: CreatedResources;
   readonly placement: Placement;
 }
 
 /** State shared by all operations of one run. */
-export interface Shared {
+export interface SharedState {
   /** Container ids by member id. */
   readonly containers: Map<number, string>;
   readonly secrets: Secrets;
-  readonly ahead: ReadAhead;
+  readonly readAhead: ReadAhead;
   /** Creates the ensemble's network at the first call. */
   readonly network: () => Promise<void>;
 }

@@ -9,7 +9,7 @@ import { warnOnce } from '../../runtime/step-observer.js';
 import { failedRollbacksOf } from '../../runtime/rollback.js';
 import { placementOf } from '../placement/placement-of.js';
 import type { ApplyContext, ApplyRequest } from './apply-context.js';
-import { anotherIsChanging, isTakenOver } from './name-reservation.js';
+import { concurrentChangeError, isTakenOver } from './name-reservation.js';
 import { checkImageConf } from './check-image-conf.js';
 import { createNetwork } from './create-network.js';
 import { runOperation } from './run-operation.js';
@@ -19,7 +19,7 @@ import { refuseOutdated } from './save-record.js';
 import { summarizeOperation } from './summarize-operation.js';
 
 /** The operations that give a new container its files. */
-const CONFIGURING: readonly Operation['kind'][] = ['configure-member', 'roll-member'];
+const CONFIGURING_OPERATIONS: readonly Operation['kind'][] = ['configure-member', 'roll-member'];
 
 /**
  * Runs the plan. After the first failure no further operation starts; running ones are awaited, then the first error is
@@ -28,7 +28,7 @@ const CONFIGURING: readonly Operation['kind'][] = ['configure-member', 'roll-mem
 export async function applyPlan(request: ApplyRequest): Promise<void> {
   const placement = placementOf(request.engine, request.plan.record.settings);
   const observer = warnOnce(request.observer);
-  const context = { ...request, placement, observer, made: request.made ?? { containers: [], networks: [] } };
+  const context = { ...request, placement, observer, created: request.created ?? { containers: [], networks: [] } };
   const { plan, observed, engine, signal } = context;
   const toReplace = new Set(
     plan.operations.flatMap((operation) => (operation.kind === 'replace-member' ? [operation.member.id] : [])),
@@ -42,7 +42,7 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
   const shared = {
     containers,
     secrets,
-    ahead: new ReadAhead(placement, plan, secrets),
+    readAhead: new ReadAhead(placement, plan, secrets),
     network: () => (network ??= createNetwork(plan.network, context)),
   };
   const done = new Map<string, Promise<void>>();
@@ -65,7 +65,7 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
       signal.throwIfAborted();
       context.observer.start(step, summarizeOperation(operation, context));
       if (context.resizeWaits && operation.kind !== 'record-change') await refuseOutdated(engine, plan.record);
-      if (CONFIGURING.includes(operation.kind)) await imageCheck.get(() => checkImageConf(context));
+      if (CONFIGURING_OPERATIONS.includes(operation.kind)) await imageCheck.get(() => checkImageConf(context));
       await runOperation(operation, context, shared);
       context.observer.end(step, 'done');
     } catch (error) {
@@ -81,12 +81,12 @@ export async function applyPlan(request: ApplyRequest): Promise<void> {
       begun.then(() => run(operation)),
     );
   await Promise.all(done.values());
-  if (secrets.hasNewKeys?.()) warnOfLostKeys(context);
-  if (failed) throw await whyGone(failed.error, context);
+  if (secrets.hasNewKeys?.()) warnAboutLostKeys(context);
+  if (failed) throw await explainMissingContainer(failed.error, context);
 }
 
 /** Users trust the CA that was lost, so their files no longer work. */
-function warnOfLostKeys({ observed, observer }: ApplyContext): void {
+function warnAboutLostKeys({ observed, observer }: ApplyContext): void {
   const { name, record } = observed;
   const users = [...new Set(record?.security?.users.map((user) => user.name))];
   if (users.length === 0) return;
@@ -97,15 +97,18 @@ function warnOfLostKeys({ observed, observer }: ApplyContext): void {
 }
 
 /** Explains why a container has disappeared: another zkd took over the ensemble, or someone is removing it. */
-async function whyGone(error: unknown, { engine, plan, observed, made }: ApplyContext): Promise<unknown> {
+async function explainMissingContainer(
+  error: unknown,
+  { engine, plan, observed, created }: ApplyContext,
+): Promise<unknown> {
   if (!hasReason(error, 'no-such-container') || failedRollbacksOf(error).length > 0) return error;
-  return (await isTakenOver(engine, plan.record, { observed, made: made.containers }))
-    ? anotherIsChanging(plan.record.cluster, error)
-    : takenAway(plan.record.cluster, error);
+  return (await isTakenOver(engine, plan.record, { observed, created: created.containers }))
+    ? concurrentChangeError(plan.record.cluster, error)
+    : concurrentRemovalError(plan.record.cluster, error);
 }
 
 /** Exit 4: someone is removing the ensemble while it is being set up. */
-export function takenAway(name: string, cause?: unknown): ZkdError {
+export function concurrentRemovalError(name: string, cause?: unknown): ZkdError {
   return new ZkdError('conflict', `Somebody else, perhaps another zkd, is removing containers of ensemble "${name}"`, {
     cause,
     suggestions: [cmd`zkd cluster ps ${name}`, 'The same command again, when the removal has finished'],

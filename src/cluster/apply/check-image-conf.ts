@@ -11,7 +11,7 @@ export async function checkImageConf({ engine, plan, observed, observer, placeme
   if (!files || !image) return;
   const warnings = [...imageConfWarnings(files, record), ...variableWarnings(record.image.used, image)];
   for (const warning of warnings) observer.warn(warning);
-  const isOtherImage = observed.record !== undefined && observed.record.image.id !== record.image.id;
-  if (isOtherImage && !placement.updatesImageConf && files.size > 0)
+  const isImageChanged = observed.record !== undefined && observed.record.image.id !== record.image.id;
+  if (isImageChanged && !placement.updatesImageConf && files.size > 0)
     observer.warn(`members on a swarm keep the files in /conf of their first image, not of ${record.image.used}`);
 }

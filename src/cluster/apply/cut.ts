@@ -5,24 +5,24 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import { cutName } from '../model/names.js';
 import SCRIPT from './cut.pl';
 
-export const PERL = '/usr/bin/perl';
+export const PERL_PATH = '/usr/bin/perl';
 
-interface CutRequest {
+interface PartitionRequest {
   readonly addresses: readonly string[];
   readonly forMs: number;
   readonly labels: Labels;
 }
 
 /** Resolves with the id of the side container when the cut is in force. */
-export async function startCut(
+export async function startPartition(
   engine: Engine,
   container: ContainerSummary,
-  { addresses, forMs, labels }: CutRequest,
+  { addresses, forMs, labels }: PartitionRequest,
 ): Promise<string> {
   const id = await engine.createContainer({
     name: cutName(container.name),
     image: container.imageId,
-    entrypoint: [PERL],
+    entrypoint: [PERL_PATH],
     command: ['-e', SCRIPT, String(Math.ceil(forMs / 1000)), ...addresses],
     env: { LC_ALL: 'C' },
     labels,
@@ -38,23 +38,23 @@ export async function startCut(
   });
   try {
     await engine.startContainer(id);
-    const answer = await retryUntil(() => firstLine(engine, id), { timeoutMs: 10_000, intervalMs: 20 });
-    if (answer === 'cut') return id;
-    throw new ZkdError('failure', `Cannot set routes in container "${container.name}": ${answer ?? 'no answer'}`);
+    const response = await retryUntil(() => readFirstLine(engine, id), { timeoutMs: 10_000, intervalMs: 20 });
+    if (response === 'cut') return id;
+    throw new ZkdError('failure', `Cannot set routes in container "${container.name}": ${response ?? 'no answer'}`);
   } catch (error) {
-    await endCut(engine, id);
+    await endPartition(engine, id);
     throw error;
   }
 }
 
-async function firstLine(engine: Engine, id: string): Promise<string | undefined> {
+async function readFirstLine(engine: Engine, id: string): Promise<string | undefined> {
   for await (const { line } of engine.logs(id)) return line;
   return undefined;
 }
 
 /** SIGKILL would leave the routes. A first process ignores SIGTERM until it has a handler, so that is repeated. */
-export async function endCut(engine: Engine, id: string): Promise<void> {
-  const hasEnded = async (): Promise<true | undefined> => {
+export async function endPartition(engine: Engine, id: string): Promise<void> {
+  const hasExited = async (): Promise<true | undefined> => {
     try {
       await engine.killContainer(id, 'SIGTERM');
       return undefined;
@@ -64,12 +64,15 @@ export async function endCut(engine: Engine, id: string): Promise<void> {
       return true;
     }
   };
-  await retryUntil(hasEnded, { timeoutMs: 10_000, intervalMs: 100 });
+  await retryUntil(hasExited, { timeoutMs: 10_000, intervalMs: 100 });
   await engine.removeContainer(id, { force: true, anonymousVolumes: true });
 }
 
-export async function endCuts(engine: Engine, cuts: readonly Pick<ContainerSummary, 'id'>[] = []): Promise<void> {
-  await Promise.all(cuts.map(({ id }) => endCut(engine, id)));
+export async function endPartitions(
+  engine: Engine,
+  sidecars: readonly Pick<ContainerSummary, 'id'>[] = [],
+): Promise<void> {
+  await Promise.all(sidecars.map(({ id }) => endPartition(engine, id)));
 }
 
 /** Removes the routes of a side container that was killed. Returns whether there were any. */
@@ -79,6 +82,6 @@ export async function clearRoutes(engine: Engine, container: ContainerSummary): 
     Buffer.from(hex, 'hex').reverse().join('.'),
   );
   if (addresses.length > 0)
-    await endCut(engine, await startCut(engine, container, { addresses, forMs: 10_000, labels: {} }));
+    await endPartition(engine, await startPartition(engine, container, { addresses, forMs: 10_000, labels: {} }));
   return addresses.length > 0;
 }

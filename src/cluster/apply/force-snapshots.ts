@@ -17,8 +17,8 @@ import { addressOf, membersOf } from '../observe/addresses.js';
 import { formatSaving } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';
 
-const WRITES_AT_ONCE = 5000;
-const WRITES_TIMEOUT_MS = 30_000;
+const WRITES_PER_BATCH = 5000;
+const BATCH_TIMEOUT_MS = 30_000;
 
 /** Safe to repeat: the servers keep counting. Rejects with `timeout` if files are still missing. */
 export async function forceSnapshots(
@@ -36,21 +36,21 @@ export async function forceSnapshots(
     Promise.all(running.map(({ id }) => engine.exec(id, { command })));
   // A server exits if it cannot create a file.
   await runInside('mkdir', '-p', SNAPSHOT_FOLDER, LOG_FOLDER);
-  let left = unsaved;
+  let remaining = unsaved;
   const attempt = async (): Promise<ProgressCheck | undefined> => {
     const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
     const check = await checkProgress(engine, view);
     const isListed = ({ id }: Unsaved): boolean =>
       check.containers.includes(observed.members.get(id)?.container.id ?? '');
-    left = [...check.unsaved, ...unsaved.filter((member) => !isListed(member))];
-    if (left.length === 0) return check;
-    observer.update(step, `waiting for a snapshot of ${nameMembers(left.map(({ id }) => id))}`);
+    remaining = [...check.unsaved, ...unsaved.filter((member) => !isListed(member))];
+    if (remaining.length === 0) return check;
+    observer.update(step, `waiting for a snapshot of ${nameMembers(remaining.map(({ id }) => id))}`);
     await sendEmptyWrites(view, context);
     return undefined;
   };
   const check = await retryUntil(attempt, { timeoutMs, intervalMs: 100, signal });
   observer.end(step, check ? 'done' : 'failed');
-  if (!check) throw notSaved(name, left, timeoutMs);
+  if (!check) throw dataNotSavedError(name, remaining, timeoutMs);
   // A server does not wait for the disk when it takes a snapshot, because it relies on its logs.
   await runInside('sync', '-f', SNAPSHOT_FOLDER);
   await saveProgress(engine, check);
@@ -63,14 +63,14 @@ async function sendEmptyWrites(
   const leader = members.find(({ health }) => ['leader', 'standalone'].includes(health.status?.mode ?? ''));
   const member = membersOf(observed).find(({ id }) => id === leader?.id);
   const address = member && (await addressOf(engine, observed, member));
-  const options = { writes: WRITES_AT_ONCE, isPipelined: true, timeoutMs: WRITES_TIMEOUT_MS, signal };
+  const options = { writes: WRITES_PER_BATCH, isPipelined: true, timeoutMs: BATCH_TIMEOUT_MS, signal };
   if (address) await probe.roundTrip(address, options);
 }
 
-function notSaved(name: string, left: readonly Unsaved[], timeoutMs: number): ZkdError {
-  const ids = left.map(({ id }) => id);
-  const what = `The data of ${nameMembers(ids)} of ensemble "${name}" is still not on disk`;
-  return new ZkdError('timeout', `${what} after ${formatDurationMs(timeoutMs)}`, {
+function dataNotSavedError(name: string, remaining: readonly Unsaved[], timeoutMs: number): ZkdError {
+  const ids = remaining.map(({ id }) => id);
+  const message = `The data of ${nameMembers(ids)} of ensemble "${name}" is still not on disk`;
+  return new ZkdError('timeout', `${message} after ${formatDurationMs(timeoutMs)}`, {
     suggestions: ['Keep the servers running. This continues the work:', cmd`zkd cluster up ${name} --timeout 10m`],
     details: { cluster: name, unsaved: ids },
   });

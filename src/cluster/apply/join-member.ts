@@ -26,15 +26,15 @@ export interface JoinWaits {
   readonly signal: AbortSignal;
   serves(member: WantedMember): Promise<boolean>;
   /** Creates the error for a member that does not get the data in time. */
-  notJoined(member: WantedMember): Promise<ZkdError>;
+  joinTimeoutError(member: WantedMember): Promise<ZkdError>;
 }
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 export async function joinMember(engine: Engine, request: JoinRequest, waits: JoinWaits): Promise<void> {
   const { containerId, member } = request;
   const { signal, timeoutMs } = waits;
-  const look = async (): Promise<true | undefined> => {
+  const startAndProbe = async (): Promise<true | undefined> => {
     // Until it is in the configuration it cannot start again with the files that ZooKeeper has written, for example
     // after a change of the leader. So its own are written each time.
     const state = (await engine.findContainer(containerId))?.state;
@@ -45,6 +45,6 @@ export async function joinMember(engine: Engine, request: JoinRequest, waits: Jo
     }
     return (await waits.serves(member)) ? true : undefined;
   };
-  const isThere = await retryUntil(look, { timeoutMs, intervalMs: LOOK_EVERY_MS, signal });
-  if (!isThere) throw await waits.notJoined(member);
+  const hasJoined = await retryUntil(startAndProbe, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  if (!hasJoined) throw await waits.joinTimeoutError(member);
 }

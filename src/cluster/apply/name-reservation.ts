@@ -17,21 +17,21 @@ export interface ReservationContext {
   readonly engine: Engine;
   readonly record: EnsembleRecord;
   /** Ids of the containers this run has created. Those created here are added. */
-  readonly made: string[];
+  readonly created: string[];
 }
 
 /** Creates a member's container. If several zkd try this, only one gets the name. */
 export async function createContainer(
   spec: ContainerSpec,
-  { engine, record, made }: ReservationContext,
+  { engine, record, created }: ReservationContext,
 ): Promise<string> {
   try {
     const id = await engine.createContainer(spec);
-    made.push(id);
+    created.push(id);
     return id;
   } catch (error) {
     if (!hasReason(error, 'name-taken')) throw error;
-    throw await nameTaken(spec.name, engine, record, error);
+    throw await explainNameConflict(spec.name, engine, record, error);
   }
 }
 
@@ -41,25 +41,25 @@ export async function createContainer(
  * that has lost the data of its other members.
  */
 export async function createBeforeVolumes(spec: ContainerSpec, context: ReservationContext): Promise<string> {
-  const { engine, record, made } = context;
+  const { engine, record, created } = context;
   const id = await createContainer({ ...spec, mounts: [] }, context);
   const [container, volumes] = await Promise.all([
     engine.findContainer(id),
     engine.listVolumes({ names: volumesOf(spec) }),
   ]);
-  if (!container) throw anotherIsChanging(record.cluster);
+  if (!container) throw concurrentChangeError(record.cluster);
   if (volumes.length > 0) {
     // Another zkd has made them, and is about to give its second container this name.
     await engine.removeContainer(id, { anonymousVolumes: true });
-    made.splice(made.indexOf(id), 1);
-    throw anotherIsChanging(record.cluster);
+    created.splice(created.indexOf(id), 1);
+    throw concurrentChangeError(record.cluster);
   }
   return replaceContainer({ container }, spec, context);
 }
 
 const volumesOf = ({ mounts = [] }: ContainerSpec): string[] => mounts.flatMap(({ volume }) => volume ?? []);
 
-const NAME_RETRIES = 20;
+const MAX_RENAME_RETRIES = 20;
 
 /** Gives the container its name. Waits for another zkd that has it for a moment, see `createBeforeVolumes`. */
 async function takeName(engine: Engine, id: string, spec: ContainerSpec): Promise<void> {
@@ -69,7 +69,7 @@ async function takeName(engine: Engine, id: string, spec: ContainerSpec): Promis
       await engine.renameContainer(id, name);
       return;
     } catch (error) {
-      if (!hasReason(error, 'name-taken') || attempt > NAME_RETRIES) throw error;
+      if (!hasReason(error, 'name-taken') || attempt > MAX_RENAME_RETRIES) throw error;
       const holder = await engine.findContainer(name);
       const isInUse = holder && volumesOf(spec).some((volume) => Object.values(holder.volumes).includes(volume));
       if (isInUse || (holder && holder.state !== 'created')) throw error;
@@ -88,7 +88,7 @@ export async function replaceContainer(
   spec: ContainerSpec,
   context: ReservationContext,
 ): Promise<string> {
-  const { engine, record, made } = context;
+  const { engine, record, created } = context;
   const { container } = old;
   const labels = { ...spec.labels, [LABEL.since]: createdAtOf(old) };
   const { changeInPlace } = placementOf(engine, record.settings);
@@ -102,20 +102,20 @@ export async function replaceContainer(
     name: replacementName(spec.name, randomBytes(4).toString('hex')),
     labels,
   });
-  made.push(id);
+  created.push(id);
   try {
     await engine.removeContainer(container.id, { anonymousVolumes: true });
     await takeName(engine, id, spec);
     return id;
   } catch (error) {
-    // If this fails too, the container stays in `made` and is removed by the cleanup.
+    // If this fails too, the container stays in `created` and is removed by the cleanup.
     await engine.removeContainer(id, { anonymousVolumes: true }).then(
-      () => made.splice(made.indexOf(id), 1),
+      () => created.splice(created.indexOf(id), 1),
       () => undefined,
     );
-    if (hasReason(error, 'running')) throw anotherIsChanging(record.cluster, error);
+    if (hasReason(error, 'running')) throw concurrentChangeError(record.cluster, error);
     if (!hasReason(error, 'name-taken')) throw error;
-    throw await nameTaken(spec.name, engine, record, error);
+    throw await explainNameConflict(spec.name, engine, record, error);
   }
 }
 
@@ -125,10 +125,10 @@ export async function replaceContainer(
 export async function isTakenOver(
   engine: Engine,
   record: EnsembleRecord,
-  { observed, made }: { readonly observed: ObservedEnsemble; readonly made: readonly string[] },
+  { observed, created }: { readonly observed: ObservedEnsemble; readonly created: readonly string[] },
 ): Promise<boolean> {
-  const met = [...observed.members.values(), ...observed.orphans].map(({ container }) => container.id);
-  const known = new Set([...met, ...made]);
+  const observedIds = [...observed.members.values(), ...observed.orphans].map(({ container }) => container.id);
+  const known = new Set([...observedIds, ...created]);
   const containers = await engine.listContainers({
     [LABEL.cluster]: record.cluster,
     [LABEL.ensemble]: record.ensemble,
@@ -137,7 +137,7 @@ export async function isTakenOver(
 }
 
 /** Exit 4, unless the caller retries from the new state. */
-export function anotherIsChanging(name: string, cause?: unknown): ZkdError {
+export function concurrentChangeError(name: string, cause?: unknown): ZkdError {
   return new ZkdError('conflict', `Another zkd is changing ensemble "${name}"`, {
     cause,
     suggestions: ['The same command again, when the other zkd has finished'],
@@ -145,14 +145,14 @@ export function anotherIsChanging(name: string, cause?: unknown): ZkdError {
   });
 }
 
-async function nameTaken(
+async function explainNameConflict(
   container: string,
   engine: Engine,
   { cluster }: EnsembleRecord,
   cause: unknown,
 ): Promise<ZkdError> {
   const owner = await engine.findContainer(container);
-  if (owner === undefined || owner.labels[LABEL.cluster] === cluster) return anotherIsChanging(cluster, cause);
+  if (owner === undefined || owner.labels[LABEL.cluster] === cluster) return concurrentChangeError(cluster, cause);
   return new ZkdError(
     'conflict',
     `Container name "${container}" is taken by a container that does not belong to ensemble "${cluster}"`,

@@ -19,7 +19,7 @@ export class ReadAhead {
   readonly #placement: Placement;
   readonly #plan: OperationPlan;
   readonly #secrets: Secrets;
-  readonly #answers = new Map<string, Promise<boolean>>();
+  readonly #results = new Map<string, Promise<boolean>>();
 
   constructor(placement: Placement, plan: OperationPlan, secrets: Secrets) {
     this.#placement = placement;
@@ -43,9 +43,9 @@ export class ReadAhead {
       secrets: this.#secrets,
       isNew: false,
     };
-    const answer = this.#answers.get(key) ?? this.#placement.isConfigured(request);
-    this.#answers.set(key, answer);
-    return answer;
+    const result = this.#results.get(key) ?? this.#placement.isConfigured(request);
+    this.#results.set(key, result);
+    return result;
   }
 
   /** Starts the check for the next step. */

@@ -18,13 +18,13 @@ export interface ServerChange {
 }
 
 /** Why a change was not committed. */
-export interface Refusal {
-  readonly why: string;
+export interface ReconfigFailure {
+  readonly reason: string;
   /** The servers do not accept the super-user credential. */
-  readonly isCredentialRefused: boolean;
+  readonly isCredentialRejected: boolean;
 }
 
-const REFUSED = /insufficient permission|not authenticated|authentication is not valid|NoAuth|AuthFailed/i;
+const AUTH_FAILURE = /insufficient permission|not authenticated|authentication is not valid|NoAuth|AuthFailed/i;
 
 /**
  * Returns undefined if the servers have committed the change. Safe to repeat. A change that removes the leader is
@@ -33,25 +33,25 @@ const REFUSED = /insufficient permission|not authenticated|authentication is not
 export async function reconfigure(
   placement: Placement,
   { container, args, credential, change }: ReconfigureRequest,
-): Promise<Refusal | undefined> {
-  const isAdded = change.action === 'add';
-  const what = isAdded ? linesToAdd(change) : change.members.map(({ id }) => String(id));
-  const reconfig = `reconfig ${change.version ? `-v ${change.version} ` : ''}-${isAdded && change.listed ? 'members' : change.action} ${what.join(',')}`;
+): Promise<ReconfigFailure | undefined> {
+  const isAddition = change.action === 'add';
+  const entries = isAddition ? linesToAdd(change) : change.members.map(({ id }) => String(id));
+  const reconfig = `reconfig ${change.version ? `-v ${change.version} ` : ''}-${isAddition && change.listed ? 'members' : change.action} ${entries.join(',')}`;
   const { stdout, stderr, exitCode } = await placement.runAdmin({ container, args, credential, line: reconfig });
-  const said = `${stdout.toString('utf8')}\n${stderr.toString('utf8')}`;
-  const isListed = !isAdded || what.every((line) => said.includes(line));
-  if (isListed && /Committed new configuration/i.test(said)) return undefined;
+  const output = `${stdout.toString('utf8')}\n${stderr.toString('utf8')}`;
+  const isListed = !isAddition || entries.every((line) => output.includes(line));
+  if (isListed && /Committed new configuration/i.test(output)) return undefined;
   // Select error lines, but never one that repeats the credential.
-  const complaints = said
+  const errorLines = output
     .split('\n')
     .filter(
       (text) =>
-        (REFUSED.test(text) || /exception|error|denied|quorum|progress/i.test(text)) && !text.includes(credential),
+        (AUTH_FAILURE.test(text) || /exception|error|denied|quorum|progress/i.test(text)) && !text.includes(credential),
     );
-  const refused = complaints.find((text) => REFUSED.test(text));
+  const authError = errorLines.find((text) => AUTH_FAILURE.test(text));
   return {
-    why: (refused ?? complaints.at(-1) ?? `zkCli.sh ended with ${exitCode}`).trim(),
-    isCredentialRefused: refused !== undefined,
+    reason: (authError ?? errorLines.at(-1) ?? `zkCli.sh ended with ${exitCode}`).trim(),
+    isCredentialRejected: authError !== undefined,
   };
 }
 

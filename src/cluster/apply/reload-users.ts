@@ -13,14 +13,14 @@ import { isServing } from '../observe/servers/probe-member.js';
 import { addressOf } from '../observe/addresses.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyContext } from './apply-context.js';
-import { anotherIsChanging } from './name-reservation.js';
+import { concurrentChangeError } from './name-reservation.js';
 
 /** A server usually reloads within milliseconds. */
 const RELOAD_TIMEOUT_MS = 15_000;
-const PROBE_VALID_MS = 3_600_000;
+const PROBE_CERTIFICATE_VALIDITY_MS = 3_600_000;
 
 /** Each refused connection adds a stack trace to the server's log. */
-const intervalMs = (waitedMs: number): number => (waitedMs < 1000 ? 100 : 1000);
+const pollIntervalMs = (waitedMs: number): number => (waitedMs < 1000 ? 100 : 1000);
 
 /** Rejects with the reason `not-reloaded` if the server ignores the file. The next plan then restarts the member. */
 export async function reloadUsers(
@@ -30,17 +30,17 @@ export async function reloadUsers(
   const { engine, plan, observer } = context;
   const { cluster, security } = plan.record;
   const { issueUser } = await import('../member/certificates.js');
-  const probe = await issueUser(OWN_USER, PROBE_VALID_MS);
+  const probe = await issueUser(OWN_USER, PROBE_CERTIFICATE_VALIDITY_MS);
   const { unverified, verified, ignored } = addToTrustStore(trustStore, security?.users ?? [], probe.user.issuer);
   const replace = (from: string, to: string): Promise<boolean> =>
     replaceTrustStore(engine, member.container, { from, to });
-  if (!(await replace(trustStore, unverified))) throw anotherIsChanging(cluster);
-  if (await awaitAdmission(member, probe.identity, unverified, context)) {
+  if (!(await replace(trustStore, unverified))) throw concurrentChangeError(cluster);
+  if (await waitUntilAccepted(member, probe.identity, unverified, context)) {
     // If another zkd has written the file since, it has kept these users, and verifies them itself.
     await replace(unverified, verified);
     return;
   }
-  if (!(await replace(unverified, ignored))) throw anotherIsChanging(cluster);
+  if (!(await replace(unverified, ignored))) throw concurrentChangeError(cluster);
   const message = `member ${member.id} has not reloaded its trust store`;
   observer.warn(`${message}, so it has to restart`);
   throw new ZkdError('timeout', `In ensemble "${cluster}", ${message}`, {
@@ -49,7 +49,7 @@ export async function reloadUsers(
 }
 
 /** Returns whether the server accepts the identity in time. Gives up if its trust store is no longer `written`. */
-async function awaitAdmission(
+async function waitUntilAccepted(
   member: WantedMember,
   { key, certificate }: Identity,
   written: string,
@@ -64,5 +64,5 @@ async function awaitAdmission(
     const present = await engine.readFile(member.container, TLS_FILE.users);
     return present?.toString() === written ? undefined : false;
   };
-  return (await retryUntil(check, { timeoutMs: RELOAD_TIMEOUT_MS, intervalMs, signal })) ?? false;
+  return (await retryUntil(check, { timeoutMs: RELOAD_TIMEOUT_MS, intervalMs: pollIntervalMs, signal })) ?? false;
 }

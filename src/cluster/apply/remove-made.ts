@@ -9,18 +9,22 @@ import { SETTINGS_VOLUME } from '../model/record.js';
 
 export const LEFT_TO_ANOTHER_ZKD = 'everything (another zkd continues to use it)';
 
-type Cleaning = Required<Pick<ApplyRequest, 'engine' | 'made' | 'observed' | 'plan'>>;
+type CleanupContext = Required<Pick<ApplyRequest, 'engine' | 'created' | 'observed' | 'plan'>>;
 
 /**
  * Lists the ensemble's volumes that did not exist before. An engine that fails to create a container may leave its
  * volumes.
  */
-export async function volumesMade({ engine, observed, plan }: Omit<Cleaning, 'made'>): Promise<VolumeSummary[]> {
+export async function listCreatedVolumes({
+  engine,
+  observed,
+  plan,
+}: Omit<CleanupContext, 'created'>): Promise<VolumeSummary[]> {
   const before = new Set([...observed.volumes.values()].map(({ name }) => name));
   const kept = new Set([...observed.members.values()].flatMap(({ container }) => Object.values(container.volumes)));
-  const now = await engine.listVolumes({ labels: { [LABEL.ensemble]: plan.record.ensemble } });
+  const current = await engine.listVolumes({ labels: { [LABEL.ensemble]: plan.record.ensemble } });
   // Keep the volume that stores the settings: members that were already changed need it.
-  return now.filter(
+  return current.filter(
     ({ name, labels }) => !before.has(name) && !kept.has(name) && labels[LABEL.volume] !== SETTINGS_VOLUME,
   );
 }
@@ -30,20 +34,20 @@ export async function volumesMade({ engine, observed, plan }: Omit<Cleaning, 'ma
  * the network. Continues after failures and returns what is left, by name. Removes nothing if another zkd has taken
  * over the ensemble.
  */
-export async function removeMade({ engine, made, observed, plan }: Cleaning): Promise<string[]> {
-  const left: string[] = [];
-  if (await isTakenOver(engine, plan.record, { observed, made: made.containers }).catch(() => false)) {
+export async function removeCreatedResources({ engine, created, observed, plan }: CleanupContext): Promise<string[]> {
+  const leftovers: string[] = [];
+  if (await isTakenOver(engine, plan.record, { observed, created: created.containers }).catch(() => false)) {
     return [LEFT_TO_ANOTHER_ZKD];
   }
   const attempt = async (name: string, work: () => Promise<void>): Promise<void> => {
     try {
       await work();
     } catch (error) {
-      left.push(`${name} (${messageOf(error)})`);
+      leftovers.push(`${name} (${messageOf(error)})`);
     }
   };
   await Promise.all(
-    made.containers.map((id) =>
+    created.containers.map((id) =>
       attempt(`container ${id.slice(0, 12)}`, () =>
         engine.removeContainer(id, { force: true, anonymousVolumes: true }),
       ),
@@ -52,9 +56,9 @@ export async function removeMade({ engine, made, observed, plan }: Cleaning): Pr
   if (!observed.record)
     await attempt('keys', async () => placementOf(engine, plan.record.settings).removeKeys?.(plan.record));
   await attempt('volumes', async () => {
-    const volumes = await volumesMade({ engine, observed, plan });
+    const volumes = await listCreatedVolumes({ engine, observed, plan });
     await Promise.all(volumes.map(({ name }) => attempt(`volume ${name}`, () => engine.removeVolume(name))));
   });
-  await Promise.all(made.networks.map((id) => attempt(`network ${plan.network}`, () => engine.removeNetwork(id))));
-  return left;
+  await Promise.all(created.networks.map((id) => attempt(`network ${plan.network}`, () => engine.removeNetwork(id))));
+  return leftovers;
 }

@@ -5,17 +5,17 @@ import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 
-const COMPOSE_PROJECT = 'com.docker.compose.project';
+const COMPOSE_PROJECT_LABEL = 'com.docker.compose.project';
 
-export interface ForeignContainer {
+export interface ExternalContainer {
   readonly name: string;
   readonly id: string;
   readonly network: string;
 }
 
 /** Running containers on the ensemble's own network that are not its members. */
-export async function foreignContainers(engine: Engine, observed: ObservedEnsemble): Promise<ForeignContainer[]> {
-  const ours = new Set([...observed.members.values()].map(({ container }) => container.id));
+export async function findExternalContainers(engine: Engine, observed: ObservedEnsemble): Promise<ExternalContainer[]> {
+  const memberContainerIds = new Set([...observed.members.values()].map(({ container }) => container.id));
   const attached = await Promise.all(
     observed.networks.map(async ({ id: network }) =>
       (await engine.listAttachments(network)).map((attachment) => ({ ...attachment, network })),
@@ -23,22 +23,22 @@ export async function foreignContainers(engine: Engine, observed: ObservedEnsemb
   );
   return attached
     .flat()
-    .filter(({ containerId }) => !ours.has(containerId))
+    .filter(({ containerId }) => !memberContainerIds.has(containerId))
     .map(({ containerName, containerId, network }) => ({ name: containerName, id: containerId, network }));
 }
 
 /** Returns the error for other containers on the ensemble's network, with the ways to remove or to keep them. */
-export async function foreignOnNetwork(
+export async function networkInUseError(
   engine: Engine,
   name: string,
-  conflicts: readonly ForeignContainer[],
+  conflicts: readonly ExternalContainer[],
 ): Promise<ZkdError> {
   const names = conflicts.map((other) => other.name);
   // The rejection matters more than a failure of this lookup.
-  const labelled = await engine.listContainers({ [COMPOSE_PROJECT]: true }).catch(() => []);
-  const composed = labelled.filter(({ id }) => conflicts.some((other) => other.id === id));
-  const projects = new Set(composed.map(({ labels }) => labels[COMPOSE_PROJECT] ?? ''));
-  const others = names.filter((other) => !composed.some((container) => container.name === other));
+  const composeContainers = await engine.listContainers({ [COMPOSE_PROJECT_LABEL]: true }).catch(() => []);
+  const composeConflicts = composeContainers.filter(({ id }) => conflicts.some((other) => other.id === id));
+  const projects = new Set(composeConflicts.map(({ labels }) => labels[COMPOSE_PROJECT_LABEL] ?? ''));
+  const others = names.filter((other) => !composeConflicts.some((container) => container.name === other));
   // Compose cannot start a stopped container again once its network has been removed.
   const suggestions: Suggestion[] = Array.from(projects, (project) => cmd`docker compose -p ${project} down`);
   if (others.length > 0) suggestions.push(cmd`docker stop ${others}`);
@@ -62,7 +62,7 @@ export const NO_NETWORKS: NetworkOutcome = { removed: 0, failed: [] };
 /** Disconnects foreign containers and removes the networks. A failure of one does not stop the others. */
 export async function removeNetworks(
   observed: ObservedEnsemble,
-  conflicts: readonly ForeignContainer[],
+  conflicts: readonly ExternalContainer[],
   { engine, observer }: { readonly engine: Engine; readonly observer: StepObserver },
 ): Promise<NetworkOutcome> {
   const outcomes = await Promise.all(

@@ -13,11 +13,11 @@ export function chooseVolumes(observed: ObservedEnsemble, ids: readonly number[]
   const { settingsVolumes, restore } = observed;
   const isLast = own.length === observed.volumes.size;
   const rest = isLast ? [...settingsVolumes, ...(restore && !restore.isFilled ? restore.volumes : [])] : [];
-  const wanted = [
+  const volumeNames = [
     ...own,
     ...[...(ids ? [] : [...observed.leftovers, ...observed.oldFiles]), ...rest].map(({ name }) => name),
   ];
-  return { wanted: wanted.sort(), isLast: isLast && own.length > 0 };
+  return { volumeNames: volumeNames.sort(), isLast: isLast && own.length > 0 };
 }
 
 export async function removeVolumes(
@@ -25,12 +25,12 @@ export async function removeVolumes(
   ids: readonly number[] | undefined,
   engine: Engine,
 ): Promise<{ removed: string[]; failed: string[] }> {
-  const { wanted, isLast } = chooseVolumes(observed, ids);
+  const { volumeNames, isLast } = chooseVolumes(observed, ids);
   const { record } = observed;
   // Before the volumes, whose labels have the record: the same command has to find them after a kill.
   if (record && isLast) await placementOf(engine, record.settings).removeKeys?.(record);
   const outcomes = await Promise.all(
-    wanted.map((name) =>
+    volumeNames.map((name) =>
       removeAfterAccess(engine, observed.name, name).then(
         () => ({ name, error: null }),
         (error: unknown) => ({ name, error: messageOf(error) }),

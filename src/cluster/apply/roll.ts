@@ -11,11 +11,11 @@ import { runThenCleanUp, withRollback, type Rollback } from '../../runtime/rollb
 import type { AwaitResult } from '../health/await-ready.js';
 import type { EnsembleView } from '../health/view.js';
 import type { Placement } from '../placement/placement.js';
-import { anotherIsChanging, createContainer } from './name-reservation.js';
+import { concurrentChangeError, createContainer } from './name-reservation.js';
 import { rollName } from '../model/names.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { endContainer } from './stop-container.js';
+import { stopImmediately } from './stop-container.js';
 
 /** How long a member was unavailable because it was replaced or restarted. */
 export interface Outage {
@@ -29,18 +29,21 @@ export interface RollContext {
   readonly signal: AbortSignal;
   /** Waits until all members are in sync or the time is up. */
   awaitAll(): Promise<AwaitResult>;
-  /** Rejects if the member may copy disputed data when it starts. Uses `seen` if that is given. */
-  refuseDispute(member: number, seen?: EnsembleView): Promise<void>;
+  /** Rejects if the member may copy disputed data when it starts. Uses `view` if that is given. */
+  refuseDispute(member: number, view?: EnsembleView): Promise<void>;
   /** Whether a member is in sync now, or a quorum that works may depend on it. */
   serves(member: number): Promise<boolean>;
   /** Creates the error for a wait that failed. */
-  notReady(when: 'before' | 'after', member: number, result: AwaitResult): ZkdError;
+  notReadyError(when: 'before' | 'after', member: number, result: AwaitResult): ZkdError;
   /** Creates the error for a member that was stopped and cannot be started again. */
-  notStarted(member: number, error: unknown): unknown;
+  startFailedError(member: number, error: unknown): unknown;
 }
 
 /** How a plan that restarts or replaces members waits for them. */
-export type RollingSteps = Pick<RollContext, 'awaitAll' | 'refuseDispute' | 'serves' | 'notReady' | 'notStarted'> & {
+export type RollingSteps = Pick<
+  RollContext,
+  'awaitAll' | 'refuseDispute' | 'serves' | 'notReadyError' | 'startFailedError'
+> & {
   readonly outages: Outage[];
 };
 
@@ -51,7 +54,7 @@ export interface RollRequest {
   readonly spec: ContainerSpec;
   readonly isHealthy: boolean;
   /** Reads what `configure` needs while the old container still runs, to keep the downtime short. */
-  lookAhead(): Promise<void>;
+  readAhead(): Promise<void>;
   /** Runs while the old container still runs, for changes that need a quorum. */
   prepare(): Promise<void>;
   /** Prepares the container for its start, while the member is down. */
@@ -60,18 +63,18 @@ export interface RollRequest {
 }
 
 /** Never aborts: after an interruption, a stopped member is still started again first. */
-const TO_ITS_END = new AbortController().signal;
+const UNINTERRUPTIBLE = new AbortController().signal;
 
-interface Rolled {
+interface RollResult {
   readonly containerId: string;
   readonly outage: Outage | null;
 }
 
 /** Replaces the member's container. A failure before the old one is stopped changes nothing. */
-export async function replaceMember(request: RollRequest, context: RollContext): Promise<Rolled> {
+export async function replaceMember(request: RollRequest, context: RollContext): Promise<RollResult> {
   const { engine, record } = context;
   const { old, spec } = request;
-  const { step, isCareful } = await beginStep(request, context);
+  const { step: reservationId, mustAwaitSync } = await reserveStep(request, context);
   const stoppedAt = performance.now();
   let configured: Promise<void> | undefined;
   let isOldRemoved = false;
@@ -84,39 +87,39 @@ export async function replaceMember(request: RollRequest, context: RollContext):
     },
   };
   await withRollback(async () => {
-    await endContainer(engine, old.container, TO_ITS_END);
+    await stopImmediately(engine, old.container, UNINTERRUPTIBLE);
     // Stopping takes time. If another zkd has removed the step's container since, do not remove the old one, or the
     // member would have no container.
-    if (!(await engine.findContainer(step))) throw anotherIsChanging(record.cluster);
-    configured = request.configure(step);
+    if (!(await engine.findContainer(reservationId))) throw concurrentChangeError(record.cluster);
+    configured = request.configure(reservationId);
     const settled = configured.catch(() => undefined);
     await engine.removeContainer(old.container.id, { anonymousVolumes: true });
     isOldRemoved = true;
     // An update in podman 5 writes back the name that the container had when it began.
     await settled;
-    await engine.renameContainer(step, spec.name);
-  }, [endStep(step, context), startOldContainer]);
+    await engine.renameContainer(reservationId, spec.name);
+  }, [releaseReservation(reservationId, context), startOldContainer]);
   return {
-    containerId: step,
-    outage: await startAndWait(step, { configured, stoppedAt, isCareful }, request, context),
+    containerId: reservationId,
+    outage: await startAndWait(reservationId, { configured, stoppedAt, mustAwaitSync }, request, context),
   };
 }
 
 /** Stops the member's container and starts it again. A stopped one is only started. */
-export async function restartMember(request: RollRequest, context: RollContext): Promise<Rolled> {
+export async function restartMember(request: RollRequest, context: RollContext): Promise<RollResult> {
   const { engine } = context;
   const { old } = request;
-  const { step, isCareful } = await beginStep(request, context);
+  const { step: reservationId, mustAwaitSync } = await reserveStep(request, context);
   const stoppedAt = performance.now();
-  const restart = async (): Promise<Rolled> => {
-    await endContainer(engine, old.container, TO_ITS_END);
+  const restart = async (): Promise<RollResult> => {
+    await stopImmediately(engine, old.container, UNINTERRUPTIBLE);
     const { id } = old.container;
     return {
       containerId: id,
-      outage: await startAndWait(id, { configured: request.configure(id), stoppedAt, isCareful }, request, context),
+      outage: await startAndWait(id, { configured: request.configure(id), stoppedAt, mustAwaitSync }, request, context),
     };
   };
-  return runThenCleanUp(restart, endStep(step, context));
+  return runThenCleanUp(restart, releaseReservation(reservationId, context));
 }
 
 /** The engine ends the old container and starts the new one, also if zkd has gone meanwhile. */
@@ -124,63 +127,78 @@ export async function changeInPlace(
   request: RollRequest,
   context: RollContext,
   change: NonNullable<Placement['changeInPlace']>,
-): Promise<Rolled> {
+): Promise<RollResult> {
   const { old, spec } = request;
-  const { step, isCareful } = await beginStep(request, context);
-  const update = async (): Promise<Rolled> => {
+  const { step: reservationId, mustAwaitSync } = await reserveStep(request, context);
+  const update = async (): Promise<RollResult> => {
     const stoppedAt = performance.now();
     const { id } = old.container;
     const configured = change(id, spec, context.signal);
-    return { containerId: id, outage: await startAndWait(id, { configured, stoppedAt, isCareful }, request, context) };
+    return {
+      containerId: id,
+      outage: await startAndWait(id, { configured, stoppedAt, mustAwaitSync }, request, context),
+    };
   };
-  return runThenCleanUp(update, endStep(step, context));
+  return runThenCleanUp(update, releaseReservation(reservationId, context));
 }
 
 /** Removes the container that reserves the step. */
-export const endStep = (step: string, { engine, record }: Pick<RollContext, 'engine' | 'record'>): Rollback => ({
+export const releaseReservation = (
+  reservationId: string,
+  { engine, record }: Pick<RollContext, 'engine' | 'record'>,
+): Rollback => ({
   description: `remove container ${rollName(record.cluster)}`,
   suggestions: [cmd`zkd cluster up ${record.cluster}`],
-  run: () => engine.removeContainer(step, { anonymousVolumes: true }),
+  run: () => engine.removeContainer(reservationId, { anonymousVolumes: true }),
 });
 
-interface RollingStep {
+interface ReservedStep {
   /** The id of the container that reserves the step. */
   readonly step: string;
   /** The quorum may depend on the member, so the step waits until it is in sync again. */
-  readonly isCareful: boolean;
+  readonly mustAwaitSync: boolean;
 }
 
 /** Reserves the step, then waits until the member may be stopped. */
-async function beginStep(request: RollRequest, context: RollContext): Promise<RollingStep> {
+async function reserveStep(request: RollRequest, context: RollContext): Promise<ReservedStep> {
   const { engine, record, signal } = context;
   const { id, old, spec } = request;
-  let isCareful = request.isHealthy;
-  const step = await createContainer({ ...spec, name: rollName(record.cluster) }, { engine, record, made: [] });
+  let mustAwaitSync = request.isHealthy;
+  const reservationId = await createContainer(
+    { ...spec, name: rollName(record.cluster) },
+    { engine, record, created: [] },
+  );
   await withRollback(async () => {
     // The member may have recovered since the plan was made.
-    isCareful ||= await context.serves(id);
-    const [, seen] = await Promise.all([request.lookAhead(), isCareful ? inSync('before', id, context) : undefined]);
+    mustAwaitSync ||= await context.serves(id);
+    const [, view] = await Promise.all([
+      request.readAhead(),
+      mustAwaitSync ? requireAllInSync('before', id, context) : undefined,
+    ]);
     // A member that was restarted in an earlier step may have come back with other data.
-    await context.refuseDispute(id, seen);
-    if (isCareful) await request.prepare();
+    await context.refuseDispute(id, view);
+    if (mustAwaitSync) await request.prepare();
     signal.throwIfAborted();
-    const [own, its] = await Promise.all([engine.findContainer(step), engine.findContainer(old.container.id)]);
+    const [reservation, oldContainer] = await Promise.all([
+      engine.findContainer(reservationId),
+      engine.findContainer(old.container.id),
+    ]);
     // Another zkd has assumed that this one is dead and taken over, or has already replaced this member.
-    if (!own || !its) throw anotherIsChanging(record.cluster);
-  }, [endStep(step, context)]);
-  return { step, isCareful };
+    if (!reservation || !oldContainer) throw concurrentChangeError(record.cluster);
+  }, [releaseReservation(reservationId, context)]);
+  return { step: reservationId, mustAwaitSync };
 }
 
-interface Stopped {
+interface StoppedMember {
   readonly configured: Promise<void> | undefined;
   readonly stoppedAt: number;
-  readonly isCareful: boolean;
+  readonly mustAwaitSync: boolean;
 }
 
 /** Starts the member and waits until it is in sync. Returns null if that wait was not needed. */
 async function startAndWait(
   containerId: string,
-  { configured, stoppedAt, isCareful }: Stopped,
+  { configured, stoppedAt, mustAwaitSync }: StoppedMember,
   request: RollRequest,
   context: RollContext,
 ): Promise<Outage | null> {
@@ -188,15 +206,15 @@ async function startAndWait(
     await configured;
     await request.start(containerId);
   } catch (error) {
-    throw context.notStarted(request.id, error);
+    throw context.startFailedError(request.id, error);
   }
-  if (!isCareful) return null;
-  await inSync('after', request.id, context);
+  if (!mustAwaitSync) return null;
+  await requireAllInSync('after', request.id, context);
   return { member: request.id, ms: Math.round(performance.now() - stoppedAt) };
 }
 
-async function inSync(when: 'before' | 'after', member: number, context: RollContext): Promise<EnsembleView> {
+async function requireAllInSync(when: 'before' | 'after', member: number, context: RollContext): Promise<EnsembleView> {
   const result = await context.awaitAll();
-  if (result.ended !== 'ready') throw context.notReady(when, member, result);
+  if (result.ended !== 'ready') throw context.notReadyError(when, member, result);
   return result.ensemble;
 }

@@ -9,11 +9,11 @@ import { proveMembers } from '../health/checks/prove.js';
 import { judge } from '../health/readiness.js';
 import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
 import { mayCopyDisputedData } from '../plan/dispute-guard.js';
-import { takenAway } from './apply.js';
+import { concurrentRemovalError } from './apply.js';
 import type { RollingSteps } from './roll.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { observe } from '../observe/observe.js';
-import { notReady } from './up-failure.js';
+import { notReadyError } from './up-failure.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { membersOf } from '../observe/addresses.js';
 
@@ -25,7 +25,7 @@ export interface RollingStepsRequest {
   /** The ids of the members, in the order of the roll. */
   readonly order: readonly number[];
   /** Suggested commands to continue or to undo the change. */
-  readonly ways: readonly Suggestion[];
+  readonly recoveryCommands: readonly Suggestion[];
   /** Restart members without waiting for the others first. */
   readonly isForced: boolean;
   /** Unavailable members that no step waits for. */
@@ -38,29 +38,29 @@ export interface RollingStepsContext {
   readonly signal: AbortSignal;
 }
 
-export function rollingStepsOf(
+export function createRollingSteps(
   request: RollingStepsRequest,
   { engine, probe: ask, signal }: RollingStepsContext,
 ): RollingSteps {
   const { name, timeoutMs, isForced, skipped = [] } = request;
-  const look = () => observe(engine, name, { details: true });
+  const observeEnsemble = () => observe(engine, name, { details: true });
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const examine = async (): Promise<EnsembleView> =>
-    proveMembers(engine, await viewMembers(engine, await look(), probe), probe);
+    proveMembers(engine, await viewMembers(engine, await observeEnsemble(), probe), probe);
   return {
     outages: [],
     async awaitAll() {
-      const observed = await look();
+      const observed = await observeEnsemble();
       const ids = membersOf(observed).map(({ id }) => id);
       const only = ids.filter((id) => !skipped.includes(id));
       return awaitReady(engine, observed, { timeoutMs, signal, probe: ask, only, level: 'in-sync' });
     },
-    async refuseDispute(id, seen) {
+    async refuseDispute(id, knownView) {
       if (isForced) return;
-      const ensemble = seen ?? (await examine());
+      const ensemble = knownView ?? (await examine());
       if (!mayCopyDisputedData(ensemble.members, [id])) return;
       const readiness = judge(ensemble.members, { level: 'same-data' });
-      throw rollStopped(request, 'before', id, { ensemble, readiness, ended: 'hopeless' });
+      throw rollStoppedError(request, 'before', id, { ensemble, readiness, ended: 'hopeless' });
     },
     async serves(id) {
       if (isForced) return false;
@@ -75,8 +75,8 @@ export function rollingStepsOf(
       // Where no write succeeds there is no quorum to protect, and waiting for one would block the repair.
       return own?.inSync === true || (own?.serves !== false && others.length > 0 && isNeeded);
     },
-    notReady: (when, member, result) => rollStopped(request, when, member, result),
-    notStarted: (member, error) => notStarted(request, member, error),
+    notReadyError: (when, member, result) => rollStoppedError(request, when, member, result),
+    startFailedError: (member, error) => startFailedError(request, member, error),
   };
 }
 
@@ -84,47 +84,47 @@ export function rollingStepsOf(
  * Exit 7: the roll timed out. The quorum is as healthy as before. Suggests how to continue and, if possible, how to
  * undo the change.
  */
-function rollStopped(
+function rollStoppedError(
   request: RollingStepsRequest,
   when: 'before' | 'after',
   member: number,
   result: AwaitResult,
 ): ZkdError {
-  const { name, timeoutMs, verb, ways } = request;
-  if (result.ended === 'gone') return takenAway(name);
-  const { message, details, suggestions } = notReady(name, timeoutMs, result);
-  const what =
+  const { name, timeoutMs, verb, recoveryCommands } = request;
+  if (result.ended === 'gone') return concurrentRemovalError(name);
+  const { message, details, suggestions } = notReadyError(name, timeoutMs, result);
+  const headline =
     when === 'before' ? `Member ${member} was not ${verb}` : `Member ${member} is not in sync after it was ${verb}`;
   return new ZkdError(
     'timeout',
-    `${what}: the command stopped there, and the remaining members were not ${verb}\n${message}`,
+    `${headline}: the command stopped there, and the remaining members were not ${verb}\n${message}`,
     {
-      suggestions: uniqueSuggestions([...suggestions, ...ways]),
+      suggestions: uniqueSuggestions([...suggestions, ...recoveryCommands]),
       details: { ...details, ...progressOf(request, member, when === 'after') },
     },
   );
 }
 
 /** Keeps the original error code, for example of a port conflict or a missing image. */
-function notStarted(request: RollingStepsRequest, member: number, error: unknown): unknown {
+function startFailedError(request: RollingStepsRequest, member: number, error: unknown): unknown {
   if (!(error instanceof ZkdError)) return error;
-  const { verb, ways } = request;
+  const { verb, recoveryCommands } = request;
   return new ZkdError(
     error.code,
     `Member ${member} cannot be started after it was ${verb}: the command stopped there, and the remaining members were not ${verb}\n${messageOf(error)}`,
     {
       cause: error,
-      suggestions: [...ways, ...error.suggestions.filter((suggestion) => suggestion !== CHOOSE_FREE_PORTS)],
+      suggestions: [...recoveryCommands, ...error.suggestions.filter((suggestion) => suggestion !== CHOOSE_FREE_PORTS)],
       details: { ...error.details, ...progressOf(request, member, true) },
     },
   );
 }
 
 function progressOf({ order, verb }: RollingStepsRequest, member: number, isTouched: boolean): Record<string, unknown> {
-  const at = order.indexOf(member);
+  const position = order.indexOf(member);
   return {
-    [verb]: order.slice(0, at),
+    [verb]: order.slice(0, position),
     failed: isTouched ? member : null,
-    remaining: order.slice(at + (isTouched ? 1 : 0)),
+    remaining: order.slice(position + (isTouched ? 1 : 0)),
   };
 }

@@ -9,7 +9,7 @@ import { LABEL } from '../model/names.js';
 import { furtherLabels, readRecord } from '../model/record.js';
 import { isNeverStarted, type ObservedMember } from '../observe/observe.js';
 import type { Operation } from '../plan/operations.js';
-import type { ApplyContext, DataWaits, Shared } from './apply-context.js';
+import type { ApplyContext, DataWaits, SharedState } from './apply-context.js';
 import { joinMember, type JoinWaits } from './join-member.js';
 import { createBeforeVolumes, createContainer, replaceContainer, type ReservationContext } from './name-reservation.js';
 import { isRecreated, type RollingOperation } from './read-ahead.js';
@@ -24,10 +24,10 @@ import {
   type ServerListWaits,
 } from './server-list.js';
 import { startMember } from './start-member.js';
-import { endContainer } from './stop-container.js';
+import { stopImmediately } from './stop-container.js';
 import { withdrawUsers, withOwnSettings } from './withdraw-users.js';
 
-export async function runOperation(operation: Operation, context: ApplyContext, shared: Shared): Promise<void> {
+export async function runOperation(operation: Operation, context: ApplyContext, shared: SharedState): Promise<void> {
   const { engine, plan } = context;
   const { containers, secrets } = shared;
   const idOf = (member: { id: number; container: string }): string => containers.get(member.id) ?? member.container;
@@ -40,12 +40,12 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
       const { member, discards = [] } = operation;
       for (const volume of discards) await engine.removeVolume(volume);
       const isPlanned = plan.operations.some(({ kind }) => kind === 'create-network');
-      const needed = await context.placement.needsFirst();
+      const needed = await context.placement.prerequisites();
       // Then the network's name reserves the ensemble, as the first container's name does otherwise.
       if (isPlanned && needed.includes('network')) await shared.network();
       const isFirst = context.observed.record === undefined && containers.size === 0;
       const create = isFirst && needed.includes('volumes') ? createBeforeVolumes : createContainer;
-      const spec = await specOf(member, context, secrets);
+      const spec = await buildSpec(member, context, secrets);
       const labels = { ...spec.labels, ...(context.data && { [LABEL.restore]: context.data.id }) };
       containers.set(member.id, await create({ ...spec, labels }, reservationOf(context)));
       return;
@@ -54,7 +54,7 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
       const { member, old } = operation;
       containers.set(
         member.id,
-        await replaceContainer(old, await successorOf(old, member, context, secrets), reservationOf(context)),
+        await replaceContainer(old, await buildReplacementSpec(old, member, context, secrets), reservationOf(context)),
       );
       return;
     }
@@ -78,14 +78,14 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
     }
     case 'start-member': {
       const { member } = operation;
-      const there = context.observed.members.get(member.id);
+      const existing = context.observed.members.get(member.id);
       // One that joins or leaves is started as it is.
       const isMember = plan.members.some(({ id }) => id === member.id);
-      if (isMember && there?.container.id === idOf(member)) {
+      if (isMember && existing?.container.id === idOf(member)) {
         // Another zkd may have started it in the meantime. Running members are never configured.
         if ((await engine.findContainer(idOf(member)))?.state === 'running') return;
         await configure(idOf(member), member, false, context, secrets);
-        if (there.details?.restartPolicy !== plan.record.settings.restart)
+        if (existing.details?.restartPolicy !== plan.record.settings.restart)
           await engine.setRestartPolicy(idOf(member), plan.record.settings.restart);
       }
       return startMember(idOf(member), member, context);
@@ -96,8 +96,8 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
       return join(operation.member, idOf(operation.member), context, secrets);
     case 'change-servers': {
       // From here on the servers may count on the new members, so a failure removes nothing.
-      context.made.isKept = true;
-      await changeServers(operation, serverListOf(context, shared), resizeWaitsOf(context));
+      context.created.isKept = true;
+      await changeServers(operation, createServerListContext(context, shared), requireResizeWaits(context));
       if (operation.action === 'remove') return;
       // A container that was started before its member was in the configuration must not start again by itself.
       const { restart } = plan.record.settings;
@@ -114,25 +114,29 @@ export async function runOperation(operation: Operation, context: ApplyContext, 
       return reloadUsers(operation, context);
     case 'withdraw-users': {
       const { member, old } = operation;
-      return withdrawUsers(old, await successorOf(old, member, withOwnSettings(context, old), secrets), context);
+      return withdrawUsers(
+        old,
+        await buildReplacementSpec(old, member, withOwnSettings(context, old), secrets),
+        context,
+      );
     }
     case 'unpause-member':
       return engine.unpauseContainer(idOf(operation.member));
     case 'await-answer':
-      return waitsOf(context).awaitAnswer(operation.members);
+      return requireDataWaits(context).awaitResponse(operation.members);
     case 'await-quorum':
-      return waitsOf(context).awaitQuorum(operation.members.map(({ id }) => id));
+      return requireDataWaits(context).awaitQuorum(operation.members.map(({ id }) => id));
   }
 }
 
-function waitsOf({ waits }: ApplyContext): DataWaits {
+function requireDataWaits({ waits }: ApplyContext): DataWaits {
   if (!waits) throw new Error('A plan that restores members needs to know how to wait for the others');
   return waits;
 }
 
 async function retireMember({ container }: ObservedMember, { engine, signal }: ApplyContext): Promise<void> {
   try {
-    await endContainer(engine, container, signal);
+    await stopImmediately(engine, container, signal);
     await engine.removeContainer(container.id, { force: true, anonymousVolumes: true });
   } catch (error) {
     // Another zkd that finishes the same change was faster.
@@ -140,7 +144,7 @@ async function retireMember({ container }: ObservedMember, { engine, signal }: A
   }
 }
 
-function resizeWaitsOf({ resizeWaits }: ApplyContext): JoinWaits & ServerListWaits {
+function requireResizeWaits({ resizeWaits }: ApplyContext): JoinWaits & ServerListWaits {
   if (!resizeWaits) throw new Error('A plan that adds or removes members needs to know how to wait for them');
   return resizeWaits;
 }
@@ -149,14 +153,15 @@ const join = (member: WantedMember, containerId: string, context: ApplyContext, 
   const { engine, plan } = context;
   const start = (id: string): Promise<void> => startMember(id, member, context);
   const request = { containerId, member, members: plan.members, record: plan.record, secrets, start };
-  return joinMember(engine, request, resizeWaitsOf(context));
+  return joinMember(engine, request, requireResizeWaits(context));
 };
 
-function serverListOf(context: ApplyContext, { containers, secrets }: Shared): ServerListContext {
+function createServerListContext(context: ApplyContext, { containers, secrets }: SharedState): ServerListContext {
   const { engine, plan, rollingSteps } = context;
   if (!rollingSteps) throw new Error('A plan that changes the list of servers needs to know how to wait for them');
   const { members } = plan;
-  const again = (id: string, member: WantedMember): Promise<void> => configure(id, member, false, context, secrets);
+  const reconfigureMember = (id: string, member: WantedMember): Promise<void> =>
+    configure(id, member, false, context, secrets);
   return {
     engine,
     placement: context.placement,
@@ -165,19 +170,19 @@ function serverListOf(context: ApplyContext, { containers, secrets }: Shared): S
     containers,
     secrets,
     rollingSteps,
-    configure: again,
+    configure: reconfigureMember,
   };
 }
 
-async function roll(operation: RollingOperation, context: ApplyContext, shared: Shared): Promise<string> {
-  const { secrets, ahead } = shared;
+async function roll(operation: RollingOperation, context: ApplyContext, shared: SharedState): Promise<string> {
+  const { secrets, readAhead } = shared;
   const { engine, plan, signal, rollingSteps } = context;
   if (!rollingSteps) throw new Error('A plan that takes members down needs to know how to wait for them');
   const { member, old, isHealthy } = operation;
   const { record } = plan;
   // From here on the ensemble uses what this run created, so a failed roll removes nothing.
   // One that only restarts keeps its container.
-  if (operation.kind === 'roll-member') context.made.isKept = true;
+  if (operation.kind === 'roll-member') context.created.isKept = true;
   // Read them while the containers that hold them still exist.
   await Promise.all([secrets.credential(), secrets.keys()]);
   const onlyUsers = operation.kind === 'restart-member' && operation.onlyUsers === true;
@@ -185,14 +190,18 @@ async function roll(operation: RollingOperation, context: ApplyContext, shared: 
   const request = {
     id: member.id,
     old,
-    spec: await successorOf(old, member, onlyUsers ? withOwnSettings(context, old) : context, secrets),
+    spec: await buildReplacementSpec(old, member, onlyUsers ? withOwnSettings(context, old) : context, secrets),
     isHealthy,
-    async lookAhead() {
-      isReady = await ahead.isReady(operation);
+    async readAhead() {
+      isReady = await readAhead.isReady(operation);
     },
     async prepare() {
       if (onlyUsers) return;
-      await (omitsClientParts(record) ? dropClientParts : announcePort)(member, old, serverListOf(context, shared));
+      await (omitsClientParts(record) ? dropClientParts : announcePort)(
+        member,
+        old,
+        createServerListContext(context, shared),
+      );
     },
     async configure(id: string) {
       if (onlyUsers) return writeUsers(engine, id, record.security?.users ?? []);
@@ -203,7 +212,7 @@ async function roll(operation: RollingOperation, context: ApplyContext, shared: 
     },
     async start(id: string) {
       await startMember(id, member, context);
-      ahead.readNext(operation);
+      readAhead.readNext(operation);
     },
   };
   const { changeInPlace: change } = context.placement;
@@ -214,19 +223,22 @@ async function roll(operation: RollingOperation, context: ApplyContext, shared: 
   return rolled.containerId;
 }
 
-const specOf = (member: WantedMember, { placement, plan, observed }: ApplyContext, secrets: Secrets) =>
+const buildSpec = (member: WantedMember, { placement, plan, observed }: ApplyContext, secrets: Secrets) =>
   placement.spec(member, { ...plan, observed, secrets });
 
 /** The container that replaces another one. It keeps labels that only a newer zkd knows. */
-async function successorOf(old: ObservedMember, ...wanted: Parameters<typeof specOf>): Promise<ContainerSpec> {
-  const spec = await specOf(...wanted);
+async function buildReplacementSpec(
+  old: ObservedMember,
+  ...specArguments: Parameters<typeof buildSpec>
+): Promise<ContainerSpec> {
+  const spec = await buildSpec(...specArguments);
   return { ...spec, labels: { ...furtherLabels(old.container.labels), ...spec.labels } };
 }
 
-const reservationOf = ({ engine, plan, made }: ApplyContext): ReservationContext => ({
+const reservationOf = ({ engine, plan, created }: ApplyContext): ReservationContext => ({
   engine,
   record: plan.record,
-  made: made.containers,
+  created: created.containers,
 });
 
 async function configure(

@@ -15,26 +15,26 @@ import {
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { volumesOf } from '../observe/files/stored-record.js';
 import { placementOf } from '../placement/placement-of.js';
-import { anotherIsChanging } from './name-reservation.js';
+import { concurrentChangeError } from './name-reservation.js';
 
-const savedRecords = (engine: Engine, { cluster }: EnsembleRecord): Promise<VolumeSummary[]> =>
+const listRecordVolumes = (engine: Engine, { cluster }: EnsembleRecord): Promise<VolumeSummary[]> =>
   engine.listVolumes({ labels: { [LABEL.cluster]: cluster, [LABEL.volume]: SETTINGS_VOLUME } });
 
-const isLater = ({ labels }: VolumeSummary, { ensemble, revision }: EnsembleRecord): boolean =>
+const hasLaterRevision = ({ labels }: VolumeSummary, { ensemble, revision }: EnsembleRecord): boolean =>
   labels[LABEL.ensemble] === ensemble && Number(labels[LABEL.revision]) > revision;
 
 /** Whether another zkd has saved a later record, so that a plan for this one is out of date. */
 export const isOutdated = async (engine: Engine, record: EnsembleRecord): Promise<boolean> =>
-  (await savedRecords(engine, record)).some((volume) => isLater(volume, record));
+  (await listRecordVolumes(engine, record)).some((volume) => hasLaterRevision(volume, record));
 
 export async function refuseOutdated(engine: Engine, record: EnsembleRecord): Promise<void> {
-  if (await isOutdated(engine, record)) throw anotherIsChanging(record.cluster);
+  if (await isOutdated(engine, record)) throw concurrentChangeError(record.cluster);
 }
 
 /**
  * Creating a volume succeeds if it exists, so the labels are read back: if they differ, another zkd has saved a
  * different change under this revision first. Only then do the members get the record. A mark exists from before the
- * first step until after the last, so that {@link keepRecord} can finish the work after a kill.
+ * first step until after the last, so that {@link ensureRecordSaved} can finish the work after a kill.
  */
 export async function saveRecord(engine: Engine, record: EnsembleRecord): Promise<void> {
   const name = settingsVolumeName(record.cluster, record.revision);
@@ -42,24 +42,25 @@ export async function saveRecord(engine: Engine, record: EnsembleRecord): Promis
   const labels = settingsVolumeLabels(record);
   const placement = placementOf(engine, record.settings);
   // The volumes may be left over from a removed ephemeral ensemble of the same name.
-  for (const left of await savedRecords(engine, record)) {
-    const isOfOther = left.labels[LABEL.ensemble] !== record.ensemble && readRecord(left.labels)?.settings.ephemeral;
-    if (isOfOther && [name, mark].includes(left.name)) await engine.removeVolume(left.name);
+  for (const leftover of await listRecordVolumes(engine, record)) {
+    const belongsToRemovedEnsemble =
+      leftover.labels[LABEL.ensemble] !== record.ensemble && readRecord(leftover.labels)?.settings.ephemeral;
+    if (belongsToRemovedEnsemble && [name, mark].includes(leftover.name)) await engine.removeVolume(leftover.name);
   }
   await placement.markRecordPending(record);
   await placement.createLabelVolume(name, labels);
-  const saved = await savedRecords(engine, record);
-  if (saved.some((volume) => isLater(volume, record))) throw anotherIsChanging(record.cluster);
-  const made = saved.find((volume) => volume.name === name);
-  if (Object.entries(labels).some(([key, value]) => made?.labels[key] !== value))
-    throw anotherIsChanging(record.cluster);
+  const saved = await listRecordVolumes(engine, record);
+  if (saved.some((volume) => hasLaterRevision(volume, record))) throw concurrentChangeError(record.cluster);
+  const created = saved.find((volume) => volume.name === name);
+  if (Object.entries(labels).some(([key, value]) => created?.labels[key] !== value))
+    throw concurrentChangeError(record.cluster);
   await finishSaving(engine, record);
 }
 
 /** Copies the record to the members, and removes earlier ones. The mark stays if a member did not get its copy. */
 async function finishSaving(engine: Engine, record: EnsembleRecord): Promise<void> {
   const isCopied = await placementOf(engine, record.settings).copyRecordToMembers(record);
-  const saved = volumesOf(record, await savedRecords(engine, record), [SETTINGS_VOLUME]);
+  const saved = volumesOf(record, await listRecordVolumes(engine, record), [SETTINGS_VOLUME]);
   const latest = latestRecord(saved.map(({ labels }) => labels));
   // The copies of a faster zkd may have been overwritten.
   if (latest && latest.revision > record.revision) return finishSaving(engine, latest);
@@ -72,7 +73,7 @@ async function finishSaving(engine: Engine, record: EnsembleRecord): Promise<voi
  * Saves a changed record again if a prune has removed its volume, and finishes a save that was interrupted. Calls the
  * engine only in these cases.
  */
-export async function keepRecord(engine: Engine, { record, settingsVolumes }: ObservedEnsemble): Promise<void> {
+export async function ensureRecordSaved(engine: Engine, { record, settingsVolumes }: ObservedEnsemble): Promise<void> {
   if (!record) return;
   const revisions = settingsVolumes.map(revisionOf);
   if (record.revision > 1 && !revisions.includes(record.revision)) await saveRecord(engine, record);

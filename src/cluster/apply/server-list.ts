@@ -12,7 +12,7 @@ import type { ObservedMember } from '../observe/observe.js';
 import type { MemberView } from '../health/member-view.js';
 import type { Placement } from '../placement/placement.js';
 import type { RollingSteps } from './roll.js';
-import { reconfigure, type Refusal, type ServerChange } from './reconfigure.js';
+import { reconfigure, type ReconfigFailure, type ServerChange } from './reconfigure.js';
 import { compare } from '../../runtime/compare.js';
 
 export interface ServerListContext {
@@ -33,26 +33,26 @@ export interface ServerListContext {
  * Asks a member that is in the list to change it. Returns why the change was not committed. `settle` can end the wait
  * for the answer early.
  */
-async function askMember(
+async function reconfigureThrough(
   other: WantedMember,
   change: ServerChange,
   { engine, placement, record, containers, secrets, rollingSteps, configure }: ServerListContext,
-  settle = (answer: Promise<Refusal | undefined>): Promise<Refusal | undefined> => answer,
-): Promise<Refusal | undefined> {
+  settle = (response: Promise<ReconfigFailure | undefined>): Promise<ReconfigFailure | undefined> => response,
+): Promise<ReconfigFailure | undefined> {
   const container = containers.get(other.id) ?? other.container;
   const own = readRecord((await engine.findContainer(container))?.labels ?? {});
   const port = own ? internalPortOf(own, other.id) : other.internalPort;
   const args = zkCliArguments(`${serverName(other)}:${port}`, record);
-  const ask = async (): Promise<Refusal | undefined> =>
+  const ask = async (): Promise<ReconfigFailure | undefined> =>
     settle(reconfigure(placement, { container, args, credential: await secrets.credential(), change }));
-  const refusal = await ask();
-  if (!refusal?.isCredentialRefused) return refusal;
+  const failure = await ask();
+  if (!failure?.isCredentialRejected) return failure;
   // Older versions of zkd wrote a digest that does not match the setting DigestAuthenticationProvider.digestAlg. Only
   // the server that is asked checks the credential, so only this one has to be restarted with the right digest.
   await configure(container, other);
   await engine.restartContainer(container, { timeoutMs: 10_000 });
   const result = await rollingSteps.awaitAll();
-  if (result.ended !== 'ready') throw rollingSteps.notReady('before', change.members[0]?.id ?? other.id, result);
+  if (result.ended !== 'ready') throw rollingSteps.notReadyError('before', change.members[0]?.id ?? other.id, result);
   return ask();
 }
 
@@ -64,9 +64,9 @@ export async function announcePort(
 ): Promise<void> {
   const other = context.members.find(({ id }) => id !== member.id && context.containers.has(id));
   if (!other || readRecord(old.container.labels)?.ports[member.id] === member.port) return;
-  const refusal = await askMember(other, { action: 'add', members: [member] }, context);
-  if (refusal)
-    throw new ZkdError('failure', `Member ${member.id} cannot be given its new address: ${refusal.why}`, {
+  const failure = await reconfigureThrough(other, { action: 'add', members: [member] }, context);
+  if (failure)
+    throw new ZkdError('failure', `Member ${member.id} cannot be given its new address: ${failure.reason}`, {
       details: { member: member.id },
     });
 }
@@ -87,9 +87,9 @@ export async function dropClientParts(
   if (!listed || ![...listed.values()].some((line) => line.includes(';'))) return;
   const present = members.flatMap(({ observed }) => observed ?? []);
   await Promise.all(present.map((one) => pinPort(one, context.placement)));
-  const refusal = await askMember(member, { action: 'add', members: [], listed, version }, context);
-  if (refusal)
-    throw new ZkdError('failure', `The client addresses cannot be removed from the server list: ${refusal.why}`, {
+  const failure = await reconfigureThrough(member, { action: 'add', members: [], listed, version }, context);
+  if (failure)
+    throw new ZkdError('failure', `The client addresses cannot be removed from the server list: ${failure.reason}`, {
       suggestions: ['The same command again'],
       details: { member: member.id },
     });
@@ -106,15 +106,15 @@ export interface ServerListWaits {
   /** Refuses if another zkd has planned another change meanwhile. */
   refuseOutdated(): Promise<void>;
   /** Asks these members, and those that stay, for their state. */
-  view(further: readonly WantedMember[]): Promise<readonly MemberView[]>;
+  view(additional: readonly WantedMember[]): Promise<readonly MemberView[]>;
 }
 
 /**
  * How long to wait for the servers to use a change before it is asked for again. A removed leader hands over to another
  * one first, and the answer is lost although the change is committed.
  */
-const ACTIVATION_MS = 2000;
-const LOOK_EVERY_MS = 100;
+const ACTIVATION_TIMEOUT_MS = 2000;
+const POLL_INTERVAL_MS = 100;
 
 /** Adds members to the list or removes them, the leader last. Safe to repeat. */
 export async function changeServers(
@@ -122,22 +122,22 @@ export async function changeServers(
   context: ServerListContext,
   waits: ServerListWaits,
 ): Promise<void> {
-  const seen = await waits.view(change.members);
-  const leader = findLeader(seen)?.id;
+  const views = await waits.view(change.members);
+  const leader = findLeader(views)?.id;
   const isLast = ({ id }: WantedMember): boolean => change.action === 'remove' && id === leader;
   const others = change.members.filter((member) => !isLast(member));
   const last = change.members.filter(isLast);
   const { action, isOverriding } = change;
-  if (others.length > 0) await changeAll({ action, members: others, isOverriding }, context, waits);
+  if (others.length > 0) await commitChange({ action, members: others, isOverriding }, context, waits);
   if (last.length > 0)
-    await changeAll(
+    await commitChange(
       { action, members: last, isOverriding: isOverriding && others.length === 0, isHandover: true },
       context,
       waits,
     );
 }
 
-async function changeAll(
+async function commitChange(
   {
     isOverriding,
     isHandover = false,
@@ -148,7 +148,7 @@ async function changeAll(
 ): Promise<void> {
   const { signal, timeoutMs } = waits;
   const endsAt = performance.now() + timeoutMs;
-  const isWanted = ({ health }: MemberView): boolean =>
+  const hasChange = ({ health }: MemberView): boolean =>
     change.members.every(({ id }) => (health.servers?.has(id) ?? false) === (change.action === 'add'));
   const staying = new Set(context.members.map(({ id }) => id));
   const readServing = async (): Promise<readonly MemberView[]> =>
@@ -156,18 +156,18 @@ async function changeAll(
   const isDone = async (): Promise<true | undefined> => {
     const serving = await readServing();
     const isLed = !isHandover || findLeader(serving) !== undefined;
-    return serving.length > 0 && serving.every(isWanted) && isLed ? true : undefined;
+    return serving.length > 0 && serving.every(hasChange) && isLed ? true : undefined;
   };
   // A removed leader keeps its clients for up to a second, and cannot write for them. zkCli.sh takes as long to end. So
   // the change is done as soon as the servers use it, and the leader is stopped.
-  const settle = async (answer: Promise<Refusal | undefined>): Promise<Refusal | undefined> => {
-    const answered = new AbortController();
-    const ends = AbortSignal.any([signal, answered.signal]);
-    const used = retryUntil(isDone, { timeoutMs: Infinity, intervalMs: LOOK_EVERY_MS, signal: ends });
+  const settle = async (response: Promise<ReconfigFailure | undefined>): Promise<ReconfigFailure | undefined> => {
+    const responded = new AbortController();
+    const ends = AbortSignal.any([signal, responded.signal]);
+    const used = retryUntil(isDone, { timeoutMs: Infinity, intervalMs: POLL_INTERVAL_MS, signal: ends });
     try {
-      return await Promise.race([answer, used.then(() => undefined)]);
+      return await Promise.race([response, used.then(() => undefined)]);
     } finally {
-      answered.abort();
+      responded.abort();
     }
   };
   let isConfirmed = !isOverriding;
@@ -179,21 +179,21 @@ async function changeAll(
     const asked = serving[attempt % serving.length]?.id;
     const other = context.members.find(({ id }) => id === asked);
     const listed = serving.find(({ health }) => health.serversVersion === version)?.health.servers ?? undefined;
-    const isWhole = omitsClientParts(context.record);
-    const refusal =
-      other && (listed || !isWhole)
-        ? await askMember(
+    const needsFullList = omitsClientParts(context.record);
+    const failure =
+      other && (listed || !needsFullList)
+        ? await reconfigureThrough(
             other,
-            { ...change, version, ...(isWhole && { listed }) },
+            { ...change, version, ...(needsFullList && { listed }) },
             context,
             isConfirmed ? settle : undefined,
-          ).catch(unlessStopped)
+          ).catch(ignoreStoppedMember)
         : NO_SERVING_MEMBER;
-    isConfirmed ||= refusal === undefined;
+    isConfirmed ||= failure === undefined;
     // The servers refuse while another change is under way, or while too few of the new members are in sync.
     const isOver = async (): Promise<true | undefined> => (isConfirmed ? isDone() : undefined);
-    if (await retryUntil(isOver, { timeoutMs: ACTIVATION_MS, intervalMs: LOOK_EVERY_MS, signal })) return;
-    if (performance.now() > endsAt) throw notChanged(change, refusal);
+    if (await retryUntil(isOver, { timeoutMs: ACTIVATION_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, signal })) return;
+    if (performance.now() > endsAt) throw changeTimeoutError(change, failure);
   }
 }
 
@@ -204,18 +204,18 @@ function latestVersion(members: readonly MemberView[]): string | null {
   return first?.toString(16) ?? null;
 }
 
-const NO_SERVING_MEMBER: Refusal = { why: 'no member serves', isCredentialRefused: false };
+const NO_SERVING_MEMBER: ReconfigFailure = { reason: 'no member serves', isCredentialRejected: false };
 
 /** A member that has stopped meanwhile cannot be asked. Another one is asked next. */
-function unlessStopped(error: unknown): Refusal {
+function ignoreStoppedMember(error: unknown): ReconfigFailure {
   if (hasReason(error, 'not-running')) return NO_SERVING_MEMBER;
   throw error;
 }
 
-function notChanged({ action, members }: ServerChange, refusal: Refusal | undefined): ZkdError {
+function changeTimeoutError({ action, members }: ServerChange, failure: ReconfigFailure | undefined): ZkdError {
   const ids = members.map(({ id }) => id);
   const what = nameMembers(ids);
-  const why = refusal?.why ?? 'they do not use the change';
+  const why = failure?.reason ?? 'they do not use the change';
   return new ZkdError(
     'timeout',
     action === 'add' ? `The servers do not add ${what}: ${why}` : `The servers do not remove ${what}: ${why}`,

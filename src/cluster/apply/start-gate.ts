@@ -10,7 +10,7 @@ import { membersOf, reachFrom } from '../observe/addresses.js';
 import { mayCopyDisputedData, syncingMembers } from '../plan/dispute-guard.js';
 import type { OperationPlan } from '../plan/operations.js';
 import type { StartGate } from './apply-context.js';
-import { notReady } from './up-failure.js';
+import { notReadyError } from './up-failure.js';
 
 export function createStartGate(
   observed: ObservedEnsemble,
@@ -24,10 +24,10 @@ export function createStartGate(
   const quorum = new Lazy<AwaitResult>();
 
   async function awaitOthers(late: readonly number[]): Promise<AwaitResult> {
-    const runs = (id: number): boolean =>
+    const willRun = (id: number): boolean =>
       starting.includes(id) || observed.members.get(id)?.container.state === 'running';
     const voters = membersOf(observed).filter(({ role }) => role === 'participant');
-    const only = voters.map(({ id }) => id).filter((id) => runs(id) && !late.includes(id));
+    const only = voters.map(({ id }) => id).filter((id) => willRun(id) && !late.includes(id));
     const step = `compare ${nameMembers(only)}, before the start of ${nameMembers(late)}`;
     observer.start(step);
     const current = await observe(engine, name, { details: true });
@@ -45,6 +45,6 @@ export function createStartGate(
     const { ensemble } = await quorum.get(() => awaitOthers(late));
     if (!mayCopyDisputedData(ensemble.members, [member])) return;
     const readiness = judge(ensemble.members, { level: 'same-data' });
-    throw notReady(name, timeoutMs, { ensemble, readiness, ended: 'hopeless' });
+    throw notReadyError(name, timeoutMs, { ensemble, readiness, ended: 'hopeless' });
   };
 }

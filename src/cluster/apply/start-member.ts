@@ -4,7 +4,7 @@ import { hasReason } from '../../errors.js';
 import { networkNames, type WantedMember } from '../model/members.js';
 import type { ApplyContext } from './apply-context.js';
 
-const AMBIGUOUS_RETRIES = 10;
+const MAX_AMBIGUOUS_NETWORK_RETRIES = 10;
 
 export async function startMember(
   id: string,
@@ -19,13 +19,13 @@ export async function startMember(
       return;
     } catch (error) {
       // Another zkd is about to remove its duplicate network.
-      if (hasReason(error, 'network-ambiguous') && attempt < AMBIGUOUS_RETRIES) await sleep(100);
+      if (hasReason(error, 'network-ambiguous') && attempt < MAX_AMBIGUOUS_NETWORK_RETRIES) await sleep(100);
       else if (hasReason(error, 'no-such-network') && !isReconnected) {
         // The network was removed while the container was stopped, and the engine still refers to the old id.
         isReconnected = true;
         await engine.connectNetwork(plan.network, id, networkNames(member, plan.record.settings));
       } else if (hasReason(error, 'port-taken'))
-        throw await placement.explainPort(plan.record.settings.bind, member.port, {
+        throw await placement.explainPortConflict(plan.record.settings.bind, member.port, {
           cause: error,
           existing: observed.record && plan.record,
         });

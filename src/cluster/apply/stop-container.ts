@@ -10,7 +10,7 @@ const STOP_TIMEOUT_MS = 10_000;
  * still stops the container.
  */
 export function stopContainer(engine: Engine, container: ContainerSummary, signal: AbortSignal): Promise<void> {
-  return end(engine, container, STOP_TIMEOUT_MS, signal);
+  return stopWithTimeout(engine, container, STOP_TIMEOUT_MS, signal);
 }
 
 /**
@@ -18,11 +18,11 @@ export function stopContainer(engine: Engine, container: ContainerSummary, signa
  * safe: a server does nothing on exit, and acknowledged writes are on disk. It saves the 300 ms that Java waits for its
  * network threads.
  */
-export function endContainer(engine: Engine, container: ContainerSummary, signal: AbortSignal): Promise<void> {
-  return end(engine, container, 0, signal);
+export function stopImmediately(engine: Engine, container: ContainerSummary, signal: AbortSignal): Promise<void> {
+  return stopWithTimeout(engine, container, 0, signal);
 }
 
-async function end(
+async function stopWithTimeout(
   engine: Engine,
   { id, state }: ContainerSummary,
   timeoutMs: number,

@@ -7,15 +7,15 @@ import { requireSources } from '../gather/rebuild.js';
 import { awaitReady } from '../health/await-ready.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import type { Preparation } from '../plan/preparation.js';
-import { checkEmptied } from '../gather/unfit-data.js';
+import { checkMemberData } from '../gather/unfit-data.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { saveRecord } from './save-record.js';
 import { setAside } from './set-aside.js';
-import { endContainer } from './stop-container.js';
+import { stopImmediately } from './stop-container.js';
 
 /** Moves the planned files away. After a failure, starts the members again that it has stopped and not removed. */
-export async function setAsideUnfit(
+export async function setAsideUnusableData(
   { rebuild, removals, moved }: Preparation,
   { name, timeoutMs }: UpRequest,
   observed: ObservedEnsemble,
@@ -31,7 +31,7 @@ export async function setAsideUnfit(
   }));
   await withRollback(async () => {
     // One at a time, so that no stop is in flight when the rollback begins.
-    for (const { container } of running) await endContainer(engine, container, signal);
+    for (const { container } of running) await stopImmediately(engine, container, signal);
     if (rebuild?.sources) {
       // If one of them led, this is the first time that the others compare their digests with each other.
       const stopped = await observe(engine, name, { details: true });
@@ -44,12 +44,12 @@ export async function setAsideUnfit(
 }
 
 /** For commands that only start containers. Only `up` keeps a member without data out of the election. */
-export async function refuseEmptied(
+export async function refuseEmptiedMembers(
   observed: ObservedEnsemble,
   context: Pick<UpContext, 'engine' | 'probe' | 'signal'>,
 ): Promise<void> {
   const { name } = observed;
-  const { emptied: ids } = await checkEmptied(observed, context);
+  const { emptied: ids } = await checkMemberData(observed, context);
   if (ids.length === 0) return;
   throw new ZkdError(
     'refused',

@@ -8,8 +8,8 @@ import { curesFor } from '../health/fixes/cures.js';
 import type { AwaitResult } from '../health/await-ready.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';
-import type { Made } from './apply-context.js';
-import { LEFT_TO_ANOTHER_ZKD, removeMade, volumesMade } from './remove-made.js';
+import type { CreatedResources } from './apply-context.js';
+import { LEFT_TO_ANOTHER_ZKD, removeCreatedResources, listCreatedVolumes } from './remove-made.js';
 
 /** The parts of the request that are needed to handle a failure. */
 interface FailedRequest {
@@ -18,34 +18,34 @@ interface FailedRequest {
   readonly keepOnFailure: boolean;
 }
 
-const LOG_LINES_SHOWN = 8;
+const MAX_LOG_LINES = 8;
 /** Log lines without useful information: blank ones, stack frames, and what zkServer.sh prints at every start. */
-const MUTE_LINE = /^\s*(?:$|at \S+\(|\.\.\. \d+ |ZooKeeper JMX enabled by default|Using config: )/;
+const NOISE_LINE = /^\s*(?:$|at \S+\(|\.\.\. \d+ |ZooKeeper JMX enabled by default|Using config: )/;
 
 /** Exit 7, with the cause and the last log lines of each member. `first` contains the suggestions to list first. */
-export function notReady(
+export function notReadyError(
   name: string,
   timeoutMs: number,
   { readiness, ensemble, ended }: AwaitResult,
   first: readonly Suggestion[] = [],
 ): ZkdError {
-  const why = ended === 'hopeless' ? 'cannot become ready' : `is not ready within ${formatDurationMs(timeoutMs)}`;
+  const problem = ended === 'hopeless' ? 'cannot become ready' : `is not ready within ${formatDurationMs(timeoutMs)}`;
   const members = readiness.causes.map(({ member, cause }) => {
     const view = ensemble.members.find(({ id }) => id === member);
     const tail = view ? tellingLog(view) : [];
-    return { member, cause, log: tail.filter((line) => !MUTE_LINE.test(line)).slice(-LOG_LINES_SHOWN) };
+    return { member, cause, log: tail.filter((line) => !NOISE_LINE.test(line)).slice(-MAX_LOG_LINES) };
   });
-  const words = members.map(({ member, cause, log }) =>
+  const memberLines = members.map(({ member, cause, log }) =>
     [`  member ${member}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
-  return new ZkdError('timeout', [`Ensemble "${name}" ${why}`, ...words].join('\n'), {
+  return new ZkdError('timeout', [`Ensemble "${name}" ${problem}`, ...memberLines].join('\n'), {
     suggestions: uniqueSuggestions([...first, ...curesFor(ensemble, readiness)]),
     details: { cluster: name, causes: members },
   });
 }
 
 /** Exit 12: the other members do not get in sync, so a member without data must not join them. */
-export function noQuorumBeforeRecreation(name: string, ids: readonly number[], { readiness }: AwaitResult): ZkdError {
+export function noQuorumForRecreationError(name: string, ids: readonly number[], { readiness }: AwaitResult): ZkdError {
   return new ZkdError(
     'refused',
     `Members ${ids.join(', ')} of ensemble "${name}" do not get in sync, so the voting member without data cannot be recreated: it could outvote the members that have acknowledged writes`,
@@ -60,29 +60,34 @@ export function noQuorumBeforeRecreation(name: string, ids: readonly number[], {
  * Removes what the run created, unless the user wants to keep it or another zkd works on it. Returns the error,
  * extended by what was removed or left.
  */
-export async function afterFailure(
+export async function cleanUpAfterFailure(
   error: unknown,
   request: FailedRequest,
   {
     engine,
-    made,
+    created,
     observed,
     plan,
-  }: { engine: Engine; made: Made; observed: ObservedEnsemble; plan: OperationPlan & { readonly isCreation: boolean } },
+  }: {
+    engine: Engine;
+    created: CreatedResources;
+    observed: ObservedEnsemble;
+    plan: OperationPlan & { readonly isCreation: boolean };
+  },
 ): Promise<unknown> {
   // Running members already use what was created, or another zkd continues with it.
-  if (made.isKept || hasReason(error, 'claimed')) return error;
-  const hasMade = made.containers.length + made.networks.length > 0;
-  if (!hasMade && !(await hasMadeVolumes(error, { engine, observed, plan }))) return error;
+  if (created.isKept || hasReason(error, 'claimed')) return error;
+  const hasCreated = created.containers.length + created.networks.length > 0;
+  if (!hasCreated && !(await hasCreatedVolumes(error, { engine, observed, plan }))) return error;
   const left = request.keepOnFailure
     ? ['everything this run made (--keep-on-failure)']
-    : await removeMade({ engine, made, observed, plan });
+    : await removeCreatedResources({ engine, created, observed, plan });
   const rest = left.length > 0 ? `\nLeft behind: ${left.join(', ')}` : '\nEverything that was created has been removed';
   const cleanup = request.keepOnFailure || left.length === 0 ? [] : suggestCleanup(request.name, left, plan.isCreation);
   if (!(error instanceof ZkdError))
     return new ZkdError('failure', messageOf(error) + rest, { cause: error, suggestions: cleanup, details: { left } });
   // A removed ensemble has no members to look at or to cure.
-  const still =
+  const applicable =
     request.keepOnFailure || !plan.isCreation
       ? error.suggestions
       : error.suggestions.filter((suggestion) => !needsMembers(suggestion));
@@ -90,7 +95,7 @@ export async function afterFailure(
     error.code === 'timeout' && !request.keepOnFailure
       ? [cmd`zkd cluster ${request.mode} ${request.name} --keep-on-failure`]
       : [];
-  const suggestions = uniqueSuggestions([...cleanup, ...keep, ...still]);
+  const suggestions = uniqueSuggestions([...cleanup, ...keep, ...applicable]);
   return new ZkdError(error.code, error.message + rest, {
     cause: error.cause,
     suggestions,
@@ -114,7 +119,7 @@ const needsMembers = (suggestion: Suggestion): boolean =>
   );
 
 /** Whether the failed creation has left volumes. Does not query an engine that is unreachable. */
-async function hasMadeVolumes(error: unknown, context: Parameters<typeof volumesMade>[0]): Promise<boolean> {
+async function hasCreatedVolumes(error: unknown, context: Parameters<typeof listCreatedVolumes>[0]): Promise<boolean> {
   if (hasReason(error, 'unreachable')) return false;
-  return (await volumesMade(context).catch(() => [])).length > 0;
+  return (await listCreatedVolumes(context).catch(() => [])).length > 0;
 }

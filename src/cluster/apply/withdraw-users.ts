@@ -8,7 +8,7 @@ import { writeUsers } from '../member/trust-store.js';
 import { readRecord } from '../model/record.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { ApplyContext } from './apply-context.js';
-import { endContainer } from './stop-container.js';
+import { stopImmediately } from './stop-container.js';
 
 /** Returns the context in which the member's container is described with its own settings and the record's users. */
 export function withOwnSettings(context: ApplyContext, { container }: ObservedMember): ApplyContext {
@@ -33,7 +33,7 @@ export async function withdrawUsers(old: ObservedMember, spec: ContainerSpec, co
     });
   }
   const wasUp = isUp(old.container);
-  await endContainer(engine, (await engine.findContainer(id)) ?? old.container, signal);
+  await stopImmediately(engine, (await engine.findContainer(id)) ?? old.container, signal);
   await writeUsers(engine, id, plan.record.security?.users ?? []);
   const current = await engine.findContainer(id);
   // If somebody has started it in the meantime, it may have read the old file.

@@ -1,7 +1,7 @@
 /** Starts the side containers of a cut: all of them, or none. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { endCuts, PERL, startCut } from '../apply/cut.js';
+import { endPartitions, PERL_PATH, startPartition } from '../apply/cut.js';
 import { cutLabels, nameCut, type Cut } from '../model/fault.js';
 import { cutName } from '../model/names.js';
 import type { LocalEnsemble } from '../observe/faults.js';
@@ -19,10 +19,14 @@ export const addressesOf = ({ container }: Pick<ObservedMember, 'container'>): s
 export async function demandPerl(engine: Engine, observed: LocalEnsemble): Promise<void> {
   const ofEachImage = new Map(livingMembers(observed).map(({ container }) => [container.imageId, container.id]));
   for (const id of ofEachImage.values())
-    if (!(await engine.findFile(id, PERL)))
-      throw new ZkdError('refused', `Image "${observed.record.image.used}" has no ${PERL}, which this fault needs`, {
-        details: { cluster: observed.name, reason: 'unsupported' },
-      });
+    if (!(await engine.findFile(id, PERL_PATH)))
+      throw new ZkdError(
+        'refused',
+        `Image "${observed.record.image.used}" has no ${PERL_PATH}, which this fault needs`,
+        {
+          details: { cluster: observed.name, reason: 'unsupported' },
+        },
+      );
 }
 
 export const cutInForce = ({ name }: LocalEnsemble, cut: Cut): ZkdError =>
@@ -39,7 +43,7 @@ export async function cutMembers(
   from: (member: ObservedMember) => readonly string[],
 ): Promise<{ readonly id: string }[]> {
   const { cuts = [] } = observed;
-  await endCuts(
+  await endPartitions(
     engine,
     cuts.filter(({ state }) => state !== 'running'),
   );
@@ -48,7 +52,7 @@ export async function cutMembers(
   const outcomes = await Promise.allSettled(
     livingMembers(observed)
       .filter(({ container }) => !running.includes(cutName(container.name)))
-      .map((member) => startCut(engine, member.container, { ...how, addresses: from(member) })),
+      .map((member) => startPartition(engine, member.container, { ...how, addresses: from(member) })),
   );
   const started = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [{ id: outcome.value }] : []));
   const failed = outcomes.find((outcome) => outcome.status === 'rejected');
@@ -59,7 +63,7 @@ export async function cutMembers(
 export const endOfCuts = (engine: Engine, name: string, cuts: readonly { readonly id: string }[]): Rollback => ({
   description: 'end the fault',
   suggestions: [cmd`zkd cluster heal ${name}`],
-  run: () => endCuts(engine, cuts),
+  run: () => endPartitions(engine, cuts),
 });
 
 export const timeIn = (ms: number): string => new Date(Date.now() + ms).toISOString();

@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { hostOf } from '../../sessions/index.js';
-import { endCuts } from '../apply/cut.js';
+import { endPartitions } from '../apply/cut.js';
 import { activeCut, observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { addressesOf, cutInForce, cutMembers, demandPerl, endOfCuts, livingMembers, timeIn } from './cut-members.js';
 import { askMembers, readClients, type Client } from './clients.js';
@@ -37,7 +37,7 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   const members = livingMembers(observed).map(({ id }) => id);
   const step = `cut off the clients until their sessions have expired, at most ${formatDurationMs(timeoutMs)}`;
   observer.start(step);
-  await endCuts(engine, before.cuts);
+  await endPartitions(engine, before.cuts);
   const cut = { kind: 'expire', target: container ?? '', members, until: timeIn(timeoutMs) } as const;
   const started = await cutMembers(engine, observed, cut, () => [
     ...new Set(clients.map((one) => hostOf(one.address))),

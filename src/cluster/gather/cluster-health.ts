@@ -13,7 +13,7 @@ import type { StepObserver } from '../../runtime/step-observer.js';
  * How long a member may be busy, in an election, or starting before it counts as unhealthy. Unhealthy members are
  * stopped without waiting for the others.
  */
-const PATIENCE_MS = 10_000;
+const HEALTH_TIMEOUT_MS = 10_000;
 
 /** Checks the members until all are healthy, one is in a crash loop, or the time is up. */
 export async function readClusterHealth(
@@ -21,12 +21,12 @@ export async function readClusterHealth(
   observed: ObservedEnsemble,
   { observer, ...options }: Pick<AwaitOptions, 'timeoutMs' | 'signal' | 'probe'> & { readonly observer: StepObserver },
 ): Promise<{ readonly health: ClusterHealth; readonly view: EnsembleView }> {
-  const timeoutMs = Math.min(options.timeoutMs, PATIENCE_MS);
-  const { ensemble: seen } = await awaitReady(engine, observed, { ...options, timeoutMs, level: 'in-sync' });
+  const timeoutMs = Math.min(options.timeoutMs, HEALTH_TIMEOUT_MS);
+  const { ensemble: firstView } = await awaitReady(engine, observed, { ...options, timeoutMs, level: 'in-sync' });
   // The wait ends early if a member has exited, also while the others elect a new leader.
-  const ensemble = isElecting(seen.members)
-    ? await viewAfterElection(engine, seen.observed, { ...options, timeoutMs: PROBE_TIMEOUT_MS, observer })
-    : seen;
+  const ensemble = isElecting(firstView.members)
+    ? await viewAfterElection(engine, firstView.observed, { ...options, timeoutMs: PROBE_TIMEOUT_MS, observer })
+    : firstView;
   const ids = ensemble.members.map(({ id }) => id);
   const late = await findLateStarters(engine, observed, ids);
   return { view: ensemble, health: { ...healthOf(judge(ensemble.members)), late } };
@@ -45,6 +45,6 @@ export async function predictHealthAfterFault(
 
 /** One that says that it serves, but is not in sync, is replaced early. A rolling step still protects it. */
 function healthOf({ leader, verdicts }: ReadinessResult): ClusterHealth {
-  const well = verdicts.filter(({ inSync, problem }) => inSync === true || !problem);
-  return { leader, healthy: new Set(well.map(({ id }) => id)) };
+  const healthyMembers = verdicts.filter(({ inSync, problem }) => inSync === true || !problem);
+  return { leader, healthy: new Set(healthyMembers.map(({ id }) => id)) };
 }

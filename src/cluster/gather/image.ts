@@ -18,16 +18,16 @@ export async function findImage(
     if (warning !== null) observer.warn(warning);
   };
   if (dryRun && pull !== 'never') {
-    const wanted = explicitSettings.image ?? DEFAULT_IMAGE;
-    const local = await engine.findImage(wanted);
-    if (local) check(wanted, local);
-    return { wanted, used: wanted, id: local?.id ?? '' };
+    const requestedImage = explicitSettings.image ?? DEFAULT_IMAGE;
+    const local = await engine.findImage(requestedImage);
+    if (local) check(requestedImage, local);
+    return { wanted: requestedImage, used: requestedImage, id: local?.id ?? '' };
   }
   return chooseImage(engine, { explicitImage: explicitSettings.image, pull, signal, observer, check });
 }
 
 /** The recorded image, unless another is given. Pulls it again if a container is missing and the engine has lost it. */
-export async function currentImage(
+export async function resolveImage(
   { image }: EnsembleRecord,
   observed: ObservedEnsemble,
   context: UpContext,

@@ -6,7 +6,7 @@ import { placementOf } from '../placement/placement-of.js';
 import { compareVersions, imageVersion, upgradeQuestions } from '../model/image-version.js';
 import { type ObservedEnsemble } from '../observe/observe.js';
 import { activeCut } from '../observe/faults.js';
-import { currentImage, findImage } from './image.js';
+import { resolveImage, findImage } from './image.js';
 import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/plan.js';
 import { type EnsembleRecord } from '../model/record.js';
 import { DEFAULT_SETTINGS, checkSettings, withGiven } from '../model/settings.js';
@@ -22,32 +22,41 @@ import type { UpContext } from './up-context.js';
  * Makes the plan for the members that the ensemble has; others join later. If some have to be replaced, checks their
  * health first.
  */
-export async function makePlan(wanted: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<Plan> {
+export async function makePlan(
+  originalRequest: UpRequest,
+  observed: ObservedEnsemble,
+  context: UpContext,
+): Promise<Plan> {
   const { engine, probe, signal, observer } = context;
-  const request = observed.record && wanted.pull === 'always' ? withImage(wanted, observed.record) : wanted;
+  const request =
+    observed.record && originalRequest.pull === 'always'
+      ? withImage(originalRequest, observed.record)
+      : originalRequest;
   const { size = 0, observers = 0, ...others } = request.explicitSettings;
   const present = observed.record?.settings;
   const isGrowing = present !== undefined && (size > present.size || observers > present.observers);
-  const asked = {
+  const planInput = {
     tls: await planSecurity(request, observed, context),
-    ...(await planRequest(present ? { ...request, explicitSettings: others } : request, observed, context)),
+    ...(await gatherPlanRequest(present ? { ...request, explicitSettings: others } : request, observed, context)),
     isGrowing,
   };
-  await cautionSettings(asked, context);
-  if (!needsHealth(asked, observed)) return planEnsemble(asked, observed);
+  await warnAboutSettings(planInput, context);
+  if (!needsHealth(planInput, observed)) return planEnsemble(planInput, observed);
   const readHealth = activeCut(observed) ? predictHealthAfterFault : readClusterHealth;
   const [{ health, view }, images] = await Promise.all([
     readHealth(engine, observed, { timeoutMs: request.timeoutMs, signal, probe, observer }),
-    Promise.all([observed.record?.image.id ?? '', asked.creation.image.id].map((id) => engine.findImage(id))),
+    Promise.all([observed.record?.image.id ?? '', planInput.creation.image.id].map((id) => engine.findImage(id))),
   ]);
   const [from, to] = images.map(imageVersion);
-  const isOther = observed.record?.image.id !== asked.creation.image.id;
-  const upgrade = isOther ? upgradeQuestions(request.name, runningVersion(view) ?? from ?? null, to ?? null) : [];
-  return planEnsemble({ ...asked, health, upgrade }, observed);
+  const isImageChanged = observed.record?.image.id !== planInput.creation.image.id;
+  const upgrade = isImageChanged
+    ? upgradeQuestions(request.name, runningVersion(view) ?? from ?? null, to ?? null)
+    : [];
+  return planEnsemble({ ...planInput, health, upgrade }, observed);
 }
 
 /** Warns of given zoo.cfg settings that this ZooKeeper does not know. */
-async function cautionSettings(
+async function warnAboutSettings(
   { explicitSettings, creation }: PlanRequest,
   { engine, observer }: UpContext,
 ): Promise<void> {
@@ -73,9 +82,13 @@ function runningVersion({ members }: EnsembleView): string | null {
 }
 
 /** Collects the plan's input. Chooses image and ports only if the ensemble is new or they change. */
-async function planRequest(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<PlanRequest> {
+async function gatherPlanRequest(
+  request: UpRequest,
+  observed: ObservedEnsemble,
+  context: UpContext,
+): Promise<PlanRequest> {
   const { engine, observer, refusedPorts } = context;
-  const { name, mode, acceptDataLoss, usualPort } = request;
+  const { name, mode, acceptDataLoss, preferredPort } = request;
   const { record, ownContainer, foreignNetwork } = observed;
   const placement = placementOf(engine, record?.settings ?? request.explicitSettings);
   const explicitSettings = placement.settings(request.explicitSettings);
@@ -84,7 +97,7 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
   if (record) {
     const ports = await placement.portsAfter(observed, record, explicitSettings, refusedPorts);
     const image =
-      context.plannedImage ?? (await placement.image(await currentImage(record, observed, context, request)));
+      context.plannedImage ?? (await placement.image(await resolveImage(record, observed, context, request)));
     return { ...base, creation: { ensemble: record.ensemble, ports, image } };
   }
   const settings = withGiven(DEFAULT_SETTINGS, explicitSettings);
@@ -93,7 +106,7 @@ async function planRequest(request: UpRequest, observed: ObservedEnsemble, conte
   for (const warning of reachWarnings) observer.warn(warning);
   // Check ports first, so that a port conflict is reported before a long pull.
   const { questions, warnings, ...places } = await placement.placeNew(
-    { name, settings, explicitSettings: request.explicitSettings, usualPort },
+    { name, settings, explicitSettings: request.explicitSettings, preferredPort },
     refusedPorts,
   );
   const image = await placement.image(context.plannedImage ?? (await findImage(request, context)));

@@ -4,7 +4,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { buildPreparation, type Preparation } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { planRebuild } from './rebuild.js';
-import { checkEmptied } from './unfit-data.js';
+import { checkMemberData } from './unfit-data.js';
 import type { UpContext } from './up-context.js';
 
 /** Changes nothing of the ensemble. Throws if data must not be set aside. */
@@ -18,6 +18,6 @@ export async function planPreparation(
   const rebuild = await planRebuild(request, observed, context);
   const cut = activeCut(observed);
   if (!observed.record) return { cut, removals: [] };
-  const data = await checkEmptied(observed, context, { acceptDataLoss, mayCreate: !dryRun });
+  const data = await checkMemberData(observed, context, { acceptDataLoss, mayCreate: !dryRun });
   return buildPreparation(request, observed, { cut, rebuild, data });
 }

@@ -9,8 +9,8 @@ import { quorumOf } from '../model/members.js';
 import { membersOf, refuseBlind } from '../observe/addresses.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import { disputedSync, mayCopyDisputedData } from '../plan/dispute-guard.js';
-import { isValidChoice, noSources, type Rebuild } from '../plan/plan-rebuild.js';
+import { disputedSyncError, mayCopyDisputedData } from '../plan/dispute-guard.js';
+import { isValidChoice, noSourcesError, type Rebuild } from '../plan/plan-rebuild.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
@@ -28,7 +28,7 @@ export async function planRebuild(
   const view = await viewAfterElection(engine, detailed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
   if (acceptDataLoss && isValidChoice(await explainTrouble(engine, view), ids)) return { ids, sources: undefined };
   const sources = await requireSources(engine, view, ids);
-  if (mayCopyDisputedData(view.members, ids)) throw disputedSync(view, ids);
+  if (mayCopyDisputedData(view.members, ids)) throw disputedSyncError(view, ids);
   return { ids, sources };
 }
 
@@ -39,5 +39,5 @@ export async function requireSources(engine: Engine, view: EnsembleView, ids: re
     ({ id, sameData }) => sameData && voters.includes(id) && !ids.includes(id),
   );
   if (sources.length >= quorumOf(voters.length)) return sources.map(({ id }) => id);
-  throw noSources(await explainTrouble(engine, view), ids);
+  throw noSourcesError(await explainTrouble(engine, view), ids);
 }

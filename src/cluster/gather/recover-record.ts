@@ -2,8 +2,8 @@
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { keepSecure, lostSecureRecord } from '../plan/lost-record.js';
-import { currentImage } from './image.js';
+import { keepSecure, lostSecureRecordError } from '../plan/lost-record.js';
+import { resolveImage } from './image.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
@@ -15,14 +15,14 @@ export async function recoverRecord(
   observeAgain: () => Promise<ObservedEnsemble>,
 ): Promise<ObservedEnsemble> {
   const needsImage = found.recordProblem === 'no-image';
-  if (needsImage && found.record) await currentImage(found.record, found, context, request);
+  if (needsImage && found.record) await resolveImage(found.record, found, context, request);
   const observed = needsImage ? await observeAgain() : found;
-  if (observed.recordProblem === 'keys' && !request.explicitSettings.secure) throw lostSecureRecord(observed.name);
-  warnOfRecordProblem(observed, context.observer);
+  if (observed.recordProblem === 'keys' && !request.explicitSettings.secure) throw lostSecureRecordError(observed.name);
+  warnAboutRecordProblem(observed, context.observer);
   return keepSecure(observed, request.allowPlain ? 'both' : 'only');
 }
 
-export function warnOfRecordProblem({ name, recordProblem }: ObservedEnsemble, observer: StepObserver): void {
+export function warnAboutRecordProblem({ name, recordProblem }: ObservedEnsemble, observer: StepObserver): void {
   if (recordProblem === 'no-image')
     observer.warn(
       `the settings of ensemble "${name}" cannot be read before an image is pulled, so the plan may differ`,

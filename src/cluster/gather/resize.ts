@@ -9,10 +9,10 @@ import {
   findMemberToReplace,
   findStartedReplacement,
   planReplacement,
-  type Replacement,
+  type HostReplacement,
 } from '../plan/replace-host.js';
 import { changeMembership } from '../plan/resize-plan.js';
-import { listedBy, buildResize, type Resize } from '../plan/resize-stage.js';
+import { findListedIds, buildResize, type Resize } from '../plan/resize-stage.js';
 import type { UpRequest } from '../plan/up-request.js';
 import type { UpContext } from './up-context.js';
 
@@ -30,7 +30,7 @@ export async function prepareResize(
   const view = await viewMembers(engine, { ...observed, record }, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
   // One that leaves and has no container any more cannot be called back.
   const isLost = (id: number): boolean => !observed.members.has(id) && leaving.some((member) => member.id === id);
-  const all = listedBy(view) ?? new Set([...members, ...leaving].map(({ id }) => id));
+  const all = findListedIds(view) ?? new Set([...members, ...leaving].map(({ id }) => id));
   const listed = new Set([...all].filter((id) => !isLost(id)));
   const next = replaced?.next ?? changeMembership(record, explicitSettings, listed);
   if (!next) return undefined;
@@ -41,7 +41,7 @@ export async function prepareResize(
   const places =
     replaced?.places ??
     (unpublished.length > 0
-      ? await placementOf(engine, record.settings).placeFurther(record, unpublished, refusedPorts)
+      ? await placementOf(engine, record.settings).placeAdditional(record, unpublished, refusedPorts)
       : { ports: {} });
   return buildResize({ observed, record, next, places, listed }, view, replaceHost);
 }
@@ -51,7 +51,7 @@ async function gatherReplacement(
   engine: Engine,
   record: EnsembleRecord,
   replaceHost: NonNullable<UpRequest['replaceHost']>,
-): Promise<Replacement | undefined> {
+): Promise<HostReplacement | undefined> {
   const old = findMemberToReplace(record, replaceHost);
   if (!old) return undefined;
   const started = findStartedReplacement(record, replaceHost.to);

@@ -36,12 +36,12 @@ export async function withRotation(
 ): Promise<UpPlan> {
   const { plan, hasNewCa } = planRotation(planned, request, observed);
   if (!hasNewCa) return plan;
-  const warnings = await pathLengthWarnings(observed, context);
+  const warnings = await findPathLengthWarnings(observed, context);
   return { ...plan, warnings: [...plan.warnings, ...warnings] };
 }
 
 /** Warns of the clients that cannot follow a link from the present CA (docs/adr/0032). */
-async function pathLengthWarnings(observed: ObservedEnsemble, { engine }: UpContext): Promise<string[]> {
+async function findPathLengthWarnings(observed: ObservedEnsemble, { engine }: UpContext): Promise<string[]> {
   const security = observed.record?.security;
   const keys = await keysOf(engine, observed);
   if (!security || !keys || !caGenerationsInUse(security).has(keys.generation)) return [];

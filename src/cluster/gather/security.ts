@@ -10,7 +10,7 @@ import type { Consequence } from '../plan/consequence.js';
 import { findEngineName } from '../plan/engine-name.js';
 import {
   nextSecurity,
-  refuseVersion,
+  refuseUnsupportedVersion,
   buildSecurityPlan,
   describeClosing,
   type SecurityPlan,
@@ -29,29 +29,29 @@ export async function planSecurity(
   const engineName = findEngineName(request, observed, engine.endpoint, context.writesUserFiles ?? false);
   const security = nextSecurity(request, observed, engineName);
   if (!security || !record) return security && { security, restarts: new Map(), questions: [] };
-  if (!record.security) refuseVersion(request.name, imageVersion(await engine.findImage(record.image.id)));
+  if (!record.security) refuseUnsupportedVersion(request.name, imageVersion(await engine.findImage(record.image.id)));
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const isClosing = security.goal === 'only' && record.security?.goal !== 'only';
-  const [{ members }, behind, questions] = await Promise.all([
+  const [{ members }, outdatedTrust, questions] = await Promise.all([
     viewMembers(engine, observed, probe),
     record.security ? findOtherUsers(engine, observed, security) : [],
-    isClosing ? closingQuestions(engine, observed, probe) : [],
+    isClosing ? buildClosingQuestions(engine, observed, probe) : [],
   ]);
   const withOldKeys = record.settings.ephemeral ? await findOtherKeys(engine, observed) : [];
-  return buildSecurityPlan(record, observed, security, { members, behind, withOldKeys, questions });
+  return buildSecurityPlan(record, observed, security, { members, outdatedTrust, withOldKeys, questions });
 }
 
 /** Servers do not say which of their clients are plain, so all are named. */
-async function closingQuestions(
+async function buildClosingQuestions(
   engine: Engine,
   observed: ObservedEnsemble,
-  { probe: ask, ...how }: ViewOptions,
+  { probe: ask, ...probeOptions }: ViewOptions,
 ): Promise<Consequence[]> {
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     membersOf(observed).map(async (member) => {
       const address = await addressOf(engine, observed, member);
-      return address && ask(address, 'cons', how).catch(() => undefined);
+      return address && ask(address, 'cons', probeOptions).catch(() => undefined);
     }),
   );
-  return [describeClosing(answers)];
+  return [describeClosing(responses)];
 }

@@ -6,11 +6,11 @@ import { findEmptied } from '../health/checks/member-files.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { evaluateData, type DataCheck } from '../plan/unfit-data.js';
-import { onlyInMemory } from '../plan/unsaved-guards.js';
+import { onlyInMemoryError } from '../plan/unsaved-guards.js';
 import type { UpContext } from './up-context.js';
 
 /** Compares the members' files with what the ensemble had. Throws `refused` if no quorum has all of that. */
-export async function checkEmptied(
+export async function checkMemberData(
   observed: ObservedEnsemble,
   { engine, probe, signal }: Pick<UpContext, 'engine' | 'probe' | 'signal'>,
   { acceptDataLoss = false, mayCreate = false } = {},
@@ -25,7 +25,7 @@ export async function refuseUnsavedRescue(engine: Engine, view: EnsembleView): P
   const { name } = view.observed;
   const ids = (await checkProgress(engine, view)).unsaved.map(({ id }) => id);
   if (ids.length === 0) return;
-  throw onlyInMemory(name, ids, [
+  throw onlyInMemoryError(name, ids, [
     'This passes it on without a restart:',
     cmd`zkd cluster up ${name} --accept-data-loss`,
   ]);

@@ -49,7 +49,7 @@ export const changeOptionsOf = ({ dryRun, yes }: UpRequest, { confirm, showPlan 
  * What to try again with if the engine has refused a port that seemed free: another zkd was faster, or a program on the
  * engine's machine has it. Undefined after other errors, and if the port was refused before.
  */
-export function withoutPort(error: unknown, context: UpContext): UpContext | undefined {
+export function contextForPortRetry(error: unknown, context: UpContext): UpContext | undefined {
   if (!(error instanceof ZkdError) || !hasReason(error, 'port-taken')) return undefined;
   const { port } = error.details;
   const refused = context.refusedPorts ?? new Set();
@@ -57,5 +57,5 @@ export function withoutPort(error: unknown, context: UpContext): UpContext | und
   return { ...context, refusedPorts: new Set([...refused, port]) };
 }
 
-export const sayOtherPorts = (error: unknown, { observer }: UpContext): void =>
+export const warnAboutPortRetry = (error: unknown, { observer }: UpContext): void =>
   observer.warn(`${messageOf(error).split('\n')[0]}; trying other ports`);

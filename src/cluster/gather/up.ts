@@ -1,9 +1,9 @@
 /** Gathers the input for all stages of `up`, and calls their planners. Changes nothing of the ensemble. */
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
-import { mayMove } from '../placement/one-engine.js';
+import { mayChoosePortsAgain } from '../placement/one-engine.js';
 import { withJmxWarning } from '../plan/jmx-warning.js';
 import type { UpPlan } from '../plan/stages.js';
-import { withConversion, without, buildStages } from '../plan/up-plan.js';
+import { withConversion, withoutMembers, buildStages } from '../plan/up-plan.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { lostHosts } from '../topology/lost-hosts.js';
 import { checkAliasConflicts } from './aliases.js';
@@ -13,8 +13,12 @@ import { prepareResize } from './resize.js';
 import { checkRotation, withRotation } from './rotation.js';
 import type { UpContext } from './up-context.js';
 
-export async function planUp(wanted: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
-  const request = await checkRotation(wanted, observed, context);
+export async function planUp(
+  originalRequest: UpRequest,
+  observed: ObservedEnsemble,
+  context: UpContext,
+): Promise<UpPlan> {
+  const request = await checkRotation(originalRequest, observed, context);
   const planned = await planMembers(request, observed, context);
   return withJmxWarning(await withRotation(withConversion(planned, request), request, observed, context), observed);
 }
@@ -22,11 +26,11 @@ export async function planUp(wanted: UpRequest, observed: ObservedEnsemble, cont
 async function planMembers(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
   const { record } = observed;
   if (request.replaceHost && !record) throw noSuchEnsemble(request.name);
-  const away = lostHosts(observed).map(({ member }) => member.id);
-  const plan = without(away, await makePlan(request, observed, context));
+  const unreachable = lostHosts(observed).map(({ member }) => member.id);
+  const plan = withoutMembers(unreachable, await makePlan(request, observed, context));
   await checkAliasConflicts(plan, observed, context);
   const resize = record && (await prepareResize(request, observed, plan.record, context));
   await checkDisputedSync(observed, [...plan.operations, ...(resize?.operations ?? [])], context);
-  const isMovable = mayMove(observed) && typeof request.explicitSettings.clientPort !== 'number';
-  return buildStages(request, observed, { plan, resize, isMovable });
+  const mayChangePorts = mayChoosePortsAgain(observed) && typeof request.explicitSettings.clientPort !== 'number';
+  return buildStages(request, observed, { plan, resize, mayChangePorts });
 }

@@ -6,7 +6,7 @@ import { compare } from '../../runtime/compare.js';
 import type { Hosts, MemberHost, Ports } from '../model/members.js';
 
 /** What other members there are: those of this ensemble stay where they are. */
-export interface Placed {
+export interface PlacedEnsemble {
   readonly name: string;
   readonly hosts: Hosts;
   readonly ports: Ports;
@@ -17,42 +17,44 @@ export interface HostRequest {
   /** The ids of the new members. */
   readonly ids: readonly number[];
   readonly spread: string | null;
-  readonly all: readonly SwarmHost[];
+  readonly swarmHosts: readonly SwarmHost[];
   /** All ensembles on the swarm. */
-  readonly ensembles: readonly Placed[];
+  readonly ensembles: readonly PlacedEnsemble[];
 }
 
-const USUAL_PORT = 2181;
+const DEFAULT_CLIENT_PORT = 2181;
 
 /** Throws `refused` if there are not enough hosts, and names them. */
-export function chooseHosts({ name, ids, spread, all, ensembles }: HostRequest): Hosts {
+export function chooseHosts({ name, ids, spread, swarmHosts, ensembles }: HostRequest): Hosts {
   // A host that was installed again has the name of its old entry.
-  refuseTwins(all.filter((host) => !isAway(host)));
+  refuseDuplicateNames(swarmHosts.filter((host) => !isAway(host)));
   const taken = hostIds(ensembles.filter((ensemble) => ensemble.name === name));
-  const crowd = hostIds(ensembles);
-  const own = all.filter(({ id }) => taken.includes(id));
+  const occupiedHostIds = hostIds(ensembles);
+  const own = swarmHosts.filter(({ id }) => taken.includes(id));
   const names = ensembles.flatMap((one) =>
     one.name === name ? Object.values(one.hosts).map((host) => host.name) : [],
   );
-  const free = all.filter((host) => host.obstacle === null && !taken.includes(host.id) && !names.includes(host.name));
-  if (free.length < ids.length) throw tooFew(name, ids.length, free, all, taken);
+  const free = swarmHosts.filter(
+    (host) => host.obstacle === null && !taken.includes(host.id) && !names.includes(host.name),
+  );
+  if (free.length < ids.length) throw notEnoughHostsError(name, ids.length, free, swarmHosts, taken);
   const zoneOf = ({ labels }: SwarmHost): string => (spread === null ? '' : (labels[spread] ?? ''));
   const chosen: SwarmHost[] = [];
   for (const _ of ids) {
-    const inZone = (host: SwarmHost): number =>
+    const countInZone = (host: SwarmHost): number =>
       spread === null ? 0 : [...own, ...chosen].filter((other) => zoneOf(other) === zoneOf(host)).length;
-    const onHost = ({ id }: SwarmHost): number => crowd.filter((other) => other === id).length;
+    const countOnHost = ({ id }: SwarmHost): number => occupiedHostIds.filter((other) => other === id).length;
     const [next] = free
       .filter((host) => !chosen.includes(host))
-      .sort((a, b) => inZone(a) - inZone(b) || onHost(a) - onHost(b) || compare(a.name, b.name));
+      .sort((a, b) => countInZone(a) - countInZone(b) || countOnHost(a) - countOnHost(b) || compare(a.name, b.name));
     if (next) chosen.push(next);
   }
-  return Object.fromEntries(chosen.map((host, index) => [ids[index] ?? 0, memberHost(host)]));
+  return Object.fromEntries(chosen.map((host, index) => [ids[index] ?? 0, toMemberHost(host)]));
 }
 
-export const memberHost = ({ id, name, address }: SwarmHost): MemberHost => ({ id, name, address });
+export const toMemberHost = ({ id, name, address }: SwarmHost): MemberHost => ({ id, name, address });
 
-const hostIds = (ensembles: readonly Placed[]): string[] =>
+const hostIds = (ensembles: readonly PlacedEnsemble[]): string[] =>
   ensembles.flatMap(({ hosts }) => Object.values(hosts).map(({ id }) => id));
 
 /**
@@ -60,7 +62,7 @@ const hostIds = (ensembles: readonly Placed[]): string[] =>
  * from 2181 on. Programs that are no ensembles are noticed when the members start.
  */
 export function chooseHostPort(
-  wanted: number | 'auto' | undefined,
+  requestedPort: number | 'auto' | undefined,
   hosts: Hosts,
   { name, ensembles }: Pick<HostRequest, 'name' | 'ensembles'>,
 ): number {
@@ -70,43 +72,43 @@ export function chooseHostPort(
     others.find((other) =>
       Object.entries(other.hosts).some(([id, host]) => ids.includes(host.id) && other.ports[Number(id)] === port),
     )?.name;
-  if (typeof wanted === 'number') {
-    const owner = ownerOf(wanted);
-    if (owner === undefined) return wanted;
-    throw new ZkdError('conflict', `Port ${wanted} is taken by ensemble "${owner}" on the same hosts`, {
+  if (typeof requestedPort === 'number') {
+    const owner = ownerOf(requestedPort);
+    if (owner === undefined) return requestedPort;
+    throw new ZkdError('conflict', `Port ${requestedPort} is taken by ensemble "${owner}" on the same hosts`, {
       suggestions: ['--client-port auto'],
-      details: { reason: 'port-taken', port: wanted, cluster: owner },
+      details: { reason: 'port-taken', port: requestedPort, cluster: owner },
     });
   }
-  let port = USUAL_PORT;
+  let port = DEFAULT_CLIENT_PORT;
   while (ownerOf(port) !== undefined) port += 1;
   return port;
 }
 
 /** Members find each other by the names of their hosts. */
-function refuseTwins(all: readonly SwarmHost[]): void {
-  const twin = all.find((host, index) => all.findIndex(({ name }) => name === host.name) !== index);
-  if (!twin) return;
+function refuseDuplicateNames(swarmHosts: readonly SwarmHost[]): void {
+  const duplicate = swarmHosts.find((host, index) => swarmHosts.findIndex(({ name }) => name === host.name) !== index);
+  if (!duplicate) return;
   throw new ZkdError(
     'refused',
-    `Two hosts of the swarm are called "${twin.name}": members find each other by this name`,
+    `Two hosts of the swarm are called "${duplicate.name}": members find each other by this name`,
     {
       suggestions: [cmd`docker node ls`, `On one of them: hostnamectl set-hostname NAME, then restart its engine`],
-      details: { host: twin.name },
+      details: { host: duplicate.name },
     },
   );
 }
 
-function tooFew(
+function notEnoughHostsError(
   name: string,
   count: number,
   free: readonly SwarmHost[],
-  all: readonly SwarmHost[],
+  swarmHosts: readonly SwarmHost[],
   taken: readonly string[],
 ): ZkdError {
-  const words = all.map((host) => {
-    const why = taken.includes(host.id) ? 'has a member already' : (host.obstacle ?? 'free');
-    return `${host.name} (${why})`;
+  const hostStates = swarmHosts.map((host) => {
+    const state = taken.includes(host.id) ? 'has a member already' : (host.obstacle ?? 'free');
+    return `${host.name} (${state})`;
   });
   // Fewer members are an answer only for a new ensemble: one that grows would lose some.
   const isNew = taken.length === 0 && free.length > 0;
@@ -114,7 +116,7 @@ function tooFew(
   const members = `${count} new member${count > 1 ? 's' : ''}`;
   return new ZkdError(
     'refused',
-    `${members} of ensemble "${name}" need${count > 1 ? '' : 's'} a host each, and ${free.length} of the swarm ${free.length === 1 ? 'is' : 'are'} free: ${words.join(', ')}`,
+    `${members} of ensemble "${name}" need${count > 1 ? '' : 's'} a host each, and ${free.length} of the swarm ${free.length === 1 ? 'is' : 'are'} free: ${hostStates.join(', ')}`,
     {
       suggestions: [
         cmd`docker node ls`,
@@ -126,8 +128,8 @@ function tooFew(
 }
 
 /** What is worth knowing of a swarm before it is relied on. */
-export function managerWarnings(all: readonly SwarmHost[]): string[] {
-  const managers = all.filter(({ isManager }) => isManager).length;
+export function checkManagerCount(swarmHosts: readonly SwarmHost[]): string[] {
+  const managers = swarmHosts.filter(({ isManager }) => isManager).length;
   if (managers >= 3 && managers % 2 === 1) return [];
   return [
     `the swarm has ${managers} manager${managers === 1 ? '' : 's'}: with three or five it can still be changed after a host is lost (docker node promote)`,

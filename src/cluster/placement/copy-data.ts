@@ -9,7 +9,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import type { DataToSetAside } from './placement.js';
 
 /** The copy ends by itself after this time, if zkd is killed. */
-const COPY_SECONDS = 3600;
+const CONTAINER_LIFETIME_SECONDS = 3600;
 
 export async function copyData(
   engine: Engine,
@@ -21,7 +21,7 @@ export async function copyData(
   const container = await engine.createContainer({
     name: filesName(name),
     image: record?.image.id ?? '',
-    command: ['sleep', String(COPY_SECONDS)],
+    command: ['sleep', String(CONTAINER_LIFETIME_SECONDS)],
     network: 'none',
     noNewPrivileges: true,
     labels: { [TEMPORARY_LABEL]: name },
@@ -38,8 +38,8 @@ export async function copyData(
       user: '0',
     });
     if (exitCode === 0) return;
-    const [why] = stderr.toString().split('\n');
-    throw new ZkdError('failure', `Cannot keep the files of member ${id}, so they stay where they are: ${why}`, {
+    const [reason] = stderr.toString().split('\n');
+    throw new ZkdError('failure', `Cannot keep the files of member ${id}, so they stay where they are: ${reason}`, {
       suggestions: [cmd`docker system df`],
       details: { cluster: name, member: id },
     });

@@ -10,7 +10,13 @@ import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { recordInUse } from '../observe/addresses.js';
 import { withFilesContainer } from './files-container.js';
 import type { Placement } from './placement.js';
-import { checkBindAddress, choosePorts, portsFrom, portsOfUnstarted, withFurtherPorts } from './port-choice.js';
+import {
+  checkBindAddress,
+  choosePorts,
+  requirePortsFrom,
+  choosePortsForUnstarted,
+  withAdditionalPorts,
+} from './port-choice.js';
 import { explainPortTaken } from './port-owner.js';
 import { TUNE_ZKCLI } from './zkcli-options.js';
 import { PENDING_REVISION, pendingMarkLabels } from '../model/record-file.js';
@@ -19,39 +25,44 @@ import { copyData } from './copy-data.js';
 import { readFileCredentials } from './credentials.js';
 
 /** Whether zkd may choose the ports again: the user has given none, and no member has run with them. */
-export const mayMove = (observed: ObservedEnsemble): boolean =>
+export const mayChoosePortsAgain = (observed: ObservedEnsemble): boolean =>
   observed.record === undefined || (observed.record.settings.clientPort === 'auto' && isNeverStarted(observed));
 
 const mountsOf = ({ volumes }: ContainerSummary): VolumeMount[] =>
   Object.entries(volumes).map(([target, volume]) => ({ volume, target }));
 
-export const onOneEngine = (engine: Engine): Placement => ({
+export const createOneEnginePlacement = (engine: Engine): Placement => ({
   updatesImageConf: true,
   settings: (explicitSettings) => explicitSettings,
   image: async (choice) => choice,
 
-  async placeNew({ name, settings, explicitSettings, usualPort: usual }, refused) {
+  async placeNew({ name, settings, explicitSettings, preferredPort: preferred }, refused) {
     const { ports, movedFrom } = await choosePorts(engine, name, settings, explicitSettings.clientPort, {
       refused,
-      usual,
+      preferred,
     });
     const moved = `${movedFrom} free; using ports from ${ports[1]} on instead (choose others with --client-port)`;
     return { ports, questions: [], warnings: movedFrom === null ? [] : [moved] };
   },
 
-  placeFurther: async (record, ids, refused) => ({ ports: await withFurtherPorts(engine, record, ids, refused) }),
+  placeAdditional: async (record, ids, refused) => ({ ports: await withAdditionalPorts(engine, record, ids, refused) }),
 
   async portsAfter(observed, record, { clientPort, bind = record.settings.bind }, refused) {
     if (bind !== record.settings.bind) await checkBindAddress(engine, bind);
-    if (typeof clientPort !== 'number' && mayMove(observed)) return portsOfUnstarted(engine, record, refused);
+    if (typeof clientPort !== 'number' && mayChoosePortsAgain(observed))
+      return choosePortsForUnstarted(engine, record, refused);
     if (typeof clientPort !== 'number' || clientPort === firstPort(record)) return record.ports;
     // New ports must not overlap the present ones, because members move one by one.
-    return portsFrom(engine, clientPort, { ids: memberIds(record), bind, inUse: recordInUse(observed)?.ports ?? {} });
+    return requirePortsFrom(engine, clientPort, {
+      ids: memberIds(record),
+      bind,
+      inUse: recordInUse(observed)?.ports ?? {},
+    });
   },
 
-  needsFirst: async () => ((await engine.createsContainersLast()) ? ['network', 'volumes'] : []),
+  prerequisites: async () => ((await engine.createsContainersLast()) ? ['network', 'volumes'] : []),
   spec: async (member, { members, record, network }) => memberContainer(member, members, record, network),
-  explainPort: (bind, port, about) => explainPortTaken(engine, bind, port, about),
+  explainPortConflict: (bind, port, details) => explainPortTaken(engine, bind, port, details),
 
   createNetwork: (spec) => engine.createNetwork(spec),
   async createLabelVolume(name, labels) {
@@ -78,7 +89,7 @@ export const onOneEngine = (engine: Engine): Placement => ({
   writeFiles: (request) =>
     writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }),
 
-  async forgetServers(request) {
+  async resetServerList(request) {
     const present = await engine.readFiles(request.containerId, volumeTarget('conf'));
     await writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }, present);
   },

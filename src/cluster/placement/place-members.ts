@@ -7,24 +7,24 @@ import { LABEL } from '../model/names.js';
 import { resolvesTo } from '../topology/host-names.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { GivenSettings } from '../model/settings.js';
-import { chooseHostPort, chooseHosts, managerWarnings, type Placed } from './choose-hosts.js';
-import type { NewEnsemble, NewPlaces } from './placement.js';
+import { chooseHostPort, chooseHosts, checkManagerCount, type PlacedEnsemble } from './choose-hosts.js';
+import type { NewEnsemble, InitialPlacement } from './placement.js';
 
 /** Ports of a swarm are published on all addresses of the hosts. */
-const EVERYWHERE = '0.0.0.0';
+const ALL_ADDRESSES = '0.0.0.0';
 
 /** The given settings, with what holds on each swarm. Throws `usage` for what no swarm can do. */
 export function settingsOnSwarm(explicitSettings: GivenSettings): GivenSettings {
-  if (explicitSettings.bind !== undefined && explicitSettings.bind !== EVERYWHERE)
+  if (explicitSettings.bind !== undefined && explicitSettings.bind !== ALL_ADDRESSES)
     throw new ZkdError(
       'usage',
       `--bind ${explicitSettings.bind} cannot be given with --swarm: a swarm publishes ports on all addresses of its hosts`,
       { suggestions: ['--bind 0.0.0.0', 'Protect the ports with a firewall on each host'] },
     );
-  return { ...explicitSettings, bind: EVERYWHERE };
+  return { ...explicitSettings, bind: ALL_ADDRESSES };
 }
 
-async function ensemblesOf(engine: Engine): Promise<Placed[]> {
+async function listPlacedEnsembles(engine: Engine): Promise<PlacedEnsemble[]> {
   const containers = await engine.listContainers({ [LABEL.cluster]: true });
   const records = containers.flatMap(({ labels }) => readRecord(labels) ?? []);
   return [...new Map(records.map((record) => [record.cluster, record])).values()].flatMap(({ cluster, hosts, ports }) =>
@@ -36,32 +36,42 @@ async function ensemblesOf(engine: Engine): Promise<Placed[]> {
 export async function placeEnsemble(
   engine: Engine,
   { name, settings, explicitSettings }: NewEnsemble,
-): Promise<NewPlaces> {
-  const [all, found] = await Promise.all([engine.swarm.listHosts(), ensemblesOf(engine)]);
+): Promise<InitialPlacement> {
+  const [swarmHosts, found] = await Promise.all([engine.swarm.listHosts(), listPlacedEnsembles(engine)]);
   // Another zkd may create this ensemble now. Then one of the two will find the names of the containers taken.
   const ensembles = found.filter((ensemble) => ensemble.name !== name);
   const ids = memberIds({ settings });
-  const hosts = chooseHosts({ name, ids, spread: settings.spread, all, ensembles });
+  const hosts = chooseHosts({ name, ids, spread: settings.spread, swarmHosts, ensembles });
   const port = chooseHostPort(explicitSettings.clientPort, hosts, { name, ensembles });
   const names = Object.values(hosts).map((host) => host.name);
-  const open = `that port ${port} is open on all addresses of ${names.join(', ')}, also to other networks that they are in`;
+  const exposure = `that port ${port} is open on all addresses of ${names.join(', ')}, also to other networks that they are in`;
   return {
     hosts,
     ports: Object.fromEntries(ids.map((id) => [id, port])),
-    questions: explicitSettings.bind === undefined ? [open] : [],
-    warnings: [...managerWarnings(all), ...(await unknownNames(hosts))],
+    questions: explicitSettings.bind === undefined ? [exposure] : [],
+    warnings: [...checkManagerCount(swarmHosts), ...(await checkHostNames(hosts))],
   };
 }
 
 /** Hosts and ports of further members of an ensemble. */
-export async function placeFurther(engine: Engine, record: EnsembleRecord, ids: readonly number[]): Promise<Places> {
-  const [all, ensembles] = await Promise.all([engine.swarm.listHosts(), ensemblesOf(engine)]);
+export async function placeAdditionalMembers(
+  engine: Engine,
+  record: EnsembleRecord,
+  ids: readonly number[],
+): Promise<Places> {
+  const [swarmHosts, ensembles] = await Promise.all([engine.swarm.listHosts(), listPlacedEnsembles(engine)]);
   const { cluster: name, settings, hosts: known = {}, ports } = record;
   const placed = ids.filter((id) => known[id] !== undefined);
   const others = ids.filter((id) => !placed.includes(id));
   const own = { name, hosts: known, ports };
   const elsewhere = ensembles.filter((ensemble) => ensemble.name !== name);
-  const chosen = chooseHosts({ name, ids: others, spread: settings.spread, all, ensembles: [own, ...elsewhere] });
+  const chosen = chooseHosts({
+    name,
+    ids: others,
+    spread: settings.spread,
+    swarmHosts,
+    ensembles: [own, ...elsewhere],
+  });
   const [port = 0] = Object.values(ports);
   return {
     hosts: { ...Object.fromEntries(placed.flatMap((id) => (known[id] ? [[id, known[id]]] : []))), ...chosen },
@@ -70,11 +80,11 @@ export async function placeFurther(engine: Engine, record: EnsembleRecord, ids: 
 }
 
 /** Clients that read the list of servers need to know the names of the hosts. */
-async function unknownNames(hosts: Hosts): Promise<string[]> {
-  const strange = await Promise.all(
+async function checkHostNames(hosts: Hosts): Promise<string[]> {
+  const unresolved = await Promise.all(
     Object.values(hosts).map(async ({ name, address }) => ((await resolvesTo(name, address)) ? [] : [name])),
   );
-  const names = strange.flat();
+  const names = unresolved.flat();
   if (names.length === 0) return [];
   return [
     `${names.join(', ')} ${names.length > 1 ? 'are names' : 'is a name'} that this machine does not know: clients outside the swarm need ${names.length > 1 ? 'them' : 'it'} in their DNS or /etc/hosts`,

@@ -21,10 +21,10 @@ import START from './start-member.sh';
 export const SECRET_PATH = '/run/secrets/zkd-super';
 
 /** How long a new member may start without data. */
-const NEW_MS = 15 * 60_000;
+const EMPTY_START_WINDOW_MS = 15 * 60_000;
 
 /** Those that can be set, by node's name. The file has a digest for each, because the setting may change. */
-const ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'md5'];
+const DIGEST_ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'md5'];
 
 /** Returns the name of the secret that has the super user's password. */
 export function superSecretName({ cluster, ensemble, security }: EnsembleRecord): string {
@@ -32,7 +32,7 @@ export function superSecretName({ cluster, ensemble, security }: EnsembleRecord)
   return generation === FIRST_GENERATION ? `zkd-${cluster}-super` : `zkd-${cluster}-super-${ensemble}-${generation}`;
 }
 
-export async function placedContainer(member: WantedMember, request: SpecRequest): Promise<ContainerSpec> {
+export async function buildSwarmContainerSpec(member: WantedMember, request: SpecRequest): Promise<ContainerSpec> {
   const { record, members, network, observed } = request;
   const { host, port } = member;
   if (!host) throw new TypeError(`Member ${member.id} has no host`);
@@ -67,7 +67,9 @@ export async function placedContainer(member: WantedMember, request: SpecRequest
     secret: {
       name: superSecretName(record),
       path: SECRET_PATH,
-      content: [credential, ...ALGORITHMS.map((name) => `${name} ${superDigest(credential, name)}`), ''].join('\n'),
+      content: [credential, ...DIGEST_ALGORITHMS.map((name) => `${name} ${superDigest(credential, name)}`), ''].join(
+        '\n',
+      ),
       mode: 0o400,
     },
   };
@@ -81,7 +83,7 @@ export async function placedContainer(member: WantedMember, request: SpecRequest
       // Where it really is: the service may have been moved by hand.
       ZKD_NODE: '{{.Node.ID}}',
       // Until when it may start without data, in seconds since 1970.
-      ZKD_NEW_UNTIL: String(isNew ? Math.ceil((Date.now() + NEW_MS) / 1000) : 0),
+      ZKD_NEW_UNTIL: String(isNew ? Math.ceil((Date.now() + EMPTY_START_WINDOW_MS) / 1000) : 0),
       ZKD_ELSEWHERE_EXIT: String(DATA_ELSEWHERE_EXIT),
       ZKD_DIGEST: digestAlgorithm(settings.set),
     },

@@ -26,10 +26,10 @@ export interface NewEnsemble {
   readonly name: string;
   readonly settings: Settings;
   readonly explicitSettings: GivenSettings;
-  readonly usualPort: number | undefined;
+  readonly preferredPort: number | undefined;
 }
 
-export interface NewPlaces extends Places {
+export interface InitialPlacement extends Places {
   /** What the user has to confirm before the ensemble is created there. */
   readonly questions: readonly string[];
   readonly warnings: readonly string[];
@@ -80,8 +80,8 @@ export interface Placement {
   settings(given: GivenSettings): GivenSettings;
   /** The image, with what is needed to run it here. */
   image(choice: ImageChoice): Promise<ImageChoice>;
-  placeNew(ensemble: NewEnsemble, refused?: RefusedPorts): Promise<NewPlaces>;
-  placeFurther(record: EnsembleRecord, ids: readonly number[], refused?: RefusedPorts): Promise<Places>;
+  placeNew(ensemble: NewEnsemble, refused?: RefusedPorts): Promise<InitialPlacement>;
+  placeAdditional(record: EnsembleRecord, ids: readonly number[], refused?: RefusedPorts): Promise<Places>;
   /** The ports of the present members after a change of the settings. */
   portsAfter(
     observed: ObservedEnsemble,
@@ -97,12 +97,12 @@ export interface Placement {
    */
   readonly seed?: (record: EnsembleRecord, isNew: boolean) => Promise<EnsembleRecord>;
   /** What has to exist before a container is created. */
-  needsFirst(): Promise<readonly ('network' | 'volumes')[]>;
+  prerequisites(): Promise<readonly ('network' | 'volumes')[]>;
   spec(member: WantedMember, request: SpecRequest): Promise<ContainerSpec>;
   /** Set if a container can get another description, so that no second one has to take its place. */
   readonly changeInPlace?: (containerId: string, spec: ContainerSpec, signal?: AbortSignal) => Promise<void>;
   /** The error of a member whose port is taken, with who has it if that can be known. */
-  explainPort(
+  explainPortConflict(
     bind: string,
     port: number,
     about: Parameters<typeof explainPortTaken>[3] & { readonly cause: unknown },
@@ -142,7 +142,7 @@ export interface Placement {
   /** Gives a stopped member the files of a first start, whatever it has. */
   writeFiles(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;
   /** Makes a stopped member forget the list of servers that ZooKeeper has stored. It may lose its container. */
-  forgetServers(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;
+  resetServerList(request: Omit<ConfigureRequest, 'isNew'>): Promise<void>;
   /** The mounts that give a container of this engine a member's volumes. Rejects if they are on another host. */
   mountsOf(container: ContainerSummary): Promise<readonly VolumeMount[]>;
   /** Runs the command on the member's host, as ZooKeeper's user. Its output must not contain secrets. */

@@ -30,16 +30,16 @@ export type PortCheck = (port: number) => Promise<boolean>;
 export const consecutivePorts = (first: number, count: number): Ports =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [index + 1, first + index]));
 
-const describeRange = (first: number, count: number): string =>
+const describeTakenRange = (first: number, count: number): string =>
   count === 1 ? `port ${first} is not` : `ports ${first}-${first + count - 1} are not all`;
 
 async function areFree(first: number, count: number, isFree: PortCheck): Promise<boolean> {
-  const answers = await Promise.all(Array.from({ length: count }, (_, index) => isFree(first + index)));
-  return answers.every(Boolean);
+  const results = await Promise.all(Array.from({ length: count }, (_, index) => isFree(first + index)));
+  return results.every(Boolean);
 }
 
 /** Derives a start in the `auto` range from the name, so that the same ensemble usually gets the same ports. */
-function startFor(name: string): number {
+function firstPortFor(name: string): number {
   const hash = createHash('sha1').update(name).digest().readUInt32BE(0);
   const blocks = Math.floor((AUTO_RANGE.last - AUTO_RANGE.first) / 20);
   return AUTO_RANGE.first + (hash % blocks) * 20 + 1;
@@ -53,20 +53,21 @@ export type RefusedPorts = ReadonlySet<number>;
  */
 function portsOfOthers(containers: readonly ContainerSummary[], name: string): number[] {
   const clusterOf = ({ labels }: ContainerSummary): string | undefined => labels[LABEL.cluster];
-  const alive = new Set(containers.filter((one) => isUp(one) || one.state === 'created').map(clusterOf));
+  const activeClusters = new Set(containers.filter((one) => isUp(one) || one.state === 'created').map(clusterOf));
   return containers
-    .filter((one) => clusterOf(one) !== name && alive.has(clusterOf(one)))
+    .filter((one) => clusterOf(one) !== name && activeClusters.has(clusterOf(one)))
     .flatMap(({ labels }) => Object.values(readRecord(labels)?.ports ?? {}));
 }
 
 /** Checks ports that zkd chooses for an ensemble. */
-const choiceCheck = (
+const createChoiceCheck = (
   engine: Engine,
   { name, bind, refused }: { readonly name: string; readonly bind: string; readonly refused: RefusedPorts },
-): Promise<PortCheck> => portCheck(engine, bind, (containers) => [...refused, ...portsOfOthers(containers, name)]);
+): Promise<PortCheck> =>
+  createPortCheck(engine, bind, (containers) => [...refused, ...portsOfOthers(containers, name)]);
 
 /** `reserved` returns further ports that are not free. */
-async function portCheck(
+async function createPortCheck(
   engine: Engine,
   bind: string,
   reserved: (containers: readonly ContainerSummary[]) => readonly number[] = () => [],
@@ -86,12 +87,12 @@ async function portCheck(
  * Returns consecutive ports from the one that the user gave, or rejects with `conflict` if one is taken. `inUse` are
  * the ports that the ensemble's members have now; each may keep its own.
  */
-export async function portsFrom(
+export async function requirePortsFrom(
   engine: Engine,
   first: number,
   { ids, bind, inUse = {} }: { readonly ids: readonly number[]; readonly bind: string; readonly inUse?: Ports },
 ): Promise<Ports> {
-  const isFree = await portCheck(engine, bind);
+  const isFree = await createPortCheck(engine, bind);
   const ports = Object.fromEntries(ids.map((id, index) => [id, first + index]));
   for (const [id, port] of Object.entries(ports)) {
     if (inUse[Number(id)] !== port && !(await isFree(port))) throw await explainPortTaken(engine, bind, port);
@@ -103,84 +104,84 @@ export async function portsFrom(
  * Adds ports for further members to those of an ensemble: the lowest free ones from its first port on. Ports that it
  * has given to members that are gone are used again.
  */
-export async function withFurtherPorts(
+export async function withAdditionalPorts(
   engine: Engine,
   record: MemberSource & Pick<EnsembleRecord, 'cluster' | 'settings'>,
   ids: readonly number[],
-  refused: RefusedPorts = NONE,
+  refused: RefusedPorts = NO_REFUSED_PORTS,
 ): Promise<Ports> {
-  const isFree = await choiceCheck(engine, { name: record.cluster, bind: record.settings.bind, refused });
+  const isFree = await createChoiceCheck(engine, { name: record.cluster, bind: record.settings.bind, refused });
   const kept = Object.fromEntries(memberIds(record).map((id) => [id, record.ports[id] ?? 0]));
   // New members that were started keep their ports, even if they do not run now.
   const others = membershipOf(record).joining.filter(({ id }) => !ids.includes(id));
   const taken = new Set([...Object.values(kept), ...others.map(({ id }) => record.ports[id])]);
   let port = Math.min(...Object.values(record.ports));
-  const further: [number, number][] = [];
+  const additional: [number, number][] = [];
   for (const id of ids) {
     while (port <= MAX_PORT && (taken.has(port) || !(await isFree(port)))) port += 1;
     if (port > MAX_PORT)
-      throw noPorts(`No port from ${Math.min(...Object.values(record.ports))} on is free for member ${id}`);
+      throw noFreePortsError(`No port from ${Math.min(...Object.values(record.ports))} on is free for member ${id}`);
     taken.add(port);
-    further.push([id, port]);
+    additional.push([id, port]);
   }
-  return { ...kept, ...Object.fromEntries(further) };
+  return { ...kept, ...Object.fromEntries(additional) };
 }
 
 const MAX_PORT = 65_535;
-const NONE: RefusedPorts = new Set();
+const NO_REFUSED_PORTS: RefusedPorts = new Set();
 
-const noPorts = (message: string): ZkdError =>
+const noFreePortsError = (message: string): ZkdError =>
   new ZkdError('conflict', message, { suggestions: ['The same command with --client-port PORT'] });
 
 /**
- * Chooses the ports of a new ensemble. `wanted` is what the user gave: a number is used as the first port, or rejected
- * with `conflict` if a port is taken. Without it, ports from `usual` on are used if all are free; otherwise, and for
+ * Chooses the ports of a new ensemble. `requestedPort` is what the user gave: a number is used as the first port, or rejected
+ * with `conflict` if a port is taken. Without it, ports from `preferred` on are used if all are free; otherwise, and for
  * `auto`, free ones of the `auto` range.
  */
 export async function choosePorts(
   engine: Engine,
   name: string,
   settings: Settings,
-  wanted: number | 'auto' | undefined,
+  requestedPort: number | 'auto' | undefined,
   {
-    refused = NONE,
-    usual = 2181,
-  }: { readonly refused?: RefusedPorts | undefined; readonly usual?: number | undefined } = {},
+    refused = NO_REFUSED_PORTS,
+    preferred = 2181,
+  }: { readonly refused?: RefusedPorts | undefined; readonly preferred?: number | undefined } = {},
 ): Promise<PortChoice> {
   const ids = memberIds({ settings });
   const count = ids.length;
-  if (typeof wanted === 'number')
-    return { ports: await portsFrom(engine, wanted, { ids, bind: settings.bind }), movedFrom: null };
-  const isFree = await choiceCheck(engine, { name, bind: settings.bind, refused });
-  if (wanted === undefined && (await areFree(usual, count, isFree))) {
-    return { ports: consecutivePorts(usual, count), movedFrom: null };
+  if (typeof requestedPort === 'number')
+    return { ports: await requirePortsFrom(engine, requestedPort, { ids, bind: settings.bind }), movedFrom: null };
+  const isFree = await createChoiceCheck(engine, { name, bind: settings.bind, refused });
+  if (requestedPort === undefined && (await areFree(preferred, count, isFree))) {
+    return { ports: consecutivePorts(preferred, count), movedFrom: null };
   }
-  const start = startFor(name);
+  const start = firstPortFor(name);
   const width = AUTO_RANGE.last - AUTO_RANGE.first;
   for (let offset = 0; offset < width; offset += 20) {
     const first = AUTO_RANGE.first + ((start - AUTO_RANGE.first + offset) % width);
     if (await areFree(first, count, isFree)) {
       return {
         ports: consecutivePorts(first, count),
-        movedFrom: wanted === undefined ? describeRange(usual, count) : null,
+        movedFrom: requestedPort === undefined ? describeTakenRange(preferred, count) : null,
       };
     }
   }
-  throw noPorts(`No ${count} consecutive ports are free from ${AUTO_RANGE.first} to ${AUTO_RANGE.last}`);
+  throw noFreePortsError(`No ${count} consecutive ports are free from ${AUTO_RANGE.first} to ${AUTO_RANGE.last}`);
 }
 
 /**
  * Returns the ports of an ensemble that was never started, because its creation was killed. No client uses them
  * yet, so it gets others if they are no longer free.
  */
-export async function portsOfUnstarted(
+export async function choosePortsForUnstarted(
   engine: Engine,
   { cluster, settings, ports }: EnsembleRecord,
-  refused: RefusedPorts = NONE,
+  refused: RefusedPorts = NO_REFUSED_PORTS,
 ): Promise<Ports> {
-  const isFree = await choiceCheck(engine, { name: cluster, bind: settings.bind, refused });
-  const answers = await Promise.all(Object.values(ports).map(isFree));
-  return answers.every(Boolean) ? ports : (await choosePorts(engine, cluster, settings, 'auto', { refused })).ports;
+  const isFree = await createChoiceCheck(engine, { name: cluster, bind: settings.bind, refused });
+  const results = await Promise.all(Object.values(ports).map(isFree));
+  return results.every(Boolean) ? ports : (await choosePorts(engine, cluster, settings, 'auto', { refused })).ports;
 }
 
 /**

@@ -8,7 +8,7 @@ import { findPortHolder, waysToRun } from '../topology/port-holder.js';
 import { sharesHostNetwork } from '../topology/vantage.js';
 
 const ENGINE_PROXY = 'docker-proxy';
-const PROXY_LOOKS = 5;
+const MAX_PROXY_CHECKS = 5;
 const NO_CONTAINER = 'for a container this engine does not have';
 
 interface PortOwner {
@@ -21,17 +21,17 @@ async function findPortOwner(engine: Engine, address: string, port: number): Pro
   for (let attempt = 1; ; attempt += 1) {
     const container = findPortHolder(await engine.listContainers({}).catch(() => []), address, port);
     if (container) return { name: `container "${container.name}"`, container };
-    const isHere = sharesHostNetwork({
+    const isLocal = sharesHostNetwork({
       endpoint: engine.endpoint,
       ownContainer: await engine.findOwnContainer().catch(() => undefined),
     });
-    const listening = isHere ? await findListeningProcess(port) : undefined;
+    const listening = isLocal ? await findListeningProcess(port) : undefined;
     // The engine's proxy starts to listen shortly before the engine lists its container with the port.
     if (listening?.command !== ENGINE_PROXY)
       return { name: listening && `process ${listening.pid} (${listening.command})` };
     // This proxy is left from a container start during which the engine was killed. Seen with Docker 20.10; restarting
     // the engine removes it.
-    if (attempt === PROXY_LOOKS) return { name: `process ${listening.pid} (${ENGINE_PROXY}) ${NO_CONTAINER}` };
+    if (attempt === MAX_PROXY_CHECKS) return { name: `process ${listening.pid} (${ENGINE_PROXY}) ${NO_CONTAINER}` };
     await sleep(200);
   }
 }
@@ -50,10 +50,10 @@ export async function explainPortTaken(
   { cause, existing }: { readonly cause?: unknown; readonly existing?: EnsembleRecord | undefined } = {},
 ): Promise<ZkdError> {
   const { name, container } = await findPortOwner(engine, address, port);
-  const ways = existing ? waysToRun(existing, container) : [CHOOSE_FREE_PORTS];
+  const suggestions = existing ? waysToRun(existing, container) : [CHOOSE_FREE_PORTS];
   return new ZkdError('conflict', `Port ${address}:${port} is taken${name ? ` by ${name}` : ''}`, {
     cause,
-    suggestions: name?.endsWith(NO_CONTAINER) ? ['sudo systemctl restart docker'] : ways,
+    suggestions: name?.endsWith(NO_CONTAINER) ? ['sudo systemctl restart docker'] : suggestions,
     details: { reason: 'port-taken', address, port, owner: name ?? null },
   });
 }

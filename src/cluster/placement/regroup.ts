@@ -6,23 +6,23 @@ import { membershipOf, wantedMember, type MemberEntry } from '../model/members.j
 import type { EnsembleRecord } from '../model/record.js';
 import { withExposedKeys } from '../model/rotation.js';
 import { howToGiveUp, successorsOf } from '../topology/lost-hosts.js';
-import { memberHost } from './choose-hosts.js';
+import { toMemberHost } from './choose-hosts.js';
 
-const allOf = (record: EnsembleRecord): MemberEntry[] => [
+const membersAndJoiners = (record: EnsembleRecord): MemberEntry[] => [
   ...membershipOf(record).members,
   ...membershipOf(record).joining,
 ];
 
 /**
  * `renumber`: the others get new ids, so that their old data cannot take part. They keep their ports and hosts. One
- * whose host has left the swarm gets a free one, or is left out. An observer as `first` swaps roles with a voter.
+ * whose host has left the swarm gets a free one, or is left out. An observer as `seedId` swaps roles with a voter.
  */
-export function aroundOne(
+export function buildSeedRecord(
   record: EnsembleRecord,
-  first: number,
+  seedId: number,
   { hosts, renumber }: { readonly hosts: readonly SwarmHost[] | undefined; readonly renumber: boolean },
 ): EnsembleRecord {
-  const all = allOf(record).map((entry) => wantedMember(record, entry));
+  const all = membersAndJoiners(record).map((entry) => wantedMember(record, entry));
   const gone = all.flatMap(({ host }) => (host && !hosts?.some(({ id }) => id === host.id) ? [host] : []));
   const successors = successorsOf(gone, { record, hosts: hosts ?? [] });
   let { nextId } = membershipOf(record);
@@ -30,10 +30,10 @@ export function aroundOne(
     .flatMap((member) => {
       if (!member.host || !gone.includes(member.host)) return [member];
       const host = successors.get(member.host.id);
-      return host ? [{ ...member, host: memberHost(host) }] : [];
+      return host ? [{ ...member, host: toMemberHost(host) }] : [];
     })
-    .map((member) => (renumber && member.id !== first ? { ...member, id: nextId++ } : member));
-  const entries = withVoter(placed, first);
+    .map((member) => (renumber && member.id !== seedId ? { ...member, id: nextId++ } : member));
+  const entries = withVoter(placed, seedId);
   const hasFormerMembers = renumber || gone.length > 0;
   return {
     ...(hasFormerMembers ? withExposedKeys(record) : record),
@@ -41,9 +41,9 @@ export function aroundOne(
     ports: Object.fromEntries(placed.map(({ id, port }) => [id, port])),
     ...(record.hosts && { hosts: Object.fromEntries(placed.flatMap(({ id, host }) => (host ? [[id, host]] : []))) }),
     membership: {
-      members: entries.filter(({ id }) => id === first),
+      members: entries.filter(({ id }) => id === seedId),
       nextId,
-      joining: entries.filter(({ id }) => id !== first),
+      joining: entries.filter(({ id }) => id !== seedId),
       leaving: [],
     },
     revision: record.revision + 1,
@@ -61,43 +61,50 @@ function withVoter(members: readonly MemberEntry[], voter: number): MemberEntry[
 }
 
 /** Warns if members were left out. */
-export function shrinkWarnings(before: EnsembleRecord, after: EnsembleRecord): Suggestion[] {
-  const had = allOf(before);
-  const has = allOf(after);
-  const size = had.filter(({ role }) => role === 'participant').length;
-  const observers = had.length > size ? ['--observers', had.length - size] : [];
+export function checkForShrinkage(before: EnsembleRecord, after: EnsembleRecord): Suggestion[] {
+  const membersBefore = membersAndJoiners(before);
+  const membersAfter = membersAndJoiners(after);
+  const size = membersBefore.filter(({ role }) => role === 'participant').length;
+  const observers = membersBefore.length > size ? ['--observers', membersBefore.length - size] : [];
   const grow = cmd`zkd cluster up ${before.cluster} --size ${size} ${observers}`;
-  return has.length < had.length
-    ? [advice`the swarm has hosts for ${has.length} of ${had.length} members. Add hosts, then: ${grow}`]
+  return membersAfter.length < membersBefore.length
+    ? [
+        advice`the swarm has hosts for ${membersAfter.length} of ${membersBefore.length} members. Add hosts, then: ${grow}`,
+      ]
     : [];
 }
 
 /** Throws `refused` unless each member's host can run containers, or has left the swarm. */
-export function demandHosts(record: EnsembleRecord, hosts: readonly SwarmHost[]): void {
-  const unfit = hosts.filter(
+export function requireAvailableHosts(record: EnsembleRecord, hosts: readonly SwarmHost[]): void {
+  const unavailable = hosts.filter(
     ({ id, obstacle }) => obstacle !== null && Object.values(record.hosts ?? {}).some((own) => own.id === id),
   );
-  if (unfit.length === 0) return;
-  const states = unfit.map(({ name, obstacle }) => `${name} is ${obstacle}`).join(', ');
+  if (unavailable.length === 0) return;
+  const states = unavailable.map(({ name, obstacle }) => `${name} is ${obstacle}`).join(', ');
   throw new ZkdError('refused', `Members of ensemble "${record.cluster}" may come back with their data: ${states}`, {
     suggestions: [cmd`docker node ls`, ...howToGiveUp({ record, hosts })],
-    details: { cluster: record.cluster, hosts: unfit.map(({ name }) => name) },
+    details: { cluster: record.cluster, hosts: unavailable.map(({ name }) => name) },
   });
 }
 
 /** Around the voter on the host of this engine. Without one, a new voter, or one without a host, comes here. */
-export function seededHere(record: EnsembleRecord, hosts: readonly SwarmHost[], isNew: boolean): EnsembleRecord {
-  demandHosts(record, hosts);
+export function buildLocalSeedRecord(
+  record: EnsembleRecord,
+  hosts: readonly SwarmHost[],
+  isNew: boolean,
+): EnsembleRecord {
+  requireAvailableHosts(record, hosts);
   const hostOf = ({ id }: MemberEntry): SwarmHost | undefined =>
     hosts.find((host) => host.id === record.hosts?.[id]?.id);
-  const here = hosts.find(({ isHere, obstacle }) => isHere && obstacle === null);
-  const voters = allOf(record).filter(({ role }) => role === 'participant');
+  const localHost = hosts.find(({ isHere, obstacle }) => isHere && obstacle === null);
+  const voters = membersAndJoiners(record).filter(({ role }) => role === 'participant');
   const seed =
-    allOf(record).find((member) => hostOf(member)?.isHere) ?? voters.find((member) => isNew || !hostOf(member));
-  if (here && seed?.role === 'participant') {
-    const placed = { ...record, hosts: { ...record.hosts, [seed.id]: memberHost(here) } };
+    membersAndJoiners(record).find((member) => hostOf(member)?.isHere) ??
+    voters.find((member) => isNew || !hostOf(member));
+  if (localHost && seed?.role === 'participant') {
+    const placed = { ...record, hosts: { ...record.hosts, [seed.id]: toMemberHost(localHost) } };
     const hasLostItsHost = !isNew && !hostOf(seed);
-    return aroundOne(hasLostItsHost ? withExposedKeys(placed) : placed, seed.id, { hosts, renumber: false });
+    return buildSeedRecord(hasLostItsHost ? withExposedKeys(placed) : placed, seed.id, { hosts, renumber: false });
   }
   const names = voters.flatMap((member) => hostOf(member)?.name ?? []);
   throw new ZkdError('refused', `No voting member of ensemble "${record.cluster}" is on the host of this engine`, {

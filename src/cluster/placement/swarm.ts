@@ -8,28 +8,28 @@ import { firstPort } from '../model/members.js';
 import { volumeName, OLD_FILES_LABEL } from '../model/names.js';
 import { keyStateOf } from '../model/rotation.js';
 import { findKeys } from '../observe/security/keys.js';
-import { imageForHosts, placeEnsemble, placeFurther, settingsOnSwarm } from './place-members.js';
-import { placedContainer, SECRET_PATH } from './placed-container.js';
+import { imageForHosts, placeEnsemble, placeAdditionalMembers, settingsOnSwarm } from './place-members.js';
+import { buildSwarmContainerSpec, SECRET_PATH } from './placed-container.js';
 import type { Placement } from './placement.js';
-import { seededHere } from './regroup.js';
+import { buildLocalSeedRecord } from './regroup.js';
 import { TUNE_ZKCLI } from './zkcli-options.js';
 import { readSecretCredentials } from './credentials.js';
 
 /** zkCli.sh repeats what it reads, and the engine keeps the output. Arguments of programs are visible on the host. */
-const BESIDE = `${TUNE_ZKCLI}
+const ADMIN_SCRIPT = `${TUNE_ZKCLI}
 credential=$(head -n 1 ${SECRET_PATH})
 printf '%s\\n' "addauth digest $credential" "$1" quit | zkCli.sh "\${@:2}" 2>&1 | grep -vFf <(head -n 1 ${SECRET_PATH})`;
 
 /** On a busy host, zkCli.sh can need more than half a minute for its start and a TLS handshake. */
 const ADMIN_TIMEOUT_MS = 120_000;
 
-export const onSwarm = (engine: Engine): Placement => ({
+export const createSwarmPlacement = (engine: Engine): Placement => ({
   // The engine of a member's host copies the image's /conf when it creates the volume.
   updatesImageConf: false,
   settings: settingsOnSwarm,
   image: (choice) => imageForHosts(engine, choice),
   placeNew: (ensemble) => placeEnsemble(engine, ensemble),
-  placeFurther: (record, ids) => placeFurther(engine, record, ids),
+  placeAdditional: (record, ids) => placeAdditionalMembers(engine, record, ids),
 
   async portsAfter({ name }, record, { clientPort }) {
     if (typeof clientPort !== 'number' || clientPort === firstPort(record)) return record.ports;
@@ -46,11 +46,11 @@ export const onSwarm = (engine: Engine): Placement => ({
     });
   },
 
-  seed: async (record, isNew) => seededHere(record, await engine.swarm.listHosts(), isNew),
-  needsFirst: async () => ['network'],
-  spec: placedContainer,
+  seed: async (record, isNew) => buildLocalSeedRecord(record, await engine.swarm.listHosts(), isNew),
+  prerequisites: async () => ['network'],
+  spec: buildSwarmContainerSpec,
   changeInPlace: (id, spec, signal) => engine.swarm.changeContainer(id, spec, signal),
-  explainPort: async (_bind, _port, { cause }) => cause,
+  explainPortConflict: async (_bind, _port, { cause }) => cause,
 
   createNetwork: (spec) => engine.createNetwork({ ...spec, isOverlay: true }),
   async createLabelVolume(name, labels) {
@@ -97,7 +97,7 @@ export const onSwarm = (engine: Engine): Placement => ({
   isConfigured: async () => true,
   writeFiles: async () => undefined,
 
-  async forgetServers({ containerId, record, member }) {
+  async resetServerList({ containerId, record, member }) {
     await engine.removeContainer(containerId, { force: true });
     await engine.removeVolume(volumeName(record.cluster, member.id, 'conf'));
   },
@@ -106,7 +106,7 @@ export const onSwarm = (engine: Engine): Placement => ({
     engine.swarm.execBeside(member.container.id, { command, timeoutMs, isWriting: true }),
   runAdmin: ({ container, args, line }) =>
     engine.swarm.execBeside(container, {
-      command: ['/bin/bash', '-c', BESIDE, 'zkd', line, ...args],
+      command: ['/bin/bash', '-c', ADMIN_SCRIPT, 'zkd', line, ...args],
       timeoutMs: ADMIN_TIMEOUT_MS,
     }),
 });

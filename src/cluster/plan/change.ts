@@ -27,17 +27,17 @@ import { digestAlgorithm } from '../model/server-settings.js';
 import { securityChanges, type SecurityPlan } from './plan-security.js';
 
 /** Throws `refused` if one of the differences concerns a setting that is fixed at creation. */
-export function refuseFixed(name: string, found: readonly SettingDifference[]): void {
+export function refuseImmutableChanges(name: string, found: readonly SettingDifference[]): void {
   const flags = settingsThat('refuse').map((key) => SETTINGS[key].flag);
-  const fixed = found.filter(({ setting }) => flags.includes(setting));
-  if (fixed.length === 0) return;
-  const words = fixed.map(({ setting, is, wanted }) => `${setting} is ${is}, not ${wanted}`).join('; ');
+  const immutable = found.filter(({ setting }) => flags.includes(setting));
+  if (immutable.length === 0) return;
+  const summary = immutable.map(({ setting, is, wanted }) => `${setting} is ${is}, not ${wanted}`).join('; ');
   throw new ZkdError(
     'refused',
-    `Some settings of ensemble "${name}" cannot be changed after it has been created: ${words}`,
+    `Some settings of ensemble "${name}" cannot be changed after it has been created: ${summary}`,
     {
-      suggestions: [`The same command without these settings: ${fixed.map(({ setting }) => setting).join(', ')}`],
-      details: { cluster: name, differences: fixed },
+      suggestions: [`The same command without these settings: ${immutable.map(({ setting }) => setting).join(', ')}`],
+      details: { cluster: name, differences: immutable },
     },
   );
 }
@@ -47,17 +47,17 @@ export function refuseFixed(name: string, found: readonly SettingDifference[]): 
  * pulled now and the ensemble runs a fallback.
  */
 export function imageDifference(
-  living: EnsembleRecord,
+  current: EnsembleRecord,
   explicitSettings: GivenSettings,
   image: ImageChoice,
 ): SettingDifference[] {
-  const isSameName = explicitSettings.image === living.image.wanted || explicitSettings.image === living.image.used;
-  if (!isSameName || image.id === living.image.id || image.id === '') return [];
+  const isSameName = explicitSettings.image === current.image.wanted || explicitSettings.image === current.image.used;
+  if (!isSameName || image.id === current.image.id || image.id === '') return [];
   const short = (id: string): string => id.replace('sha256:', '').slice(0, 12);
   return [
     {
       setting: SETTINGS.image.flag,
-      is: `${living.image.used} (${short(living.image.id)})`,
+      is: `${current.image.used} (${short(current.image.id)})`,
       wanted: `${image.used} (${short(image.id)})`,
     },
   ];
@@ -68,7 +68,7 @@ export function imageDifference(
  * the settings contradict each other.
  */
 export function changedRecord(
-  living: EnsembleRecord,
+  current: EnsembleRecord,
   found: readonly SettingDifference[],
   {
     explicitSettings,
@@ -80,22 +80,22 @@ export function changedRecord(
     readonly security?: Security | undefined;
   },
 ): EnsembleRecord {
-  if (found.length === 0 && isDeepStrictEqual(security, living.security)) return { ...living, image };
-  const settings = withGiven(living.settings, explicitSettings);
+  if (found.length === 0 && isDeepStrictEqual(security, current.security)) return { ...current, image };
+  const settings = withGiven(current.settings, explicitSettings);
   checkSettings(settings);
-  return { ...living, settings, image, ports, ...(security && { security }), revision: living.revision + 1 };
+  return { ...current, settings, image, ports, ...(security && { security }), revision: current.revision + 1 };
 }
 
 /** Warns of a change that has an effect beyond the servers. */
-export function changeWarnings(living: EnsembleRecord, wanted: EnsembleRecord): string[] {
-  if (digestAlgorithm(living.settings.set) === digestAlgorithm(wanted.settings.set)) return [];
+export function describeSideEffects(current: EnsembleRecord, wanted: EnsembleRecord): string[] {
+  if (digestAlgorithm(current.settings.set) === digestAlgorithm(wanted.settings.set)) return [];
   return [
     'the servers will hash passwords with another algorithm: ACL entries "digest:USER:HASH" made before will match no password',
   ];
 }
 
 /** Describes how a member differs from the record, for example `heap 256m -> 512m`. Empty if it is up to date. */
-export function changesOf(own: EnsembleRecord, wanted: EnsembleRecord, id: number): string[] {
+export function describeMemberChanges(own: EnsembleRecord, wanted: EnsembleRecord, id: number): string[] {
   if (own.revision === wanted.revision) return [];
   const changes = settingsThat('replace').flatMap((key): string[] => {
     const is = formatSetting(key, own.settings[key]);
@@ -119,7 +119,7 @@ export const changesServerList = (from: EnsembleRecord, to: EnsembleRecord, id: 
   hasAlias(from.settings) !== hasAlias(to.settings) || internalPortOf(from, id) !== internalPortOf(to, id);
 
 /** A member whose container was created with other settings. */
-export interface Outdated {
+export interface OutdatedMember {
   readonly member: WantedMember;
   readonly changes: readonly string[];
   /**
@@ -142,28 +142,28 @@ export function outdatedMembers(
   members: readonly WantedMember[],
   observed: ObservedEnsemble,
   { isGrowing = false, tls }: { readonly isGrowing?: boolean; readonly tls?: SecurityPlan | undefined } = {},
-): Outdated[] {
+): OutdatedMember[] {
   const isOld = ({ id }: { readonly id: number }): boolean => {
     const details = observed.members.get(id)?.details;
     return details !== undefined && details.state !== 'created' && isOfFirstRelease(details.env);
   };
   const isMixed = isGrowing || ![...members, ...membershipOf(record).joining].every(isOld);
   const ignored = isMixed ? ignoredByFirstRelease(record.settings).map((setting) => `${setting} takes effect`) : [];
-  return members.flatMap((member): Outdated[] => {
-    const there = observed.members.get(member.id);
-    if (!there || there.container.state === 'created') return [];
-    const own = readRecord(there.container.labels);
-    const changes = [...(own ? changesOf(own, record, member.id) : []), ...(isOld(member) ? ignored : [])];
+  return members.flatMap((member): OutdatedMember[] => {
+    const existing = observed.members.get(member.id);
+    if (!existing || existing.container.state === 'created') return [];
+    const own = readRecord(existing.container.labels);
+    const changes = [...(own ? describeMemberChanges(own, record, member.id) : []), ...(isOld(member) ? ignored : [])];
     const isMoved = members.length > 1 && (!own || changesServerList(own, record, member.id));
     const update = tls?.userUpdates?.get(member.id);
-    const ofUsers = update?.changes ?? [];
+    const userChanges = update?.changes ?? [];
     const needsRestart = update !== undefined && update.reloadFrom === undefined;
     // An ephemeral member would lose its data with its container.
     if (changes.length > 0 || (needsRestart && !record.settings.ephemeral))
-      return [{ member, changes: [...changes, ...ofUsers], isMoved }];
+      return [{ member, changes: [...changes, ...userChanges], isMoved }];
     const reason = tls?.restarts.get(member.id);
     if (!reason && !needsRestart) return [];
-    return [{ member, changes: [...(reason ? [reason] : []), ...ofUsers], isMoved, keepsContainer: true }];
+    return [{ member, changes: [...(reason ? [reason] : []), ...userChanges], isMoved, keepsContainer: true }];
   });
 }
 
@@ -181,8 +181,8 @@ export function suggestUndo(
   if (isChanged('image') || isChanged('secure')) return [];
   if (isChanged('alias') && !hasAlias(previous)) return [];
   const secret = found.filter((difference) => mayBeSecret(difference, previous));
-  const shown = found.filter((difference) => !secret.includes(difference));
-  const flags = shown.flatMap((difference) => undoFlags(difference, previous));
+  const visible = found.filter((difference) => !secret.includes(difference));
+  const flags = visible.flatMap((difference) => undoFlags(difference, previous));
   const command = cmd`zkd cluster up ${name} ${flags}`;
   if (secret.length === 0) return [command];
   const hidden = secret.map(({ setting }) => `--${setting}`);

@@ -41,12 +41,14 @@ export function refuseDataLoss(
   // A rescue can continue with an observer, too. It restarts that member.
   const canRescue = lost.length < members.length && unsaved.length === 0;
   throw new ZkdError('refused', lines.join('\n  '), {
-    suggestions: canRescue ? rescueCures(name) : ['Put the data volumes back, if you have a copy', ...lossCures(name)],
+    suggestions: canRescue
+      ? suggestRescue(name)
+      : ['Put the data volumes back, if you have a copy', ...lossCures(name)],
     details: { membersWithoutData: ids, override: '--accept-data-loss', ...committedDetails(progress) },
   });
 }
 
-const rescueCures = (name: string): Suggestion[] => [
+const suggestRescue = (name: string): Suggestion[] => [
   'Restore the data volumes, or continue with the most recent data that is left:',
   cmd`zkd cluster rescue ${name}`,
   suggestBackup(name),

@@ -11,7 +11,7 @@ import type { EnsembleView } from '../health/view.js';
 import type { Operation } from './operations.js';
 
 /** The operations after which a member syncs with the leader. */
-const SYNCING: readonly Operation['kind'][] = [
+const SYNCING_OPERATIONS: readonly Operation['kind'][] = [
   'start-member',
   'unpause-member',
   'reconnect-member',
@@ -37,17 +37,17 @@ export function mayCopyDisputedData(members: readonly MemberView[], ids: readonl
 /** Returns the ids of the members that the operations start or restart. */
 export const syncingMembers = (operations: readonly Operation[]): number[] =>
   operations.flatMap((operation) =>
-    'member' in operation && SYNCING.includes(operation.kind) ? [operation.member.id] : [],
+    'member' in operation && SYNCING_OPERATIONS.includes(operation.kind) ? [operation.member.id] : [],
   );
 
 /** Throws `refused` if one of the operations may let its member copy disputed data. */
 export function refuseDisputedSync(view: EnsembleView, operations: readonly Operation[]): void {
   const endangered = syncingMembers(operations).filter((id) => mayCopyDisputedData(view.members, [id]));
-  if (endangered.length > 0) throw disputedSync(view, endangered);
+  if (endangered.length > 0) throw disputedSyncError(view, endangered);
 }
 
 /** Exit 12, with the differences and their fix. */
-export function disputedSync(view: EnsembleView, ids: readonly number[]): ZkdError {
+export function disputedSyncError(view: EnsembleView, ids: readonly number[]): ZkdError {
   const { name } = view.observed;
   const readiness = judge(view.members, { level: 'same-data' });
   const causes = readiness.causes.filter(({ member }) => readiness.dispute?.groups.flat().includes(member));

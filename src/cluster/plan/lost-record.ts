@@ -22,7 +22,7 @@ export function keepSecure(observed: ObservedEnsemble, step: TlsStep = 'only'): 
   return { ...observed, record: withKeyGeneration(secure, keyGeneration) };
 }
 
-export function lostSecureRecord(name: string): ZkdError {
+export function lostSecureRecordError(name: string): ZkdError {
   const cause = 'the record of its settings and users is lost, so it would start without TLS';
   return new ZkdError('refused', `Ensemble "${name}" has TLS keys, but ${cause}`, {
     suggestions: [

@@ -92,7 +92,7 @@ export interface OperationPlan {
   readonly operations: readonly Operation[];
 }
 
-const named = (members: readonly WantedMember[]): string => nameMembers(members.map(({ id }) => id));
+const formatMembers = (members: readonly WantedMember[]): string => nameMembers(members.map(({ id }) => id));
 
 /** Describes an operation. The text also identifies it in progress output. */
 export function formatOperation(operation: Operation, bind: string): string {
@@ -126,8 +126,8 @@ export function formatOperation(operation: Operation, bind: string): string {
       return `start member ${operation.member.id} and wait until it has the data`;
     case 'change-servers':
       return operation.action === 'add'
-        ? `add ${named(operation.members)} to the configuration of all servers`
-        : `remove ${named(operation.members)} from the configuration of all servers`;
+        ? `add ${formatMembers(operation.members)} to the configuration of all servers`
+        : `remove ${formatMembers(operation.members)} from the configuration of all servers`;
     case 'retire-member':
       return `remove container ${operation.old.container.name}`;
     case 'roll-member':
@@ -141,7 +141,7 @@ export function formatOperation(operation: Operation, bind: string): string {
     case 'unpause-member':
       return `unpause member ${operation.member.id}`;
     case 'await-answer':
-      return `wait until ${named(operation.members)} can be elected with the existing data`;
+      return `wait until ${formatMembers(operation.members)} can be elected with the existing data`;
     case 'await-quorum':
       return `wait until members ${operation.members.map(({ id }) => id).join(', ')} are in sync, before member ${operation.before.map(({ id }) => id).join(', ')} is recreated without data`;
   }

@@ -7,7 +7,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from './operations.js';
 
 /** Returns what the user has to confirm before an existing ensemble gets its first alias. Pure. */
-export function aliasQuestions(before: EnsembleRecord | undefined, after: EnsembleRecord): string[] {
+export function describeAliasConsequences(before: EnsembleRecord | undefined, after: EnsembleRecord): string[] {
   if (!before || hasAlias(before.settings) || !hasAlias(after.settings)) return [];
   if (Object.values(before.ports).every((port) => port === ALIAS_PORT)) return [];
   return [

@@ -4,7 +4,7 @@
  */
 import { ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { changesServerList, type Outdated } from './change.js';
+import { changesServerList, type OutdatedMember } from './change.js';
 import type { ClusterHealth } from './plan-roll.js';
 import { hasAlias } from '../model/alias.js';
 import { type WantedMember } from '../model/members.js';
@@ -13,9 +13,9 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 
 /** The error if `run`, which creates a new ensemble, finds an existing one. */
-export function existsAlready(name: string, observed: ObservedEnsemble): ZkdError {
-  const what = observed.members.size > 0 ? 'exists already' : 'exists already: its data volumes were kept';
-  return new ZkdError('conflict', `Ensemble "${name}" ${what}`, {
+export function ensembleExistsError(name: string, observed: ObservedEnsemble): ZkdError {
+  const state = observed.members.size > 0 ? 'exists already' : 'exists already: its data volumes were kept';
+  return new ZkdError('conflict', `Ensemble "${name}" ${state}`, {
     suggestions: [cmd`zkd cluster up ${name}`, cmd`zkd cluster down ${name} --volumes`],
     details: { cluster: name },
   });
@@ -24,13 +24,13 @@ export function existsAlready(name: string, observed: ObservedEnsemble): ZkdErro
 /** Rejects any start of members that may not have the data of a backup yet. */
 export function refuseUnfinishedRestore({ name, restore }: ObservedEnsemble): void {
   if (!restore || restore.isFilled) return;
-  const again = 'Run the same restore command again: it finishes the work';
+  const retry = 'Run the same restore command again: it finishes the work';
   const giveUp = advice`To remove the ensemble and all its data instead: ${cmd`zkd cluster down ${name} --volumes`}`;
   const state = restore.stopped
     ? 'its members have the old data, and no file has their last writes yet'
     : 'not all members have its data';
   throw new ZkdError('refused', `Ensemble "${name}" is being restored from a backup, and ${state}`, {
-    suggestions: restore.stopped ? [again] : [again, giveUp],
+    suggestions: restore.stopped ? [retry] : [retry, giveUp],
     details: { cluster: name, reason: 'unfinished-restore' },
   });
 }
@@ -69,7 +69,7 @@ export function refusePortChange(
 export function refuseEphemeralLoss(
   name: string,
   members: readonly WantedMember[],
-  outdated: readonly Outdated[],
+  outdated: readonly OutdatedMember[],
   { healthy }: ClusterHealth,
 ): void {
   const voters = members.filter(({ role }) => role === 'participant');
@@ -95,10 +95,10 @@ export function refuseConflicts(
   members: readonly WantedMember[],
   observed: ObservedEnsemble,
 ): void {
-  const wanted = settings.ephemeral
+  const volumeNames = settings.ephemeral
     ? []
     : members.flatMap(({ id }) => VOLUME_KINDS.map((kind) => volumeName(name, id, kind)));
-  const taken = wanted.filter((volume) => observed.conflicts.volumes.includes(volume));
+  const taken = volumeNames.filter((volume) => observed.conflicts.volumes.includes(volume));
   if (taken.length > 0) {
     throw new ZkdError('conflict', `Volume "${taken[0]}" exists and does not belong to ensemble "${name}"`, {
       suggestions: [cmd`docker volume inspect ${taken}`, 'The same command with another name for the ensemble'],

@@ -6,7 +6,7 @@ import { LABEL, networkName, volumeName } from '../model/names.js';
 import type { WantedMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import type { Outdated } from './change.js';
+import type { OutdatedMember } from './change.js';
 import { refuseDataLoss } from './data-loss.js';
 import type { Operation } from './operations.js';
 import { orphanOperations, rollOperations, type ClusterHealth } from './plan-roll.js';
@@ -18,14 +18,14 @@ export interface OperationRequest {
   readonly members: readonly WantedMember[];
   readonly network: string;
   readonly observed: ObservedEnsemble;
-  readonly outdated: readonly Outdated[];
+  readonly outdated: readonly OutdatedMember[];
   readonly health: ClusterHealth;
   readonly acceptDataLoss: boolean;
   readonly userUpdates?: ReadonlyMap<number, UserUpdate> | undefined;
 }
 
 /** The state of the members, as all phases need it. */
-interface Situation extends OperationRequest {
+interface MemberStates extends OperationRequest {
   /** Voting members without container and data. */
   readonly lost: readonly WantedMember[];
   /** Those of them that are restored only after the others have formed a quorum. */
@@ -43,18 +43,18 @@ interface Situation extends OperationRequest {
  * data.
  */
 export function planOperations(request: OperationRequest): Operation[] {
-  const situation = assess(request);
-  const saved = saveSettings(situation);
-  const created = createMembers(situation).map((operation) => afterAll(operation, saved));
-  const started = startMembers(situation, created);
-  const restored = restoreMembers(situation, started);
+  const states = classifyMembers(request);
+  const saved = saveSettings(states);
+  const created = createMembers(states).map((operation) => runAfter(operation, saved));
+  const started = startMembers(states, created);
+  const restored = restoreMembers(states, started);
   const staying = request.members.filter(({ id }) => request.outdated.every(({ member }) => member.id !== id));
-  const reloaded = reloadOperations(staying, request.userUpdates).map((operation) => afterAll(operation, saved));
+  const reloaded = reloadOperations(staying, request.userUpdates).map((operation) => runAfter(operation, saved));
   const before = [...saved, ...reloaded, ...created, ...started, ...restored];
   return [...before, ...rollOperations(request.outdated, request.observed, request.health, keysOf(before))];
 }
 
-function assess(request: OperationRequest): Situation {
+function classifyMembers(request: OperationRequest): MemberStates {
   const { name, members, observed, acceptDataLoss } = request;
   const lost = votersWithoutData(members, observed);
   if (lost.length > 0 && !acceptDataLoss) refuseDataLoss(name, members, lost);
@@ -76,7 +76,7 @@ function assess(request: OperationRequest): Situation {
   return { ...request, lost, deferred, unstarted, missing, beforeConfiguring };
 }
 
-function saveSettings({ record, observed }: Situation): Operation[] {
+function saveSettings({ record, observed }: MemberStates): Operation[] {
   if (observed.record === undefined || record.revision === observed.record.revision) return [];
   return [{ key: 'record-change', after: [], kind: 'record-change', record, what: 'the new settings' }];
 }
@@ -85,13 +85,12 @@ function saveSettings({ record, observed }: Situation): Operation[] {
  * Only container names are unique, so the first container reserves the name of the whole ensemble, and all other
  * operations wait for it.
  */
-function createMembers(situation: Situation): Operation[] {
-  const { missing, unstarted, observed } = situation;
+function createMembers(states: MemberStates): Operation[] {
+  const { missing, unstarted, observed } = states;
   const [first] = missing;
   const reservation = first ? [`create-${first.id}`] : [];
-  const create = (member: WantedMember): Operation =>
-    createMember(situation, member, member === first ? [] : reservation);
-  const configure = (member: WantedMember): Operation => configureMember(situation, member);
+  const create = (member: WantedMember): Operation => createMember(states, member, member === first ? [] : reservation);
+  const configure = (member: WantedMember): Operation => configureMember(states, member);
   const operations =
     unstarted.size > 0
       ? [...missing.map(create), ...missing.map(configure)]
@@ -100,20 +99,20 @@ function createMembers(situation: Situation): Operation[] {
   return [
     ...operations.filter(isReservation),
     ...orphanOperations(observed, reservation),
-    ...networkOperations(situation, reservation),
+    ...networkOperations(states, reservation),
     ...operations.filter((operation) => !isReservation(operation)),
   ];
 }
 
 function createMember(
-  { name, lost, unstarted, observed }: Situation,
+  { name, lost, unstarted, observed }: MemberStates,
   member: WantedMember,
   after: readonly string[],
 ): Operation {
   const key = `create-${member.id}`;
   const old = unstarted.get(member.id);
   if (old) return { key, after, kind: 'replace-member', member, old, cause: 'never started' };
-  const discards = uselessVolumes(name, member, observed);
+  const discards = findOrphanedLogVolumes(name, member, observed);
   const isEmpty = lost.includes(member) || discards.length > 0;
   const cause = isEmpty && !observed.restore ? 'its data is gone' : causeOfCreation(observed);
   return { key, after, kind: 'create-member', member, cause, ...(discards.length > 0 ? { discards } : {}) };
@@ -125,7 +124,7 @@ function causeOfCreation(observed: ObservedEnsemble): string {
   return isNeverStarted(observed) ? 'not created yet' : 'container is gone';
 }
 
-function configureMember({ beforeConfiguring }: Situation, member: WantedMember): Operation {
+function configureMember({ beforeConfiguring }: MemberStates, member: WantedMember): Operation {
   const key = `configure-${member.id}`;
   const after = new Set([`create-${member.id}`, ...beforeConfiguring.filter((other) => other !== key)]);
   return { key, after: [...after], kind: 'configure-member', member };
@@ -143,25 +142,28 @@ const startNew = (member: WantedMember, after: readonly string[]): Operation => 
  * Starts members only after all containers exist. That way an interrupted creation can be told from an ensemble that
  * has run (see `isNeverStarted`). They are configured, too: beside a started one, a member without files looks emptied.
  */
-function startMembers(situation: Situation, created: readonly Operation[]): Operation[] {
-  const { members, observed, unstarted, lost, deferred } = situation;
+function startMembers(states: MemberStates, created: readonly Operation[]): Operation[] {
+  const { members, observed, unstarted, lost, deferred } = states;
   const existing = keysOf(created.filter(({ kind }) => kind !== 'remove-orphan'));
-  const answered = awaitData(situation, existing);
+  const dataWaits = awaitData(states, existing);
   const start = (member: WantedMember): Operation[] => {
-    const there = observed.members.get(member.id);
-    if (there && !unstarted.has(member.id)) return repairMember(situation, member, there, existing);
-    return [startNew(member, [...existing, ...(lost.includes(member) ? keysOf(answered) : [])])];
+    const existingMember = observed.members.get(member.id);
+    if (existingMember && !unstarted.has(member.id)) return repairMember(states, member, existingMember, existing);
+    return [startNew(member, [...existing, ...(lost.includes(member) ? keysOf(dataWaits) : [])])];
   };
   const starts = members.filter((member) => !deferred.includes(member)).flatMap(start);
-  const isLate = ({ after }: Operation): boolean => answered.some(({ key }) => after.includes(key));
-  return [...starts.filter((operation) => !isLate(operation)), ...answered, ...starts.filter(isLate)];
+  const isLate = ({ after }: Operation): boolean => dataWaits.some(({ key }) => after.includes(key));
+  return [...starts.filter((operation) => !isLate(operation)), ...dataWaits, ...starts.filter(isLate)];
 }
 
 /**
  * Waits for voting members with data before those without start. Otherwise the empty ones could elect a leader among
  * themselves, and members with data would not follow it into an older epoch.
  */
-function awaitData({ members, observed, lost, acceptDataLoss }: Situation, existing: readonly string[]): Operation[] {
+function awaitData(
+  { members, observed, lost, acceptDataLoss }: MemberStates,
+  existing: readonly string[],
+): Operation[] {
   const withData = members.filter((member) => member.role === 'participant' && !lost.includes(member));
   if (!acceptDataLoss || lost.length === 0 || withData.length === 0) return [];
   const starts = withData
@@ -171,29 +173,29 @@ function awaitData({ members, observed, lost, acceptDataLoss }: Situation, exist
 }
 
 function repairMember(
-  { network, outdated, deferred }: Situation,
+  { network, outdated, deferred }: MemberStates,
   member: WantedMember,
-  there: ObservedMember,
+  existingMember: ObservedMember,
   after: readonly string[],
 ): Operation[] {
   const key = `start-${member.id}`;
-  const { state, networks, labels } = there.container;
+  const { state, networks, labels } = existingMember.container;
   const isAttached = networks.some((attached) => attached.name === network);
-  const isCutOff = !isAttached && labels[LABEL.member] !== undefined && state !== 'removing';
+  const isDisconnected = !isAttached && labels[LABEL.member] !== undefined && state !== 'removing';
   // If its port changes, start it on the old port: the members must first agree on the new one.
   // The same if members without data wait for it.
   const isReplaced = deferred.length === 0 && outdated.some((other) => other.member.id === member.id && !other.isMoved);
   if (state === 'paused') {
-    if (!isCutOff) return [{ key, after, kind: 'unpause-member', member }];
+    if (!isDisconnected) return [{ key, after, kind: 'unpause-member', member }];
     // A paused container cannot be stopped gracefully.
     const unpause: Operation = { key: `unpause-${member.id}`, after, kind: 'unpause-member', member };
     const reconnect: Operation = { key, after: [...after, unpause.key], kind: 'reconnect-member', member, network };
     return isReplaced ? [unpause] : [unpause, reconnect];
   }
   if (isReplaced) return [];
-  if (isCutOff) return [{ key, after, kind: 'reconnect-member', member, network }];
+  if (isDisconnected) return [{ key, after, kind: 'reconnect-member', member, network }];
   if (state === 'running' || state === 'restarting' || state === 'removing') return [];
-  return [{ key, after, kind: 'start-member', member, cause: stoppedCause(there) }];
+  return [{ key, after, kind: 'start-member', member, cause: stoppedCause(existingMember) }];
 }
 
 function stoppedCause({ container, details }: ObservedMember): string {
@@ -202,8 +204,8 @@ function stoppedCause({ container, details }: ObservedMember): string {
 }
 
 /** Recreates voting members that lost their data, after the others have formed a quorum that has the data. */
-function restoreMembers(situation: Situation, started: readonly Operation[]): Operation[] {
-  const { members, deferred } = situation;
+function restoreMembers(states: MemberStates, started: readonly Operation[]): Operation[] {
+  const { members, deferred } = states;
   if (deferred.length === 0) return [];
   const voters = members.filter((member) => member.role === 'participant' && !deferred.includes(member));
   const quorum: Operation = {
@@ -216,14 +218,14 @@ function restoreMembers(situation: Situation, started: readonly Operation[]): Op
   return [
     quorum,
     ...deferred.flatMap((member) => [
-      createMember(situation, member, [quorum.key]),
-      configureMember(situation, member),
+      createMember(states, member, [quorum.key]),
+      configureMember(states, member),
       startNew(member, []),
     ]),
   ];
 }
 
-function networkOperations({ record, observed }: Situation, after: readonly string[]): Operation[] {
+function networkOperations({ record, observed }: MemberStates, after: readonly string[]): Operation[] {
   if (record.settings.network !== null) return [];
   const name = networkName(record.cluster);
   const [kept, ...duplicates] = observed.networks;
@@ -246,16 +248,16 @@ function votersWithoutData(members: readonly WantedMember[], observed: ObservedE
  * Returns a transaction log volume without a matching data volume. ZooKeeper refuses to start with it ("No snapshot
  * found, but there are log entries").
  */
-function uselessVolumes(name: string, { id }: WantedMember, observed: ObservedEnsemble): string[] {
+function findOrphanedLogVolumes(name: string, { id }: WantedMember, observed: ObservedEnsemble): string[] {
   const { volumes } = observed;
-  const isUseless =
+  const isOrphaned =
     !volumes.has(volumeKey(id, 'data')) && volumes.has(volumeKey(id, 'datalog')) && !isNeverStarted(observed);
-  return isUseless ? [volumeName(name, id, 'datalog')] : [];
+  return isOrphaned ? [volumeName(name, id, 'datalog')] : [];
 }
 
 const keysOf = (operations: readonly Operation[]): string[] => operations.map(({ key }) => key);
 
-const afterAll = (operation: Operation, before: readonly Operation[]): Operation => ({
+const runAfter = (operation: Operation, before: readonly Operation[]): Operation => ({
   ...operation,
   after: [...keysOf(before), ...operation.after],
 });

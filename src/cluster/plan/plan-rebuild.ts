@@ -26,14 +26,14 @@ export function isValidChoice(view: EnsembleView, ids: readonly number[]): boole
   return keptGroups.length < 2 && running.some(({ id }) => !unusable.includes(id));
 }
 
-export function noSources(view: EnsembleView, ids: readonly number[]): ZkdError {
+export function noSourcesError(view: EnsembleView, ids: readonly number[]): ZkdError {
   const { name } = view.observed;
   const readiness = judge(view.members);
   const causes = readiness.causes.map(({ member, cause }) => `\n  member ${member}: ${cause}`).join('');
-  const why = 'the other members are no quorum that is in sync and has the same data';
-  const cures = curesFor(view, readiness).filter((cure) => readiness.dispute || !suggestsCommand(cure, '--rebuild'));
-  return new ZkdError('refused', `Cannot rebuild member ${ids.join(', ')} of ensemble "${name}": ${why}${causes}`, {
-    suggestions: cures.length > 0 ? cures : [cmd`zkd cluster status ${name}`],
+  const reason = 'the other members are no quorum that is in sync and has the same data';
+  const fixes = curesFor(view, readiness).filter((fix) => readiness.dispute || !suggestsCommand(fix, '--rebuild'));
+  return new ZkdError('refused', `Cannot rebuild member ${ids.join(', ')} of ensemble "${name}": ${reason}${causes}`, {
+    suggestions: fixes.length > 0 ? fixes : [cmd`zkd cluster status ${name}`],
     details: { cluster: name, members: ids, causes: readiness.causes },
   });
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { containerName, DATA_KINDS, volumeTarget } from '../model/names.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 
-export interface Removal {
+export interface SetAsidePlan {
   readonly id: number;
   readonly mounts: readonly { readonly volume: string; readonly target: string }[];
   /** The volume for the files. */
@@ -13,7 +13,10 @@ export interface Removal {
 }
 
 /** Undefined if the member has no data volume. The name stays the same until that volume is gone. Pure. */
-export function planRemoval({ name, record, members, volumes }: ObservedEnsemble, id: number): Removal | undefined {
+export function planSetAside(
+  { name, record, members, volumes }: ObservedEnsemble,
+  id: number,
+): SetAsidePlan | undefined {
   const mounts = DATA_KINDS.flatMap((kind) => {
     const target = volumeTarget(kind);
     const volume = members.get(id)?.container.volumes[target] ?? volumes.get(volumeKey(id, kind))?.name;
@@ -29,7 +32,7 @@ export function planRemoval({ name, record, members, volumes }: ObservedEnsemble
   };
 }
 
-export const formatRemoval = ({ id, to, host }: Removal): string =>
+export const formatSetAside = ({ id, to, host }: SetAsidePlan): string =>
   host === undefined
     ? `move the files of member ${id} to volume ${to}`
     : `give member ${id} new volumes; its old ones stay on ${host}`;

@@ -3,7 +3,7 @@
  * confirm. Unhealthy members come first and do not wait for the others, because the quorum does not depend on them;
  * then observers and followers, the leader last. Pure.
  */
-import type { Outdated } from './change.js';
+import type { OutdatedMember } from './change.js';
 import type { WantedMember } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation } from './operations.js';
@@ -18,8 +18,8 @@ export interface ClusterHealth {
 }
 
 /** Sorts members for a roll: stopped ones, unhealthy ones, observers, followers, the leader. */
-export function rollOrder<T extends { readonly member: WantedMember }>(
-  some: readonly T[],
+export function sortForRoll<T extends { readonly member: WantedMember }>(
+  items: readonly T[],
   { members }: Pick<ObservedEnsemble, 'members'>,
   { leader, healthy, late = [] }: ClusterHealth,
 ): T[] {
@@ -29,7 +29,7 @@ export function rollOrder<T extends { readonly member: WantedMember }>(
     if (id === leader) return 5;
     return role === 'observer' ? 3 : 4;
   };
-  return [...some].sort((a, b) => rank(a) - rank(b) || a.member.id - b.member.id);
+  return [...items].sort((a, b) => rank(a) - rank(b) || a.member.id - b.member.id);
 }
 
 const positionOf = (member: WantedMember, { leader, healthy }: ClusterHealth): string => {
@@ -41,7 +41,7 @@ const positionOf = (member: WantedMember, { leader, healthy }: ClusterHealth): s
 type RollingOperation = Extract<Operation, { kind: 'roll-member' | 'restart-member' }>;
 
 /** Makes each step wait for `before` and for all earlier steps. */
-function oneByOne(rollingSteps: readonly RollingOperation[], before: readonly string[]): Operation[] {
+function chainSteps(rollingSteps: readonly RollingOperation[], before: readonly string[]): Operation[] {
   return rollingSteps.map((step, index) => ({
     ...step,
     after: [...before, ...rollingSteps.slice(0, index).map(({ key }) => key)],
@@ -50,12 +50,12 @@ function oneByOne(rollingSteps: readonly RollingOperation[], before: readonly st
 
 /** Plans the replacements, after all other operations. */
 export function rollOperations(
-  outdated: readonly Outdated[],
+  outdated: readonly OutdatedMember[],
   observed: ObservedEnsemble,
   health: ClusterHealth,
   before: readonly string[],
 ): Operation[] {
-  const rollingSteps = rollOrder(outdated, observed, health).flatMap(
+  const rollingSteps = sortForRoll(outdated, observed, health).flatMap(
     ({ member, changes, isMoved, keepsContainer }): RollingOperation[] => {
       const old = observed.members.get(member.id);
       // A new port needs a quorum, so always wait for one.
@@ -78,7 +78,7 @@ export function rollOperations(
         : [];
     },
   );
-  return oneByOne(rollingSteps, before);
+  return chainSteps(rollingSteps, before);
 }
 
 /** Removes leftover containers of interrupted replacements. */
@@ -99,7 +99,7 @@ export function restartOperations(
   health: ClusterHealth,
 ): Operation[] {
   const orphans = orphanOperations(observed, []);
-  const rollingSteps = rollOrder(
+  const rollingSteps = sortForRoll(
     members.map((member) => ({ member })),
     observed,
     health,
@@ -113,7 +113,7 @@ export function restartOperations(
   });
   return [
     ...orphans,
-    ...oneByOne(
+    ...chainSteps(
       rollingSteps,
       orphans.map(({ key }) => key),
     ),
@@ -124,13 +124,13 @@ export function restartOperations(
  * Returns what the user has to confirm before the roll: with only one or two voting members, the ensemble is
  * unavailable while one is replaced.
  */
-export function outageQuestions(
+export function describeRollOutage(
   members: readonly WantedMember[],
-  taken: readonly { readonly member: WantedMember }[],
+  rolled: readonly { readonly member: WantedMember }[],
   { healthy }: ClusterHealth,
 ): string[] {
   const voters = members.filter(({ role }) => role === 'participant');
-  const lost = taken.filter(({ member }) => member.role === 'participant' && healthy.has(member.id));
+  const lost = rolled.filter(({ member }) => member.role === 'participant' && healthy.has(member.id));
   return lost.length === 0 ? [] : describeOutage(voters.length);
 }
 

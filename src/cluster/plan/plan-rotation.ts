@@ -78,11 +78,11 @@ function describeLockout(security: Security): string[] {
 
 /** Adds consequences to the question about a new size, if there is one. Otherwise they are a question of their own. */
 function withConsequences([first, ...others]: UpPlan['stages'], consequences: readonly string[]): UpPlan['stages'] {
-  const asked = [first, ...others].flatMap((stage) => ('plan' in stage ? stage.plan.questions : []));
-  const unasked = consequences.filter((question) => !asked.includes(question));
+  const planned = [first, ...others].flatMap((stage) => ('plan' in stage ? stage.plan.questions : []));
+  const additional = consequences.filter((question) => !planned.includes(question));
   if (others.some((stage) => stage.kind === 'resize' && stage.plan.questions.length > 0))
-    return [first, ...others.map((stage) => withQuestions(stage, unasked))];
-  return [{ ...first, plan: { ...first.plan, questions: [...first.plan.questions, ...unasked] } }, ...others];
+    return [first, ...others.map((stage) => withQuestions(stage, additional))];
+  return [{ ...first, plan: { ...first.plan, questions: [...first.plan.questions, ...additional] } }, ...others];
 }
 
 /** A rotation begins only when all members are in sync, also with `--no-wait`. */

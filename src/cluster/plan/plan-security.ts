@@ -44,17 +44,17 @@ export function nextSecurity(
   const engineNames = [...new Set([...(before?.engineNames ?? []), ...newNames])];
   if (!before) return { step: record ? 'prepared' : goal, goal, engineNames, users: users([]) };
   const { members: staying, joining, leaving } = membershipOf(record);
-  const isTaken =
+  const isStepComplete =
     joining.length + leaving.length === 0 &&
     staying
       .flatMap(({ id }) => members.get(id) ?? [])
       .every(({ container }) => readRecord(container.labels)?.security?.step === before.step);
-  const step = isTaken && before.step !== goal ? TLS_STEPS[TLS_STEPS.indexOf(before.step) + 1] : undefined;
+  const step = isStepComplete && before.step !== goal ? TLS_STEPS[TLS_STEPS.indexOf(before.step) + 1] : undefined;
   return { ...before, step: step ?? before.step, goal, engineNames, users: users(before.users) };
 }
 
 /** Later releases close the plain port at another moment, and earlier ones were not tried. */
-export function refuseVersion(name: string, version: string | null): void {
+export function refuseUnsupportedVersion(name: string, version: string | null): void {
   if (version === null || /^3\.[89](\.|$)/.test(version)) return;
   throw new ZkdError('refused', `Ensemble "${name}" runs ZooKeeper ${version}: only 3.8 and 3.9 can be converted`, {
     suggestions: ['Restore a backup of it into a new ensemble, with --secure'],
@@ -62,23 +62,23 @@ export function refuseVersion(name: string, version: string | null): void {
   });
 }
 
-const SESSIONS_NAMED = 10;
+const MAX_LISTED_SESSIONS = 10;
 
-/** Describes what closing the plain ports means. `answers` has each member's answer to `cons`, if it gave one. */
-export function describeClosing(answers: readonly (string | undefined)[]): Consequence {
+/** Describes what closing the plain ports means. `responses` has each member's answer to `cons`, if it gave one. */
+export function describeClosing(responses: readonly (string | undefined)[]): Consequence {
   return {
     text: 'that clients without a certificate are locked out, unless --allow-plain is given',
-    details: `sessions now: ${formatSessions(answers)}`,
+    details: `sessions now: ${formatSessions(responses)}`,
   };
 }
 
-function formatSessions(answers: readonly (string | undefined)[]): string {
-  const connections = answers.flatMap((answer) => parseConnections(answer ?? ''));
-  if (connections.length === 0) return answers.every(Boolean) ? 'none' : 'unknown';
-  const shown = connections.slice(0, SESSIONS_NAMED).map(formatSession);
-  const omitted = connections.length - shown.length;
-  if (omitted > 0) shown.push(`${omitted} more`);
-  return shown.join(', ');
+function formatSessions(responses: readonly (string | undefined)[]): string {
+  const connections = responses.flatMap((response) => parseConnections(response ?? ''));
+  if (connections.length === 0) return responses.every(Boolean) ? 'none' : 'unknown';
+  const listed = connections.slice(0, MAX_LISTED_SESSIONS).map(formatSession);
+  const omitted = connections.length - listed.length;
+  if (omitted > 0) listed.push(`${omitted} more`);
+  return listed.join(', ');
 }
 
 function formatSession({ session, address }: ClientConnection): string {
@@ -86,7 +86,7 @@ function formatSession({ session, address }: ClientConnection): string {
   return `${session} from ${host}`;
 }
 
-const STEPS: Readonly<Record<TlsStep, string>> = {
+const STEP_DESCRIPTIONS: Readonly<Record<TlsStep, string>> = {
   prepared: 'accept TLS',
   both: 'TLS between members',
   only: 'close the plain ports',
@@ -98,7 +98,7 @@ export function securityChanges({ security: own }: EnsembleRecord, { security, s
   // If zkd can write the files, a change of users does not replace the container.
   const { hasFileAccess } = topologyOf(settings);
   return [
-    ...(own?.step === security.step ? [] : [STEPS[security.step]]),
+    ...(own?.step === security.step ? [] : [STEP_DESCRIPTIONS[security.step]]),
     ...(settings.ephemeral ? [] : keyChanges(keyStateOf(own), keyStateOf(security))),
     ...(own
       ? security.engineNames.filter((name) => !own.engineNames.includes(name)).map((name) => `tls-name ${name}`)
@@ -108,15 +108,15 @@ export function securityChanges({ security: own }: EnsembleRecord, { security, s
 }
 
 /** The steps of a conversion after the record's, as lines of a plan. */
-export const laterSteps = ({ security }: EnsembleRecord): string[] =>
+export const formatRemainingTlsSteps = ({ security }: EnsembleRecord): string[] =>
   security
     ? TLS_STEPS.slice(TLS_STEPS.indexOf(security.step) + 1, TLS_STEPS.indexOf(security.goal) + 1).map(
-        (step) => `then replace each member again: ${STEPS[step]}`,
+        (step) => `then replace each member again: ${STEP_DESCRIPTIONS[step]}`,
       )
     : [];
 
 /** Warns when a plain port is opened beyond the loopback address. */
-export function plainWarnings(
+export function checkPlainExposure(
   before: EnsembleRecord | undefined,
   { settings: { bind }, security }: EnsembleRecord,
 ): string[] {
@@ -128,7 +128,7 @@ export function plainWarnings(
 interface SecurityInput {
   readonly members: readonly MemberView[];
   /** The members that trust other users than they should. */
-  readonly behind: readonly MemberTrust[];
+  readonly outdatedTrust: readonly MemberTrust[];
   /** The ids of the members whose keys are out of date. */
   readonly withOldKeys: readonly number[];
   readonly questions: SecurityPlan['questions'];
@@ -139,7 +139,7 @@ export function buildSecurityPlan(
   record: EnsembleRecord,
   observed: ObservedEnsemble,
   security: Security,
-  { members, behind, withOldKeys, questions }: SecurityInput,
+  { members, outdatedTrust, withOldKeys, questions }: SecurityInput,
 ): SecurityPlan {
   const due = members.filter(
     ({ health }) => hasBadCertificate(health) || (health.expiresAt && isDue(health.expiresAt)),
@@ -148,7 +148,7 @@ export function buildSecurityPlan(
     ...withOldKeys.map((id) => [id, 'rotate the keys'] as const),
     ...due.map(({ id }) => [id, 'a new certificate'] as const),
   ]);
-  const updatableInPlace = topologyOf(record.settings).hasFileAccess ? behind : [];
+  const updatableInPlace = topologyOf(record.settings).hasFileAccess ? outdatedTrust : [];
   const userUpdates = planUserUpdates(observed, security, updatableInPlace, members);
-  return { security: withRemovals(observed, security, behind), restarts, userUpdates, questions };
+  return { security: withRemovals(observed, security, outdatedTrust), restarts, userUpdates, questions };
 }

@@ -15,14 +15,14 @@ export interface UserUpdate {
   readonly reloadFrom?: string;
 }
 
-/** Plans the update of each member in `behind`, by member id. */
+/** Plans the update of each member in `outdatedTrust`, by member id. */
 export function planUserUpdates(
   observed: ObservedEnsemble,
   security: Security,
-  behind: readonly MemberTrust[],
+  outdatedTrust: readonly MemberTrust[],
   views: readonly MemberView[],
 ): ReadonlyMap<number, UserUpdate> {
-  const updates = behind.map((trust): [number, UserUpdate] => {
+  const updates = outdatedTrust.map((trust): [number, UserUpdate] => {
     const additions = missingUsers(security, trust).map(({ name }) => `add user ${name}`);
     const removals = removedIds(security, trust).map((id) => describeRemoval(observed, id));
     const view = views.find(({ id }) => id === trust.id);
@@ -61,12 +61,17 @@ export function reloadOperations(
  * Notes in `security` which certificates it removes, so that an unfinished removal can be named. Earlier notes are
  * dropped once no member may trust their certificates. Without a change of the users it changes nothing.
  */
-export function withRemovals(observed: ObservedEnsemble, security: Security, behind: readonly MemberTrust[]): Security {
+export function withRemovals(
+  observed: ObservedEnsemble,
+  security: Security,
+  outdatedTrust: readonly MemberTrust[],
+): Security {
   const { users: before = [], removed: earlier = [] } = observed.record?.security ?? {};
   const gone = before.filter(({ id }) => security.users.every((user) => user.id !== id));
   if (gone.length === 0 && before.length === security.users.length) return security;
   const hasLostHost = unreachableMembers(observed).length > 0;
-  const isUnfinished = ({ id }: User): boolean => hasLostHost || behind.some(({ listed }) => listed.includes(id));
+  const isUnfinished = ({ id }: User): boolean =>
+    hasLostHost || outdatedTrust.some(({ listed }) => listed.includes(id));
   const removed = [...earlier.filter(isUnfinished), ...gone].map(({ name, id, expiresAt }) => ({
     name,
     id,

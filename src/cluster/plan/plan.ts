@@ -4,20 +4,26 @@
  */
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { NetworkSummary } from '../../engine/index.js';
-import { changedRecord, changeWarnings, imageDifference, outdatedMembers, refuseFixed } from './change.js';
+import {
+  changedRecord,
+  describeSideEffects,
+  imageDifference,
+  outdatedMembers,
+  refuseImmutableChanges,
+} from './change.js';
 import { differences, type SettingDifference } from '../model/differences.js';
 import { firstPort, membershipOf, quorumOf, wantedMember, wantedMembers, type Places } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { formatOperation, type Operation, type OperationPlan } from './operations.js';
-import { aliasQuestions, refuseAliasRemoval } from './plan-alias.js';
+import { describeAliasConsequences, refuseAliasRemoval } from './plan-alias.js';
 import { planOperations } from './plan-operations.js';
-import { existsAlready, refuseEphemeralLoss, refusePortChange, refuseConflicts } from './plan-guards.js';
-import { outageQuestions, type ClusterHealth } from './plan-roll.js';
+import { ensembleExistsError, refuseEphemeralLoss, refusePortChange, refuseConflicts } from './plan-guards.js';
+import { describeRollOutage, type ClusterHealth } from './plan-roll.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { DEFAULT_SETTINGS, SETTINGS, checkSettings, withGiven, type GivenSettings } from '../model/settings.js';
 import type { Consequence } from './consequence.js';
-import { plainWarnings, type SecurityPlan } from './plan-security.js';
+import { checkPlainExposure, type SecurityPlan } from './plan-security.js';
 
 export interface PlanRequest {
   readonly name: string;
@@ -53,9 +59,9 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
   const { name, explicitSettings, acceptDataLoss, health = NONE_HEALTHY } = request;
   const userUpdates = request.tls?.userUpdates;
   const isCreation = observed.record === undefined;
-  if (request.mode === 'run' && !isCreation) throw existsAlready(name, observed);
+  if (request.mode === 'run' && !isCreation) throw ensembleExistsError(name, observed);
   const found = observed.record ? allDifferences(request, observed.record, observed) : [];
-  refuseFixed(name, found);
+  refuseImmutableChanges(name, found);
   const record = observed.record
     ? changedRecord(observed.record, found, { explicitSettings, ...request.creation, security: request.tls?.security })
     : newRecord(request);
@@ -86,14 +92,14 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
     differences: found,
     questions: [
       ...(request.tls?.questions ?? []),
-      ...aliasQuestions(started, record),
+      ...describeAliasConsequences(started, record),
       ...(isCreation ? (request.consent ?? []) : []),
-      ...(outdated.length > 0 ? [...(request.upgrade ?? []), ...outageQuestions(members, outdated, health)] : []),
+      ...(outdated.length > 0 ? [...(request.upgrade ?? []), ...describeRollOutage(members, outdated, health)] : []),
     ],
     warnings: [
-      ...(observed.record ? changeWarnings(observed.record, record) : sizeWarnings(record.settings.size)),
-      ...plainWarnings(observed.record, record),
-      ...(isCreation ? composeWarnings(name, observed.foreignNetwork) : []),
+      ...(observed.record ? describeSideEffects(observed.record, record) : checkEvenSize(record.settings.size)),
+      ...checkPlainExposure(observed.record, record),
+      ...(isCreation ? checkComposeNetwork(name, observed.foreignNetwork) : []),
     ],
   };
 }
@@ -102,12 +108,12 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
  * If a change of size was interrupted, the servers may still count on members that join or leave. Starts those that are
  * stopped, if the others may be no quorum without them.
  */
-function startChangingMembers(record: EnsembleRecord, { members: there }: ObservedEnsemble): Operation[] {
+function startChangingMembers(record: EnsembleRecord, { members: existing }: ObservedEnsemble): Operation[] {
   const { members, joining, leaving } = membershipOf(record);
   const isVoter = ({ role }: { readonly role: string }): boolean => role === 'participant';
-  const between = [...joining, ...leaving].filter(isVoter);
-  if (members.filter(isVoter).length >= quorumOf(members.filter(isVoter).length + between.length)) return [];
-  const stopped = between.filter(({ id }) => there.get(id)?.container.state === 'exited');
+  const changingVoters = [...joining, ...leaving].filter(isVoter);
+  if (members.filter(isVoter).length >= quorumOf(members.filter(isVoter).length + changingVoters.length)) return [];
+  const stopped = changingVoters.filter(({ id }) => existing.get(id)?.container.state === 'exited');
   return stopped.map((entry) => ({
     key: `start-${entry.id}`,
     after: [],
@@ -165,7 +171,7 @@ function newRecord({ name, explicitSettings, creation, tls }: PlanRequest): Ense
 }
 
 /** Warns that the members will keep compose from removing a network that it has created. */
-function composeWarnings(name: string, network: NetworkSummary | undefined): Suggestion[] {
+function checkComposeNetwork(name: string, network: NetworkSummary | undefined): Suggestion[] {
   const project = network?.labels['com.docker.compose.project'];
   if (!network || project === undefined) return [];
   return [
@@ -174,11 +180,11 @@ function composeWarnings(name: string, network: NetworkSummary | undefined): Sug
 }
 
 /** Warns of an even number of voting members. */
-export function sizeWarnings(size: number): string[] {
+export function checkEvenSize(size: number): string[] {
   if (size % 2 === 1) return [];
-  const survives = size - quorumOf(size);
+  const toleratedFailures = size - quorumOf(size);
   return [
-    `${size} voting members survive the loss of ${survives}, as ${size - 1} ${size === 2 ? 'does' : 'do'}: an odd size is better`,
+    `${size} voting members survive the loss of ${toleratedFailures}, as ${size - 1} ${size === 2 ? 'does' : 'do'}: an odd size is better`,
   ];
 }
 

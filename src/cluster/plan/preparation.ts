@@ -9,8 +9,8 @@ import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
 import type { ProgressCheck, Unsaved } from '../health/checks/check-progress.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 import type { Rebuild } from './plan-rebuild.js';
-import { formatRemoval, planRemoval, type Removal } from './plan-removal.js';
-import { reinstalledHost } from './replace-host.js';
+import { formatSetAside, planSetAside, type SetAsidePlan } from './plan-removal.js';
+import { planReinstalledHost } from './replace-host.js';
 import type { DataCheck } from './unfit-data.js';
 import type { UpRequest } from './up-request.js';
 
@@ -18,7 +18,7 @@ export interface Preparation {
   /** The fault that is ended. */
   readonly cut?: Cut | undefined;
   readonly rebuild?: Rebuild | undefined;
-  readonly removals: readonly Removal[];
+  readonly removals: readonly SetAsidePlan[];
   /** The members that write the data in their memory to disk first. That takes a quorum. */
   readonly unsaved?: readonly Unsaved[];
   /** The ensemble has already started with less data, and the user accepts that. */
@@ -26,7 +26,7 @@ export interface Preparation {
   /** What was found in the running members. It differs each time. */
   readonly running?: ProgressCheck;
   /** The member whose host was installed again, and the record that places it there. */
-  readonly moved?: ReturnType<typeof reinstalledHost>;
+  readonly moved?: ReturnType<typeof planReinstalledHost>;
 }
 
 /** What was found out about an existing ensemble. */
@@ -40,15 +40,15 @@ export function buildPreparation(
   observed: ObservedEnsemble,
   { cut, rebuild, data }: PreparationInput,
 ): Preparation {
-  const unfit = rebuild ? rebuild.ids : data.emptied;
-  const moved = reinstalledHost(request, observed);
-  const affected = new Set(moved ? [...unfit, moved.id] : unfit);
+  const unusable = rebuild ? rebuild.ids : data.emptied;
+  const moved = planReinstalledHost(request, observed);
+  const affected = new Set(moved ? [...unusable, moved.id] : unusable);
   // Otherwise the data is saved at the end.
   const savesFirst = data.hasQuorum && !rebuild && !data.acceptedLoss;
   return {
     cut,
     rebuild,
-    removals: [...affected].flatMap((id) => planRemoval(observed, id) ?? []),
+    removals: [...affected].flatMap((id) => planSetAside(observed, id) ?? []),
     moved,
     unsaved: savesFirst ? data.running.unsaved.filter(({ id }) => !affected.has(id)) : [],
     acceptsLoss: data.acceptedLoss !== undefined,
@@ -65,7 +65,7 @@ export function formatPreparation({ cut, removals, moved, unsaved = [], acceptsL
     ...(cut ? [`end the ${nameCut(cut)}`] : []),
     ...(acceptsLoss ? ['accept that the ensemble has lost data'] : []),
     ...(unsaved.length > 0 ? [formatSaving(unsaved)] : []),
-    ...removals.map(formatRemoval),
+    ...removals.map(formatSetAside),
     ...(moved ? [`place member ${moved.id} on the new host of the same name`] : []),
   ];
 }

@@ -13,31 +13,32 @@ export interface QuorumRisk {
   /** All members, as returned by `proveMembers`. */
   readonly members: readonly MemberView[];
   /** Ids of the members to stop, restart or remove. */
-  readonly away: readonly number[];
+  readonly affected: readonly number[];
   /** Name of the command. */
   readonly command: 'stop' | 'restart' | 'rm';
 }
 
-const DOING = { stop: 'Stopping', restart: 'Restarting', rm: 'Removing' } as const;
+const GERUNDS = { stop: 'Stopping', restart: 'Restarting', rm: 'Removing' } as const;
 
 /**
  * Returns an error (exit 12, names `--force`) if there is a quorum now and there would be none without these members.
  * Returns undefined if the command may proceed: an ensemble without a quorum cannot lose it. Every member that may
  * serve is protected, and only those that are proven to be in sync are counted on.
  */
-export function findQuorumLoss({ name, members, away, command }: QuorumRisk): ZkdError | undefined {
+export function findQuorumLoss({ name, members, affected, command }: QuorumRisk): ZkdError | undefined {
   const voters = judge(members).verdicts.filter(({ id }) => members.some((one) => one.id === id && isVoter(one)));
   const serving = voters.filter(({ serves }) => serves !== false).map(({ id }) => id);
-  const left = voters.filter(({ id, inSync }) => inSync === true && !away.includes(id));
+  const remaining = voters.filter(({ id, inSync }) => inSync === true && !affected.includes(id));
   const needed = quorumOf(voters.length);
-  if (serving.length < needed || left.length >= needed || !serving.some((id) => away.includes(id))) return undefined;
-  const ids = [...new Set(away)];
-  const slow = members.filter((member) => hasTimedOut(member) && !away.includes(member.id)).map(({ id }) => id);
+  if (serving.length < needed || remaining.length >= needed || !serving.some((id) => affected.includes(id)))
+    return undefined;
+  const ids = [...new Set(affected)];
+  const slow = members.filter((member) => hasTimedOut(member) && !affected.includes(member.id)).map(({ id }) => id);
   const timeouts = slow.length > 0 ? `. No answer in time from ${nameMembers(slow)}` : '';
   return new ZkdError(
     'refused',
-    `${DOING[command]} member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} would take the quorum of ensemble "${name}" away: ` +
-      `${serving.length} of ${voters.length} voting members serve, ${left.length} would be left in sync, ${needed} are needed${timeouts}`,
+    `${GERUNDS[command]} member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} would take the quorum of ensemble "${name}" away: ` +
+      `${serving.length} of ${voters.length} voting members serve, ${remaining.length} would be left in sync, ${needed} are needed${timeouts}`,
     {
       suggestions: [cmd`zkd cluster status ${name}`, 'The same command with --force'],
       details: { cluster: name, members: ids, serving, needed, override: '--force' },

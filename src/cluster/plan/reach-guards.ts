@@ -28,10 +28,10 @@ export function refuseUnreachableChange(
   vantage: Vantage,
 ): void {
   const reach = reachOf(vantage, publishedBy(name, plan.record.settings));
-  const mustAsk =
+  const mustProbe =
     wait ||
     plan.operations.some(({ kind }) =>
       ['await-answer', 'await-quorum', 'roll-member', 'restart-member'].includes(kind),
     );
-  if (reach.kind === 'none' && mustAsk) throw unreachable(name, reach);
+  if (reach.kind === 'none' && mustProbe) throw unreachable(name, reach);
 }

@@ -10,11 +10,11 @@ import type { EnsembleRecord } from '../model/record.js';
 import { withExposedKeys } from '../model/rotation.js';
 import { lostHosts } from '../topology/lost-hosts.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { memberHost } from '../placement/choose-hosts.js';
+import { toMemberHost } from '../placement/choose-hosts.js';
 import { refuseDataLoss } from './data-loss.js';
 import type { UpRequest } from './up-request.js';
 
-export interface Replacement {
+export interface HostReplacement {
   readonly next: Membership;
   readonly places: Places;
 }
@@ -31,14 +31,14 @@ export function findMemberToReplace(
   if (!hosts) throw new ZkdError('refused', `Ensemble "${cluster}" does not run on a swarm`, { details: { cluster } });
   const { members, leaving } = membershipOf(record);
   const old = findOnHost(record, [...members, ...leaving], from);
-  // Under the same name the member keeps its id: see `reinstalledHost`.
+  // Under the same name the member keeps its id: see `planReinstalledHost`.
   if ((!old || from === to) && findOnHost(record, members, to)) return undefined;
-  if (!old) throw noMember(record, from);
+  if (!old) throw noMemberOnHostError(record, from);
   return old;
 }
 
 /** Returns the replacement that an earlier command has started on the new host, if there is one. */
-export function findStartedReplacement(record: EnsembleRecord, to: string): Replacement | undefined {
+export function findStartedReplacement(record: EnsembleRecord, to: string): HostReplacement | undefined {
   const { members, joining, leaving, nextId } = membershipOf(record);
   if (!findOnHost(record, joining, to)) return undefined;
   return { next: { members, joining, leaving, nextId }, places: { ports: {} } };
@@ -50,10 +50,10 @@ export function planReplacement(
   old: MemberEntry,
   to: string,
   swarmHosts: readonly SwarmHost[],
-): Replacement {
+): HostReplacement {
   const { members, joining, leaving, nextId } = membershipOf(record);
   const isTaken = findOnHost(record, members, to) !== undefined;
-  const host = freeHost(record, swarmHosts, to, isTaken);
+  const host = requireFreeHost(record, swarmHosts, to, isTaken);
   return {
     next: {
       members: members.filter(({ id }) => id !== old.id),
@@ -61,7 +61,7 @@ export function planReplacement(
       leaving: [...leaving.filter(({ id }) => id !== old.id), old],
       nextId: nextId + 1,
     },
-    places: { ports: { [nextId]: record.ports[old.id] ?? 0 }, hosts: { [nextId]: memberHost(host) } },
+    places: { ports: { [nextId]: record.ports[old.id] ?? 0 }, hosts: { [nextId]: toMemberHost(host) } },
   };
 }
 
@@ -73,7 +73,7 @@ function findOnHost({ hosts }: EnsembleRecord, members: readonly MemberEntry[], 
  * The record in which a member is on the host that has got the name of its lost one. It keeps its id, because servers
  * refuse two members of one address. Undefined if there is nothing of the kind to do.
  */
-export function reinstalledHost(
+export function planReinstalledHost(
   { replaceHost }: UpRequest,
   observed: ObservedEnsemble,
 ): { readonly id: number; readonly record: EnsembleRecord } | undefined {
@@ -81,7 +81,7 @@ export function reinstalledHost(
   const lost = lostHosts(observed);
   const own = lost.find(({ host }) => host.name === replaceHost?.from && host.name === replaceHost.to);
   if (!record || !own) return undefined;
-  const host = memberHost(freeHost(record, hosts, own.host.name, false));
+  const host = toMemberHost(requireFreeHost(record, hosts, own.host.name, false));
   refuseDataLoss(
     name,
     wantedMembers(record),
@@ -92,7 +92,12 @@ export function reinstalledHost(
   return { id, record: withExposedKeys(moved) };
 }
 
-function freeHost({ cluster }: EnsembleRecord, all: readonly SwarmHost[], name: string, isTaken: boolean): SwarmHost {
+function requireFreeHost(
+  { cluster }: EnsembleRecord,
+  all: readonly SwarmHost[],
+  name: string,
+  isTaken: boolean,
+): SwarmHost {
   const named = all.filter((host) => host.name === name);
   const host = named.find(({ obstacle }) => obstacle === null) ?? named[0];
   if (!host) throw new ZkdError('not-found', `The swarm has no host "${name}"`, { suggestions: [cmd`docker node ls`] });
@@ -107,7 +112,7 @@ function freeHost({ cluster }: EnsembleRecord, all: readonly SwarmHost[], name: 
   );
 }
 
-const noMember = ({ cluster, hosts = {} }: EnsembleRecord, from: string): ZkdError =>
+const noMemberOnHostError = ({ cluster, hosts = {} }: EnsembleRecord, from: string): ZkdError =>
   new ZkdError('not-found', `Ensemble "${cluster}" has no member on host "${from}"`, {
     suggestions: [cmd`zkd cluster ps ${cluster}`],
     details: { cluster, hosts: Object.values(hosts).map(({ name }) => name) },

@@ -21,7 +21,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation, OperationPlan } from './operations.js';
 
 /** The numbers of members that the user gave. */
-export type GivenSize = Pick<GivenSettings, 'size' | 'observers'>;
+export type RequestedSize = Pick<GivenSettings, 'size' | 'observers'>;
 
 /**
  * Decides which members join and which leave; undefined if all is as it should be. `listed`: the ids in the
@@ -30,32 +30,36 @@ export type GivenSize = Pick<GivenSettings, 'size' | 'observers'>;
  */
 export function changeMembership(
   record: EnsembleRecord,
-  given: GivenSize,
+  given: RequestedSize,
   listed: ReadonlySet<number>,
 ): Membership | undefined {
   const { members, joining, leaving, nextId } = membershipOf(record);
   const isListed = ({ id }: MemberEntry): boolean => listed.has(id);
-  let free = nextId;
-  const choose = (role: Role, wanted: number | undefined): Omit<Membership, 'nextId'> => {
-    const of = (some: readonly MemberEntry[]): MemberEntry[] =>
+  let nextFreeId = nextId;
+  const choose = (role: Role, requestedCount: number | undefined): Omit<Membership, 'nextId'> => {
+    const withRole = (some: readonly MemberEntry[]): MemberEntry[] =>
       some.filter((member) => member.role === role).sort((a, b) => a.id - b.id);
-    const count = wanted ?? of([...members, ...joining]).length;
-    const present = [...of(members), ...of(leaving.filter(isListed))];
-    const begun = [...of(joining.filter(isListed)), ...of(joining.filter((member) => !isListed(member)))];
+    const count = requestedCount ?? withRole([...members, ...joining]).length;
+    const present = [...withRole(members), ...withRole(leaving.filter(isListed))];
+    const pending = [...withRole(joining.filter(isListed)), ...withRole(joining.filter((member) => !isListed(member)))];
     const kept = present.slice(0, count);
-    const chosen = begun.slice(0, count - kept.length);
+    const chosen = pending.slice(0, count - kept.length);
     const missing = Math.max(0, count - kept.length - chosen.length);
-    const added = Array.from({ length: missing }, (): MemberEntry => ({ id: free++, role }));
+    const added = Array.from({ length: missing }, (): MemberEntry => ({ id: nextFreeId++, role }));
     return {
       members: kept,
       joining: [...chosen, ...added],
-      leaving: [...present.slice(count), ...begun.slice(chosen.length), ...of(leaving).filter((m) => !isListed(m))],
+      leaving: [
+        ...present.slice(count),
+        ...pending.slice(chosen.length),
+        ...withRole(leaving).filter((m) => !isListed(m)),
+      ],
     };
   };
   const parts = [choose('participant', given.size), choose('observer', given.observers)];
   const next = {
     members: parts.flatMap((part) => part.members),
-    nextId: free,
+    nextId: nextFreeId,
     joining: parts.flatMap((part) => part.joining),
     leaving: parts.flatMap((part) => part.leaving),
   };
@@ -121,20 +125,25 @@ export function planResize({ observed, record, next, places, listed, isStandalon
   const saved: Operation[] = isSaved
     ? []
     : [{ key: 'save-plan', after: [], kind: 'record-change', record: planned, what: 'which members join and leave' }];
-  const prepared = [...saved, ...restart(restarted, observed, keysOf(saved))];
-  const joined = joining.flatMap((member) => join(member, observed, listed, keysOf(prepared)));
+  const prepared = [...saved, ...planRestart(restarted, observed, keysOf(saved))];
+  const joined = joining.flatMap((member) => planJoin(member, observed, listed, keysOf(prepared)));
   // Another zkd may still be working on the change that this one calls off.
   const isOverriding = !isSaved && !isStandalone && before.joining.length + before.leaving.length > 0;
-  const isBack = ({ id }: MemberEntry): boolean => isOverriding && before.leaving.some((other) => other.id === id);
-  const back = next.members.filter(isBack).map((entry) => wantedMember(planned, entry));
-  const added = change('add', [...back, ...joining], [...keysOf(prepared), ...keysOf(joined)], isOverriding);
-  const removed = change(
+  const isReturning = ({ id }: MemberEntry): boolean => isOverriding && before.leaving.some((other) => other.id === id);
+  const returning = next.members.filter(isReturning).map((entry) => wantedMember(planned, entry));
+  const added = planServerChange(
+    'add',
+    [...returning, ...joining],
+    [...keysOf(prepared), ...keysOf(joined)],
+    isOverriding,
+  );
+  const removed = planServerChange(
     'remove',
     leaving,
     [...keysOf(prepared), ...keysOf(added)],
     isOverriding && added.length === 0,
   );
-  const retired = leaving.flatMap((member) => retire(member, observed, keysOf(removed)));
+  const retired = leaving.flatMap((member) => planRetirement(member, observed, keysOf(removed)));
   const operations = [...prepared, ...joined, ...added, ...removed, ...retired];
   const isConsented = ({ id }: WantedMember): boolean => before.leaving.some((other) => other.id === id);
   return {
@@ -151,7 +160,7 @@ export function planResize({ observed, record, next, places, listed, isStandalon
   };
 }
 
-function restart(member: WantedMember | undefined, { members }: ObservedEnsemble, after: string[]): Operation[] {
+function planRestart(member: WantedMember | undefined, { members }: ObservedEnsemble, after: string[]): Operation[] {
   const old = member && members.get(member.id);
   if (!old) return [];
   const position = 'the only voter, so that others can join';
@@ -159,27 +168,27 @@ function restart(member: WantedMember | undefined, { members }: ObservedEnsemble
 }
 
 /** Creates and starts a member that is not in the servers' configuration yet. */
-function join(
+function planJoin(
   member: WantedMember,
   { members }: ObservedEnsemble,
   listed: ReadonlySet<number>,
   after: string[],
 ): Operation[] {
-  const there = members.get(member.id);
+  const existing = members.get(member.id);
   const key = `create-${member.id}`;
   if (listed.has(member.id)) {
-    if (there?.container.state !== 'exited') return [];
+    if (existing?.container.state !== 'exited') return [];
     return [{ key: `start-${member.id}`, after, kind: 'start-member', member, cause: 'it is a member already' }];
   }
-  const created: Operation[] = !there
+  const created: Operation[] = !existing
     ? [{ key, after, kind: 'create-member', member, cause: 'joins the ensemble' }]
-    : there.container.state === 'created'
-      ? [{ key, after, kind: 'replace-member', member, old: there, cause: 'never started' }]
+    : existing.container.state === 'created'
+      ? [{ key, after, kind: 'replace-member', member, old: existing, cause: 'never started' }]
       : [];
   return [...created, { key: `join-${member.id}`, after: [...after, ...keysOf(created)], kind: 'join-member', member }];
 }
 
-const change = (
+const planServerChange = (
   action: 'add' | 'remove',
   members: readonly WantedMember[],
   after: string[],
@@ -187,9 +196,9 @@ const change = (
 ): Operation[] =>
   members.length === 0 ? [] : [{ key: action, after, kind: 'change-servers', action, members, isOverriding }];
 
-function retire(member: WantedMember, { members }: ObservedEnsemble, after: string[]): Operation[] {
-  const there = members.get(member.id);
-  return there ? [{ key: `retire-${member.id}`, after, kind: 'retire-member', member, old: there }] : [];
+function planRetirement(member: WantedMember, { members }: ObservedEnsemble, after: string[]): Operation[] {
+  const existing = members.get(member.id);
+  return existing ? [{ key: `retire-${member.id}`, after, kind: 'retire-member', member, old: existing }] : [];
 }
 
 const keysOf = (operations: readonly Operation[]): string[] => operations.map(({ key }) => key);

@@ -26,20 +26,20 @@ export function buildResize(
   // Naming the lost host is the consent.
   return replaceHost
     ? { ...plan, questions: [], lost: plan.removed.map(({ id }) => id) }
-    : { ...plan, questions: questionsOf(plan), lost: [] };
+    : { ...plan, questions: describeConsequences(plan), lost: [] };
 }
 
 const membersToCreate = ({ operations }: ResizePlan): WantedMember[] =>
   operations.flatMap((operation) => (operation.kind === 'create-member' ? [operation.member] : []));
 
 /** The ids in the configuration that the servers use; undefined if none tells. */
-export function listedBy({ members }: EnsembleView): ReadonlySet<number> | undefined {
-  const telling = members.filter(({ health }) => health.servers !== null && health.status?.mode);
-  const first = findLeader(telling) ?? telling[0];
+export function findListedIds({ members }: EnsembleView): ReadonlySet<number> | undefined {
+  const reporting = members.filter(({ health }) => health.servers !== null && health.status?.mode);
+  const first = findLeader(reporting) ?? reporting[0];
   return first?.health.servers ? new Set(first.health.servers.keys()) : undefined;
 }
 
-function questionsOf({ removed, restarted }: Pick<ResizePlan, 'removed' | 'restarted'>): string[] {
+function describeConsequences({ removed, restarted }: Pick<ResizePlan, 'removed' | 'restarted'>): string[] {
   const ids = removed.map(({ id }) => id).join(', ');
   return [
     ...(removed.length > 0

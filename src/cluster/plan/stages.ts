@@ -11,7 +11,7 @@ export interface MembersStage {
   /** The members that have to be ready afterwards; undefined if nothing is waited for. */
   readonly awaited: readonly number[] | undefined;
   /** Whether zkd may choose other ports if the engine refuses one. */
-  readonly isMovable: boolean;
+  readonly mayChangePorts: boolean;
 }
 
 export type Stage =

@@ -33,9 +33,9 @@ export function planStart(observed: ObservedEnsemble, record: EnsembleRecord, id
   const chosen = ids.length === 0 ? members : [...new Set(ids)].map(find);
   const stateOf = ({ id }: WantedMember): string => observed.members.get(id)?.container.state ?? 'gone';
   const gone = chosen.filter((member) => ['gone', 'removing'].includes(stateOf(member)));
-  if (gone.length > 0) throw notThere(observed.name, gone, 'not-found');
+  if (gone.length > 0) throw missingContainersError(observed.name, gone, 'not-found');
   const unstarted = chosen.filter((member) => stateOf(member) === 'created');
-  if (unstarted.length > 0) throw neverStarted(observed.name, unstarted);
+  if (unstarted.length > 0) throw neverStartedError(observed.name, unstarted);
   const network = record.settings.network ?? networkName(observed.name);
   const operations = chosen.flatMap((member) => operationFor(member, observed, network));
   if (operations.length > 0) refuseMissingNetwork(observed, record, network);
@@ -46,31 +46,35 @@ export function planStart(observed: ObservedEnsemble, record: EnsembleRecord, id
 }
 
 function operationFor(member: WantedMember, observed: ObservedEnsemble, network: string): Operation[] {
-  const there = observed.members.get(member.id);
+  const existing = observed.members.get(member.id);
   const base = { key: `start-${member.id}`, after: [], member };
-  if (there?.container.state === 'paused') return [{ ...base, kind: 'unpause-member' }];
-  if (!there || isUp(there.container)) return [];
+  if (existing?.container.state === 'paused') return [{ ...base, kind: 'unpause-member' }];
+  if (!existing || isUp(existing.container)) return [];
   // It was disconnected from its network while it was stopped, and could not reach the other members.
-  if (!there.container.networks.some(({ name }) => name === network))
+  if (!existing.container.networks.some(({ name }) => name === network))
     return [{ ...base, kind: 'reconnect-member', network }];
-  const exitCode = there.details?.exitCode ?? null;
+  const exitCode = existing.details?.exitCode ?? null;
   return [
     {
       ...base,
       kind: 'start-member',
-      cause: exitCode === null ? there.container.state : `exited with code ${exitCode}`,
+      cause: exitCode === null ? existing.container.state : `exited with code ${exitCode}`,
     },
   ];
 }
 
-const listed = (members: readonly { readonly id: number }[]): string =>
+const formatMembers = (members: readonly { readonly id: number }[]): string =>
   `member${members.length > 1 ? 's' : ''} ${members.map(({ id }) => id).join(', ')}`;
 
-export function notThere(name: string, members: readonly WantedMember[], code: 'not-found' | 'conflict'): ZkdError {
+export function missingContainersError(
+  name: string,
+  members: readonly WantedMember[],
+  code: 'not-found' | 'conflict',
+): ZkdError {
   const what = members.length > 1 ? 'The containers of' : 'The container of';
   return new ZkdError(
     code,
-    `${what} ${listed(members)} of ensemble "${name}" ${members.length > 1 ? 'are' : 'is'} gone`,
+    `${what} ${formatMembers(members)} of ensemble "${name}" ${members.length > 1 ? 'are' : 'is'} gone`,
     {
       suggestions: [cmd`zkd cluster up ${name}`],
       details: { cluster: name, members: members.map(({ id }) => id) },
@@ -82,12 +86,16 @@ export function notThere(name: string, members: readonly WantedMember[], code: '
  * Exit 12 for containers that were never started. Starting one would hide that the creation was interrupted, and the
  * image's entrypoint would create a configuration of its own.
  */
-export function neverStarted(name: string, members: readonly { readonly id: number }[]): ZkdError {
+export function neverStartedError(name: string, members: readonly { readonly id: number }[]): ZkdError {
   const was = members.length > 1 ? 'were' : 'was';
-  return new ZkdError('refused', `${listed(members)} of ensemble "${name}" ${was} never started`.replace(/^m/, 'M'), {
-    suggestions: [cmd`zkd cluster up ${name}`],
-    details: { cluster: name, members: members.map(({ id }) => id) },
-  });
+  return new ZkdError(
+    'refused',
+    `${formatMembers(members)} of ensemble "${name}" ${was} never started`.replace(/^m/, 'M'),
+    {
+      suggestions: [cmd`zkd cluster up ${name}`],
+      details: { cluster: name, members: members.map(({ id }) => id) },
+    },
+  );
 }
 
 function refuseMissingNetwork(
@@ -95,10 +103,10 @@ function refuseMissingNetwork(
   { settings }: EnsembleRecord,
   network: string,
 ): void {
-  const isForeign = settings.network !== null;
-  if (isForeign ? foreignNetwork : networks.length > 0) return;
+  const isExternal = settings.network !== null;
+  if (isExternal ? foreignNetwork : networks.length > 0) return;
   throw new ZkdError('not-found', `Network "${network}" of ensemble "${name}" is gone`, {
-    suggestions: [isForeign ? cmd`docker network create ${network}` : cmd`zkd cluster up ${name}`],
+    suggestions: [isExternal ? cmd`docker network create ${network}` : cmd`zkd cluster up ${name}`],
     details: { cluster: name, network },
   });
 }

@@ -5,7 +5,7 @@ import { nameMembers } from '../model/members.js';
 import type { Preparation } from './preparation.js';
 import type { UpPlan } from './stages.js';
 
-export const onlyInMemory = (name: string, ids: readonly number[], suggestions: readonly Suggestion[]): ZkdError =>
+export const onlyInMemoryError = (name: string, ids: readonly number[], suggestions: readonly Suggestion[]): ZkdError =>
   new ZkdError('refused', `The data of ${nameMembers(ids)} of ensemble "${name}" is only in memory`, {
     suggestions,
     details: { cluster: name, unsaved: ids },
@@ -18,7 +18,7 @@ export function refuseUnsavedRoll(name: string, { running, unsaved = [], removal
   const [{ plan: first }] = plan.stages;
   const isReplacing = first.operations.some((operation) => 'position' in operation) || plan.stages.length > 1;
   if (ids.length === 0 || !isReplacing) return;
-  throw onlyInMemory(name, ids, [
+  throw onlyInMemoryError(name, ids, [
     'Start the other members, and save the data first:',
     cmd`zkd cluster start ${name}`,
     cmd`zkd cluster up ${name}`,

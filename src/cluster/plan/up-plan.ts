@@ -4,8 +4,8 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { lostHosts } from '../topology/lost-hosts.js';
 import type { Operation } from './operations.js';
 import { describeOutage } from './plan-roll.js';
-import { laterSteps } from './plan-security.js';
-import { formatPlan, sizeWarnings, type Plan } from './plan.js';
+import { formatRemainingTlsSteps } from './plan-security.js';
+import { formatPlan, checkEvenSize, type Plan } from './plan.js';
 import type { Resize } from './resize-stage.js';
 import { remainderOf, withQuestions, type MembersStage, type UpPlan } from './stages.js';
 import type { UpRequest } from './up-request.js';
@@ -14,27 +14,27 @@ import type { UpRequest } from './up-request.js';
 export function withConversion(planned: UpPlan, request: UpRequest): UpPlan {
   const [first, ...others] = planned.stages;
   const { record } = first.plan;
-  const later = laterSteps(record);
+  const remainingSteps = formatRemainingTlsSteps(record);
   // A member that began to join earlier has the security of that time.
   const wasJoining = record.security && membershipOf(record).joining.length > 0;
-  if (later.length === 0 && !wasJoining) return planned;
+  if (remainingSteps.length === 0 && !wasJoining) return planned;
   // Each step of a conversion begins when all members are in sync after the one before.
   const resize = others.find((stage) => stage.kind === 'resize');
   const outage = describeOutage((resize?.plan.result ?? record).settings.size);
-  const unasked = outage.filter((question) => !first.plan.questions.includes(question));
+  const additional = outage.filter((question) => !first.plan.questions.includes(question));
   return {
     ...planned,
-    lines: [...planned.lines, ...later],
+    lines: [...planned.lines, ...remainingSteps],
     stages: [
       { ...first, awaited: first.awaited ?? memberIds(record) },
-      ...others.map((stage) => withQuestions(stage, unasked)),
+      ...others.map((stage) => withQuestions(stage, additional)),
       { kind: 'plan-again', request: remainderOf(request), implied: outage },
     ],
   };
 }
 
 /** The plans from which the stages are built. */
-interface StagesInput extends Pick<MembersStage, 'plan' | 'isMovable'> {
+interface StagesInput extends Pick<MembersStage, 'plan' | 'mayChangePorts'> {
   readonly resize: Resize | undefined;
 }
 
@@ -42,26 +42,27 @@ interface StagesInput extends Pick<MembersStage, 'plan' | 'isMovable'> {
 export function buildStages(
   request: UpRequest,
   observed: ObservedEnsemble,
-  { plan, resize, isMovable }: StagesInput,
+  { plan, resize, mayChangePorts }: StagesInput,
 ): UpPlan {
   const { record } = observed;
   // Lost hosts are replaced one by one, so the others are not waited for.
   const skipped = request.replaceHost ? lostHosts(observed).map(({ member }) => member.id) : [];
   const awaited = request.wait ? except(skipped, memberIds(plan.record)) : undefined;
-  const first = { kind: 'members', plan, awaited, isMovable } as const;
+  const first = { kind: 'members', plan, awaited, mayChangePorts } as const;
   if (!record || !resize) return { stages: [first], lines: formatPlan(plan), warnings: plan.warnings };
   const { size } = resize.result.settings;
   return {
-    stages: stagesAround({ ...resize, lost: [...resize.lost, ...skipped] }, first, request),
+    stages: buildResizeStages({ ...resize, lost: [...resize.lost, ...skipped] }, first, request),
     lines: [plan, resize].flatMap(formatPlan),
-    warnings: [...plan.warnings, ...(size === record.settings.size ? [] : sizeWarnings(size))],
+    warnings: [...plan.warnings, ...(size === record.settings.size ? [] : checkEvenSize(size))],
   };
 }
 
-const except = (left: readonly number[], ids: readonly number[]): number[] => ids.filter((id) => !left.includes(id));
+const except = (excluded: readonly number[], ids: readonly number[]): number[] =>
+  ids.filter((id) => !excluded.includes(id));
 
 /** No member can be created or started on a lost host. Waiting for it then names the cure. */
-export const without = (ids: readonly number[], plan: Plan): Plan => ({
+export const withoutMembers = (ids: readonly number[], plan: Plan): Plan => ({
   ...plan,
   operations: plan.operations.flatMap((operation): Operation[] => {
     if (operation.kind === 'await-quorum')
@@ -71,7 +72,7 @@ export const without = (ids: readonly number[], plan: Plan): Plan => ({
 });
 
 /** Members join and leave an ensemble that is whole and ready. */
-function stagesAround(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
+function buildResizeStages(resize: Resize, { plan, ...stage }: MembersStage, request: UpRequest): UpPlan['stages'] {
   const awaited = except(resize.lost, memberIds(plan.record));
   // A roll waits until all other members are ready. One whose host is lost never is, so it is replaced before.
   const operations = plan.operations.filter((operation) => !('position' in operation) || !request.replaceHost);

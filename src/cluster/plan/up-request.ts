@@ -9,7 +9,7 @@ export interface UpRequest {
   readonly mode: 'up' | 'run';
   readonly explicitSettings: GivenSettings;
   /** The first port of a new ensemble if none is given and these ports are free; 2181 if absent. */
-  readonly usualPort?: number | undefined;
+  readonly preferredPort?: number | undefined;
   readonly pull: PullPolicy;
   readonly wait: boolean;
   readonly timeoutMs: number;

@@ -2,7 +2,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { ExecCommand, type ExecResult } from '../../cli/base/exec-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { memberFlag } from '../../cli/flags/member.js';
-import { execTarget } from '../../cluster/index.js';
+import { findExecTarget } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -56,7 +56,7 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the process
       });
     }
     const name = await this.clusterName(parsed);
-    const target = await execTarget(await this.engine(flags), name, flags.member);
+    const target = await findExecTarget(await this.engine(flags), name, flags.member);
     return this.runInMember(target, {
       cluster: name,
       command,

@@ -1,6 +1,6 @@
 import { string } from '@oclif/core/flags';
 import { UpCommand } from '../../cli/base/up-command.js';
-import { nameForRun, withEnsemble, type UpResult } from '../../cluster/index.js';
+import { generateRunName, withEnsemble, type UpResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
@@ -55,7 +55,7 @@ With --secure, the command also gets the files of a user: the variables of zkd.e
       throw new ZkdError('usage', '--logs needs a folder, and a command after "--"');
     if (!child) return this.bringUp({ args, flags });
     const cluster = this.isExplicit('cluster') ? flags.cluster : undefined;
-    const request = await this.buildRequest({ args, flags: { ...flags, cluster } }, nameForRun());
+    const request = await this.buildRequest({ args, flags: { ...flags, cluster } }, generateRunName());
     const result = await withEnsemble({ ...request, logs: flags.logs }, await this.upContext(flags), (environment) =>
       this.#runChild({ ...child, env: { ...child.env, ...environment } }),
     );

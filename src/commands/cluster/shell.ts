@@ -1,7 +1,7 @@
 import { ExecCommand, type ExecResult } from '../../cli/base/exec-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
 import { memberFlag } from '../../cli/flags/member.js';
-import { execTarget, servingTarget } from '../../cluster/index.js';
+import { findExecTarget, findServingTarget } from '../../cluster/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 
 export default class ClusterShell extends ExecCommand {
@@ -28,8 +28,8 @@ At a terminal it is interactive; otherwise it reads commands from stdin, one per
     const engine = await this.engine(flags);
     const target =
       flags.member === undefined
-        ? await servingTarget(engine, name, this.context.queryServer)
-        : await execTarget(engine, name, flags.member);
+        ? await findServingTarget(engine, name, this.context.queryServer)
+        : await findExecTarget(engine, name, flags.member);
     return this.runInMember(target, {
       cluster: name,
       command: target.shell,

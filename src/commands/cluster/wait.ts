@@ -4,7 +4,7 @@ import { clusterArgument } from '../../cli/flags/cluster.js';
 import { externalConnection, externalServerFlags } from '../../cli/flags/other-servers.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
-import { WAIT_STATES, waitFor, waitForServers, type WaitResult } from '../../cluster/index.js';
+import { WAIT_STATES, waitForEnsemble, waitForServers, type WaitResult } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
@@ -54,7 +54,7 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
           observer: await this.observer(),
           signal: this.interruption(),
         })
-      : await waitFor(
+      : await waitForEnsemble(
           { name: await this.clusterName(parsed), for: state, timeoutMs },
           await this.upContext(parsed.flags),
         );

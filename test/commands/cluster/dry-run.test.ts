@@ -27,7 +27,7 @@ async function runningWorld(secure = false): Promise<World> {
 describe('a dry run', () => {
   it('of down lists the containers that would be disconnected', async () => {
     const world = await runningWorld();
-    await world.runIn('zkd-zk');
+    await world.runInContainer('zkd-zk');
     world.engine.ownContainer = undefined;
     const before = await world.inventory();
     const { stdout } = await runCommand('cluster:down', ['zk', '--force'], world, DRY_RUN);

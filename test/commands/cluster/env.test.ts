@@ -48,7 +48,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'
 
   it('says nothing of hosts entries in a container where the names are true already', async () => {
     world = createWorld();
-    await world.runIn('job');
+    await world.runInContainer('job');
     await world.up({ explicitSettings: { size: 2, network: 'job' } });
     const { stdout, stderr } = await runCommand('cluster:env', ['zk'], world, { tty: true });
     expect(stdout).toContain("export ZKD_CONNECT='zkd-zk-1:2181,zkd-zk-2:2182'\n");
@@ -57,7 +57,7 @@ export HOSTS_ENTRY='127.0.0.1 zkd-zk-1 zkd-zk-2'
   });
 
   it('prints nothing that leads nowhere: exit 6 in both forms, with a command that mends it', async () => {
-    await world.runIn('bridge');
+    await world.runInContainer('bridge');
     const { stdout, stderr, exitCode } = await runCommand('cluster:env', ['zk'], world);
     expect({ stdout, exitCode }).toEqual({ stdout: '', exitCode: 6 });
     expect(stderr).toContain('docker network connect zkd-zk ci');

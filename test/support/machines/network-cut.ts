@@ -1,5 +1,5 @@
 /** Cuts a container off from one address, in the way of `cluster fault`. */
-import { endCut, startCut } from '../../../src/cluster/apply/cut.js';
+import { endPartition, startPartition } from '../../../src/cluster/apply/cut.js';
 import { openEngine } from '../../../src/engine/index.js';
 import { docker } from '../story.js';
 
@@ -8,9 +8,9 @@ export async function cutOff(name: string, ...addresses: string[]): Promise<() =
   const engine = await openEngine();
   const container = await engine.findContainer(name);
   if (!container) throw new Error(`There is no container ${name}`);
-  const id = await startCut(engine, container, { addresses, forMs: 300_000, labels: {} });
+  const id = await startPartition(engine, container, { addresses, forMs: 300_000, labels: {} });
   return async () => {
-    await endCut(engine, id);
+    await endPartition(engine, id);
     await engine.close();
   };
 }

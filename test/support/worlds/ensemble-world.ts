@@ -7,7 +7,7 @@ import {
   startMembers,
   stopMembers,
   takeDown,
-  waitFor,
+  waitForEnsemble,
   type ActionResult,
   type RemovalResult,
   type WaitResult,
@@ -28,7 +28,7 @@ export interface World {
   readonly engine: FakeEngine;
   readonly zooKeeper: FakeMembers;
   /** What was said to the observer, a line each. */
-  readonly said: string[];
+  readonly progressLines: string[];
   readonly observer: StepObserver;
   up(request?: Partial<UpRequest>, signal?: AbortSignal, confirm?: UpContext['confirm']): Promise<UpResult>;
   down(request?: {
@@ -46,17 +46,17 @@ export interface World {
   restart(request?: Partial<RestartRequest>, signal?: AbortSignal): Promise<RestartResult>;
   wait(request?: Partial<WaitRequest>, signal?: AbortSignal): Promise<WaitResult>;
   /** Lets zkd run in a container `ci` on this network, which is made where it does not exist. */
-  runIn(network: string): Promise<void>;
+  runInContainer(network: string): Promise<void>;
   /** Everything on the engine, by kind and name, sorted; networks and volumes of others included. */
   inventory(): Promise<string[]>;
 }
 
 export const TEST_IMAGE = 'zookeeper:3.9';
 
-/** A new engine that has the default image, and nothing else. `through` stands between zkd and the engine. */
-export function createWorld(through: (engine: Engine) => Engine = (engine) => engine): World {
+/** A new engine that has the default image, and nothing else. `wrapEngine` stands between zkd and the engine. */
+export function createWorld(wrapEngine: (engine: Engine) => Engine = (engine) => engine): World {
   const engine = new FakeEngine();
-  const seen = through(engine);
+  const wrappedEngine = wrapEngine(engine);
   engine.addImage(TEST_IMAGE, {
     labels: { 'zkd.zookeeper.version': '3.9.3' },
     env: { ZOO_CONF_DIR: '/conf' },
@@ -64,21 +64,21 @@ export function createWorld(through: (engine: Engine) => Engine = (engine) => en
     volumes: ['/data', '/datalog', '/logs'],
   });
   const zooKeeper = new FakeMembers(engine);
-  const said: string[] = [];
+  const progressLines: string[] = [];
   const observer: StepObserver = {
-    start: (step) => said.push(`start: ${step}`),
-    end: (step, outcome) => said.push(`${outcome}: ${step}`),
+    start: (step) => progressLines.push(`start: ${step}`),
+    end: (step, outcome) => progressLines.push(`${outcome}: ${step}`),
     update() {},
-    warn: (text) => said.push(`warning: ${String(text)}`),
+    warn: (text) => progressLines.push(`warning: ${String(text)}`),
   };
-  const never = new AbortController().signal;
-  const context = { engine: seen, probe: zooKeeper.probe, observer };
+  const neverAborted = new AbortController().signal;
+  const context = { engine: wrappedEngine, probe: zooKeeper.probe, observer };
   return {
     engine,
     zooKeeper,
-    said,
+    progressLines,
     observer,
-    up: (request = {}, signal = never, confirm) =>
+    up: (request = {}, signal = neverAborted, confirm) =>
       bringUp(
         {
           name: 'zk',
@@ -96,23 +96,23 @@ export function createWorld(through: (engine: Engine) => Engine = (engine) => en
         { ...context, signal, confirm },
       ),
     down: (request = {}) =>
-      takeDown({ name: 'zk', volumes: false, force: false, ...request }, { ...context, signal: never }),
+      takeDown({ name: 'zk', volumes: false, force: false, ...request }, { ...context, signal: neverAborted }),
     rm: (request = {}) =>
       removeContainers(
         { name: 'zk', members: [], force: false, volumes: false, ...request },
-        { ...context, signal: never },
+        { ...context, signal: neverAborted },
       ),
-    start: (request = {}, signal = never) =>
+    start: (request = {}, signal = neverAborted) =>
       startMembers({ name: 'zk', members: [], wait: true, timeoutMs: 300, ...request }, { ...context, signal }),
-    stop: (request = {}, signal = never) =>
+    stop: (request = {}, signal = neverAborted) =>
       stopMembers({ name: 'zk', members: [], force: false, ...request }, { ...context, signal }),
-    restart: (request = {}, signal = never) =>
+    restart: (request = {}, signal = neverAborted) =>
       restartMembers({ name: 'zk', members: [], force: false, timeoutMs: 300, ...request }, { ...context, signal }),
-    wait: (request = {}, signal = never) =>
-      waitFor({ name: 'zk', for: 'ready', timeoutMs: 300, ...request }, { ...context, signal }),
-    async runIn(network) {
-      const isThere = network === 'bridge' || (await engine.listNetworks({ name: network })).length > 0;
-      if (!isThere) await engine.createNetwork({ name: network });
+    wait: (request = {}, signal = neverAborted) =>
+      waitForEnsemble({ name: 'zk', for: 'ready', timeoutMs: 300, ...request }, { ...context, signal }),
+    async runInContainer(network) {
+      const exists = network === 'bridge' || (await engine.listNetworks({ name: network })).length > 0;
+      if (!exists) await engine.createNetwork({ name: network });
       await engine.startContainer(await engine.createContainer({ name: 'ci', image: TEST_IMAGE, network }));
       engine.ownContainer = 'ci';
     },

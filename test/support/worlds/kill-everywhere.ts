@@ -18,7 +18,7 @@ export const LONG_STRIDE = 7;
  * Kills the work before each of its changes in turn, each time in a new world. Outside the soak run, it takes one
  * change in `stride`.
  */
-export async function killEverywhere(
+export async function killAtEachStep(
   prepare: () => Promise<World>,
   work: (context: UpContext) => Promise<unknown>,
   check: (world: World, where: string) => Promise<void>,

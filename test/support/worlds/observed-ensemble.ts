@@ -7,7 +7,7 @@ import type { ContainerDetails, NetworkSummary } from '../../../src/engine/index
 import { sampleMembers } from './sample-ensemble.js';
 
 export const CREATED_AT = '2026-01-01T10:00:00.000Z';
-const EARLIER = '2025-12-01T10:00:00.000Z';
+const OLD_VOLUME_CREATED_AT = '2025-12-01T10:00:00.000Z';
 
 export interface Observation {
   /** Undefined: nothing of this ensemble was there. */
@@ -37,11 +37,11 @@ const network = (name: string, id: string, labels = {}): NetworkSummary => ({
 export function observedMember(
   record: EnsembleRecord,
   id: number,
-  differing: Partial<ContainerDetails> = {},
+  overrides: Partial<ContainerDetails> = {},
 ): ObservedMember {
-  const member = sampleMembers(record).find((wanted) => wanted.id === id);
+  const member = sampleMembers(record).find((candidate) => candidate.id === id);
   if (!member) throw new Error(`No member ${id}`);
-  const isRunning = (differing.state ?? 'running') === 'running';
+  const isRunning = (overrides.state ?? 'running') === 'running';
   const container: ContainerDetails = {
     id: `id-${id}`.padEnd(64, '0'),
     name: containerName(record.cluster, id),
@@ -81,7 +81,7 @@ export function observedMember(
     tty: false,
     command: [],
     wantedPorts: [],
-    ...differing,
+    ...overrides,
   };
   return { id, role: member.role, container, details: container };
 }
@@ -93,10 +93,10 @@ export function observedEnsemble({
   ...observation
 }: Observation = {}): ObservedEnsemble {
   const ids = record ? memberIds(record) : [];
-  const seen = record
+  const observedMembers = record
     ? ids.flatMap((id) => {
-        const differing = members[id];
-        return differing === null ? [] : [[id, observedMember(record, id, differing)] as const];
+        const overrides = members[id];
+        return overrides === null ? [] : [[id, observedMember(record, id, overrides)] as const];
       })
     : [];
   const hasVolumes = record !== undefined && !record.settings.ephemeral;
@@ -104,7 +104,7 @@ export function observedEnsemble({
   return {
     name: record?.cluster ?? 'zk',
     record,
-    members: new Map(seen),
+    members: new Map(observedMembers),
     orphans: observation.orphans ?? [],
     networks: (observation.networks ?? (record && record.settings.network === null ? ['net-1'] : [])).map((id) =>
       network('zkd-zk', id),
@@ -116,7 +116,11 @@ export function observedEnsemble({
         .filter(([id, kind]) => !lostVolumes.includes(volumeKey(id, kind)))
         .map(([id, kind]) => [
           volumeKey(id, kind),
-          { name: volumeName('zk', id, kind), labels: {}, createdAt: observation.oldVolumes ? EARLIER : CREATED_AT },
+          {
+            name: volumeName('zk', id, kind),
+            labels: {},
+            createdAt: observation.oldVolumes ? OLD_VOLUME_CREATED_AT : CREATED_AT,
+          },
         ]),
     ),
     settingsVolumes: [],

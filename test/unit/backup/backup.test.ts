@@ -60,7 +60,7 @@ describe('a backup', () => {
     const request = { name: 'zk', verify: true, isRepeatable: true };
     const manifest = await backUp(request, (bytes) => writeBackupFile(file, bytes), world.context);
     expect(await readBackup(file)).toEqual(manifest);
-    expect(world.said.join()).toContain('member 1 is unfit, trying member 2');
+    expect(world.progressLines.join()).toContain('member 1 is unfit, trying member 2');
   });
 
   it('fails, and does not hang, if the engine stops taking the data for the check', async () => {
@@ -80,7 +80,7 @@ describe('a backup', () => {
   it('is loaded in a server that is removed afterwards, and not with --no-verify', async () => {
     const before = await world.inventory();
     await world.backUp(inFolder('verified.tar.gz'));
-    expect(world.said).toContain('done: load the data in a temporary server');
+    expect(world.progressLines).toContain('done: load the data in a temporary server');
     expect(await world.inventory()).toEqual(before);
     const calls = world.engine.calls.length;
     expect(await world.backUp(inFolder('quick.tar.gz'), { verify: false })).toMatchObject({

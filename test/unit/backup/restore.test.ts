@@ -141,7 +141,7 @@ describe('a restore', () => {
     const credential = world.engine.container('zkd-zk-1').files.get('/conf/zkd-super')?.content;
     const { saved } = await world.restore({ file, replace: true });
     expect(await dataOf(world, 'zk')).toEqual(Array(3).fill(RESTORED));
-    expect(world.said.join('\n')).not.toContain('its data is gone');
+    expect(world.progressLines.join('\n')).not.toContain('its data is gone');
     expect(world.engine.container('zkd-zk-1').files.get('/conf/zkd-super')?.content).toEqual(credential);
     expect(saved).toMatch(/zk-before-restore-\d{8}T\d{6}Z\.tar\.gz$/);
     await world.restore({ file: saved ?? '', name: 'saved', settings: (given) => ({ ...given, size: 1 }) });
@@ -184,7 +184,7 @@ describe('a restore', () => {
       expect(await world.inventory()).toEqual(before);
       const { saved } = await world.restore({ file, folder, replace: true, acceptDataLoss: true });
       expect(saved).toBeNull();
-      expect(world.said.join('\n')).toContain('cannot be backed up before it is replaced');
+      expect(world.progressLines.join('\n')).toContain('cannot be backed up before it is replaced');
       for (const id of [1, 2, 3]) world.put(`zkd-zk-${id}`, `/datalog/version-2/log.1`, MEMBER_LOG);
       world.answer = answer;
     }
@@ -319,7 +319,7 @@ it('a dry run pulls no image', async () => {
   const world = await createBackupWorld();
   await world.restore({ file, name: 'copy', dryRun: true, settings: () => ({ image: 'missing:1' }) });
   expect(world.engine.calls.map(({ method }) => method)).not.toContain('pullImage');
-  expect(world.said.join()).toContain('a dry run does not pull the image');
+  expect(world.progressLines.join()).toContain('a dry run does not pull the image');
 });
 
 it('a dry run loads the data, and changes nothing', async () => {
@@ -328,7 +328,7 @@ it('a dry run loads the data, and changes nothing', async () => {
   const { plan, cluster, saved } = await world.restore({ file, replace: true, dryRun: true });
   expect({ cluster, saved }).toEqual({ cluster: null, saved: null });
   expect(plan).toContain('give all members snapshot.0, log.1');
-  expect(world.said).toContain('done: load the data in a temporary server');
+  expect(world.progressLines).toContain('done: load the data in a temporary server');
   expect(await world.inventory()).toEqual(before);
 });
 
@@ -439,7 +439,7 @@ describe('the data of other servers', () => {
       const world = await createBackupWorld();
       await world.restore({ from, name: 'copy', settings });
       expect(await dataOf(world, 'copy')).toEqual([TREE.toString()]);
-      expect(world.said.join()).toContain('without logs');
+      expect(world.progressLines.join()).toContain('without logs');
     }
   });
 

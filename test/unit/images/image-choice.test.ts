@@ -19,21 +19,21 @@ afterEach(() => {
 });
 
 function choose(engine: FakeEngine, request: Partial<ImageRequest> = {}) {
-  const said: string[] = [];
+  const progressLines: string[] = [];
   const notes: string[] = [];
   const choice = chooseImage(engine, {
     explicitImage: undefined,
     pull: 'missing',
     signal: new AbortController().signal,
     observer: {
-      start: (step) => said.push(step),
+      start: (step) => progressLines.push(step),
       update: (_, note) => notes.push(note),
       end() {},
-      warn: (text) => said.push(`warning: ${String(text)}`),
+      warn: (text) => progressLines.push(`warning: ${String(text)}`),
     },
     ...request,
   });
-  return { choice, said, notes };
+  return { choice, progressLines, notes };
 }
 
 const pulls = (engine: FakeEngine): unknown[] =>
@@ -43,13 +43,13 @@ describe('an image that is there', () => {
   it('is used without asking a registry', async () => {
     const engine = new FakeEngine();
     engine.addImage('zookeeper:3.9');
-    const { choice, said } = choose(engine);
+    const { choice, progressLines } = choose(engine);
     expect(await choice).toMatchObject({
       wanted: 'zookeeper:3.9',
       used: 'zookeeper:3.9',
       id: expect.stringMatching(/^sha256:/) as string,
     });
-    expect(said).toEqual([]);
+    expect(progressLines).toEqual([]);
     expect(pulls(engine)).toEqual([]);
   });
 
@@ -70,9 +70,9 @@ describe('an image that is missing', () => {
   it('is pulled', async () => {
     const engine = new FakeEngine();
     engine.onPull = () => ({ labels: { from: 'registry' } });
-    const { choice, said } = choose(engine, { explicitImage: 'elsewhere:1' });
+    const { choice, progressLines } = choose(engine, { explicitImage: 'elsewhere:1' });
     expect(await choice).toMatchObject({ wanted: 'elsewhere:1', used: 'elsewhere:1' });
-    expect(said).toEqual(['pull image elsewhere:1']);
+    expect(progressLines).toEqual(['pull image elsewhere:1']);
   });
 
   it('is pulled with its progress in bytes', async () => {
@@ -123,9 +123,9 @@ describe('the default image that cannot be had', () => {
     engine.addImage('zkd/zookeeper:3.10', { labels: { 'zkd.zookeeper.version': '3.10.0' } });
     engine.addImage('zkd/zookeeper:3.9', OURS);
     engine.addImage('zookeeper-of-others:9', {});
-    const { choice, said } = choose(engine);
+    const { choice, progressLines } = choose(engine);
     expect(await choice).toMatchObject({ wanted: 'zookeeper:3.9', used: 'zkd/zookeeper:3.10' });
-    expect(said[1]).toMatch(
+    expect(progressLines[1]).toMatch(
       /^warning: image zookeeper:3\.9 is not available \(.*no such host.*\); using zkd\/zookeeper:3\.10 instead$/,
     );
   });
@@ -203,14 +203,14 @@ describe('a pull that hangs', () => {
   }
 
   it('of the default image is given up after five seconds without a sign of life', async () => {
-    const { choice, said } = choose(hangingEngine());
+    const { choice, progressLines } = choose(hangingEngine());
     let chosen: unknown;
     void choice.then((value) => (chosen = value));
     await vi.advanceTimersByTimeAsync(4900);
     expect(chosen).toBeUndefined();
     await vi.advanceTimersByTimeAsync(200);
     expect(chosen).toMatchObject({ used: 'zkd/zookeeper:3.9' });
-    expect(said[1]).toContain('no progress within 5 s');
+    expect(progressLines[1]).toContain('no progress within 5 s');
   });
 
   it('gets its five seconds after a credential helper has answered', async () => {
@@ -265,10 +265,10 @@ describe('a pull that hangs', () => {
       report({ downloadedBytes: 1, totalBytes: 10, isDownloaded: false });
       return new Promise(() => undefined);
     };
-    const { choice, said } = choose(engine);
+    const { choice, progressLines } = choose(engine);
     await vi.advanceTimersByTimeAsync(120_000);
     expect(await choice).toMatchObject({ used: 'zkd/zookeeper:3.9' });
-    expect(said[1]).toContain('no progress within 120 s');
+    expect(progressLines[1]).toContain('no progress within 120 s');
   });
 
   it('of an image that was asked for is not given up', async () => {

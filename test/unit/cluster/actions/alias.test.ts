@@ -1,7 +1,13 @@
 /** Ensembles with an alias, on fakes. On real servers: test/e2e/cluster/alias.test.ts. */
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { AS_STORED, bringUp, readEnvironment, readStatus, SETTINGS } from '../../../../src/cluster/index.js';
+import {
+  UP_WITH_STORED_SETTINGS,
+  bringUp,
+  readEnvironment,
+  readStatus,
+  SETTINGS,
+} from '../../../../src/cluster/index.js';
 import { readRecord } from '../../../../src/cluster/model/record.js';
 import type { GivenSettings } from '../../../../src/cluster/model/settings.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
@@ -30,7 +36,7 @@ const namesOf = async (world: World, container: string, network = 'zkd-zk') =>
 
 const addAliasThrough = (world: World, interceptor: Interceptor) =>
   bringUp(
-    { ...AS_STORED, name: 'zk', explicitSettings: ALIAS, timeoutMs },
+    { ...UP_WITH_STORED_SETTINGS, name: 'zk', explicitSettings: ALIAS, timeoutMs },
     {
       engine: interceptEngine(world.engine, interceptor),
       probe: world.zooKeeper.probe,
@@ -67,7 +73,7 @@ describe('an ensemble with an alias', () => {
 
   it('is reached on port 2181 by a zkd that runs on its network', async () => {
     const world = await worldWith(ALIAS);
-    await world.runIn('zkd-zk');
+    await world.runInContainer('zkd-zk');
     expect(await statusOf(world)).toMatchObject({ healthy: true, cluster: { connect: ON_ONE_PORT } });
   });
 
@@ -217,7 +223,7 @@ describe('an alias that another container on the network has', () => {
     await world.up({ explicitSettings: SHARED, timeoutMs });
     await world.engine.createContainer({ name: 'zookeeper', image: TEST_IMAGE, network: 'shared' });
     await world.up({ timeoutMs });
-    expect(world.said).toContainEqual(expect.stringMatching(/^warning: the alias "zookeeper"/));
+    expect(world.progressLines).toContainEqual(expect.stringMatching(/^warning: the alias "zookeeper"/));
   });
 });
 
@@ -225,5 +231,5 @@ it('a new ensemble on the network of a compose project warns that compose down c
   const world = createWorld();
   await world.engine.createNetwork({ name: 'shop_default', labels: { 'com.docker.compose.project': 'shop' } });
   await world.up({ explicitSettings: { network: 'shop_default' }, timeoutMs });
-  expect(world.said).toContainEqual(expect.stringMatching(/^warning: .*compose down.*external network/));
+  expect(world.progressLines).toContainEqual(expect.stringMatching(/^warning: .*compose down.*external network/));
 });

@@ -88,7 +88,7 @@ async function apply({ engine, observer }: World, plan: Plan): Promise<void> {
     observed,
     observer,
     signal,
-    waits: { awaitQuorum: async () => undefined, awaitAnswer: async () => undefined },
+    waits: { awaitQuorum: async () => undefined, awaitResponse: async () => undefined },
   });
 }
 

@@ -25,7 +25,7 @@ const read = async (world: World, path: string, id = 1) =>
   (await world.engine.readFile(`zkd-zk-${id}`, path))?.toString();
 const edit = (world: World, path: string, content: string) =>
   world.engine.writeFiles('zkd-zk-1', [{ path, content, mode: 0o644, uid: 1000, gid: 1000 }]);
-const warningsOf = ({ said }: World) => said.filter((line) => line.startsWith('warning'));
+const warningsOf = ({ progressLines }: World) => progressLines.filter((line) => line.startsWith('warning'));
 
 describe("the files in an image's /conf", () => {
   it('reach every member, also one that joins, and leave no other container behind', async () => {
@@ -69,7 +69,7 @@ describe("the files in an image's /conf", () => {
   it('reach a member of an earlier release at its next start, not before', async () => {
     const world = createWorld();
     await runImage(world, 'own:1', { '/conf/jaas.conf': 'one', '/conf/zoo.cfg': 'theirs' });
-    world.said.length = 0;
+    world.progressLines.length = 0;
     for (const path of ['/conf/jaas.conf', '/conf/zkd-image-files'])
       world.engine.container('zkd-zk-1').files.delete(path);
     expect((await world.up()).changed).toBe(false);

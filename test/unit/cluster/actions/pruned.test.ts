@@ -1,7 +1,7 @@
 /** Ensembles on fakes whose unused volumes and containers were pruned. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { AS_STORED } from '../../../../src/cluster/actions/up.js';
+import { UP_WITH_STORED_SETTINGS } from '../../../../src/cluster/actions/up.js';
 import { bringUp, listClusters, readEnvironment, type UpRequest } from '../../../../src/cluster/index.js';
 import { saveRecord } from '../../../../src/cluster/apply/save-record.js';
 import { removeVolumes as removeEnsembleVolumes } from '../../../../src/cluster/apply/remove-volumes.js';
@@ -97,7 +97,7 @@ describe('an ensemble whose settings volume and containers were pruned', () => {
     world.engine.removeImages();
     world.engine.onPull = () => ({ env: { ZOO_CONF_DIR: '/conf' }, files: { '/conf/logback.xml': '' } });
     await world.up({ ...OPTIONS, dryRun: true });
-    expect(world.said.join('\n')).toContain('the plan may differ');
+    expect(world.progressLines.join('\n')).toContain('the plan may differ');
     await world.up(OPTIONS);
     expect((await recordOf(world)).security?.step).toBe('only');
   });
@@ -234,7 +234,7 @@ describe('a change that was killed while its record was saved', () => {
         return changes < point ? undefined : new Promise<void>(() => resolve());
       });
       void bringUp(
-        { ...AS_STORED, ...OPTIONS, name: 'zk', explicitSettings: { heapBytes } },
+        { ...UP_WITH_STORED_SETTINGS, ...OPTIONS, name: 'zk', explicitSettings: { heapBytes } },
         { ...contextOf(world), engine },
       );
     });

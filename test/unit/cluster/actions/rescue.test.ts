@@ -258,7 +258,7 @@ describe('a rescue', () => {
         return new Promise<void>(() => undefined);
       });
       await Promise.race([dead, killed.catch(() => undefined)]);
-      const where = `killed before change ${point}\n${world.said.join('\n')}`;
+      const where = `killed before change ${point}\n${world.progressLines.join('\n')}`;
       expect(idsOf(await rescueIn(world)), where).toEqual([4, 6, 7, 8, 9]);
       expect(await world.up(TIMEOUT), where).toMatchObject({ changed: false });
     }

@@ -96,7 +96,7 @@ describe.each([
       const expected = point <= 2 && again === undefined ? createdIds(from) : ids;
       expect(
         cluster?.members.map(({ id }) => id),
-        `${where}\n${world.said.join('\n')}`,
+        `${where}\n${world.progressLines.join('\n')}`,
       ).toEqual(expected);
       await expectWhole(world, expected, where);
     }
@@ -107,9 +107,9 @@ describe.each([
     const both = await Promise.allSettled([1, 2].map(() => resizeThrough(world, to, () => undefined)));
     expect(
       both.map(({ status }) => status),
-      world.said.join('\n'),
+      world.progressLines.join('\n'),
     ).toContain('fulfilled');
-    await expectWhole(world, ids, world.said.join('\n'));
+    await expectWhole(world, ids, world.progressLines.join('\n'));
   });
 });
 
@@ -154,7 +154,7 @@ describe.each([
       await first.isHeld;
       const { cluster } = await resizeThrough(world, later, () => undefined);
       first.goOn();
-      const where = `held up before change ${point}\n${world.said.join('\n')}`;
+      const where = `held up before change ${point}\n${world.progressLines.join('\n')}`;
       expect(await failureOf(first.end), where).toMatchObject({ code: 'conflict' });
       const ids = cluster?.members.map(({ id }) => id) ?? [];
       expect(ids, where).toHaveLength(later);
@@ -181,7 +181,7 @@ it.each([
         throw new ZkdError('engine-unavailable', 'The engine does not answer', { details: { reason: 'unreachable' } });
       }),
     );
-    const where = `failed at change ${point}\n${world.said.join('\n')}`;
+    const where = `failed at change ${point}\n${world.progressLines.join('\n')}`;
     expect(failure, where).toMatchObject({ code: 'engine-unavailable' });
     // The engine starts members again, but none that had not joined yet.
     for (const { id, state } of await world.engine.listContainers({}))
@@ -222,7 +222,7 @@ describe.each(['createContainer', 'startContainer', 'exec'])('a leader that fail
     });
     expect(isKilled).toBe(true);
     expect(cluster?.members).toHaveLength(5);
-    await expectWhole(world, [1, 2, 3, 4, 5], world.said.join('\n'));
+    await expectWhole(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
   });
 });
 
@@ -235,7 +235,7 @@ it('a new member that ends before it has the data is started again', async () =>
   });
   expect(starts).toBeGreaterThanOrEqual(2);
   expect(cluster?.members).toHaveLength(5);
-  await expectWhole(world, [1, 2, 3, 4, 5], world.said.join('\n'));
+  await expectWhole(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
 });
 
 it('growth that was killed goes on although a new member is paused', async () => {
@@ -243,7 +243,7 @@ it('growth that was killed goes on although a new member is paused', async () =>
   await killBefore(15, world, 5);
   await world.engine.pauseContainer('zkd-zk-4');
   expect((await resizeThrough(world, 5, () => undefined)).cluster?.members).toHaveLength(5);
-  await expectWhole(world, [1, 2, 3, 4, 5], world.said.join('\n'));
+  await expectWhole(world, [1, 2, 3, 4, 5], world.progressLines.join('\n'));
 });
 
 it('growth that was killed is called off by the old size', async () => {
@@ -251,5 +251,5 @@ it('growth that was killed is called off by the old size', async () => {
   await killBefore(13, world, 5);
   const { cluster } = await resizeThrough(world, 3, () => undefined);
   expect(cluster?.members.map(({ id }) => id)).toEqual([1, 2, 3]);
-  await expectWhole(world, [1, 2, 3], world.said.join('\n'));
+  await expectWhole(world, [1, 2, 3], world.progressLines.join('\n'));
 });

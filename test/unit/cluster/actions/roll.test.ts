@@ -305,7 +305,7 @@ describe('consent', () => {
     expect(failure.message).toContain('outage');
     expect(await world.inventory()).toEqual(before);
     await world.up({ explicitSettings: HEAP_512, dryRun: true });
-    expect(world.said.join('\n')).toContain('warning: this change of ensemble "zk" means an outage');
+    expect(world.progressLines.join('\n')).toContain('warning: this change of ensemble "zk" means an outage');
     expect((await world.up({ explicitSettings: HEAP_512, yes: true })).outages).toHaveLength(size);
     expect(await world.inventory()).toEqual(whole(size, 2));
   });
@@ -397,7 +397,7 @@ describe('an image with another layout', () => {
     const world = createWorld();
     world.engine.addImage('nginx:1', { command: ['nginx'], volumes: ['/data', '/datalog', '/logs'] });
     await world.up({ explicitSettings: { image: 'nginx:1' } });
-    expect(world.said.join()).toContain("nginx:1 does not look like ZooKeeper's");
+    expect(world.progressLines.join()).toContain("nginx:1 does not look like ZooKeeper's");
   });
 });
 
@@ -416,8 +416,10 @@ describe('zoo.cfg', () => {
     );
     expect(now.join('\n')).not.toContain('snapCount');
     expect(await read(world, 2, '/conf/zoo.cfg.dynamic.100000000')).toBe(dynamic);
-    expect(world.said).toContain('warning: the configuration of member 2 was edited (syncLimit); it is left as it is');
-    expect(world.said.filter((line) => line.includes('was edited'))).toHaveLength(1);
+    expect(world.progressLines).toContain(
+      'warning: the configuration of member 2 was edited (syncLimit); it is left as it is',
+    );
+    expect(world.progressLines.filter((line) => line.includes('was edited'))).toHaveLength(1);
   });
 });
 
@@ -483,7 +485,7 @@ describe('restart', () => {
   it('with --force does not report a healthy member as unhealthy', async () => {
     const world = await livingWorld();
     await restart(world, { members: [2], force: true });
-    expect(world.said.join('\n')).toMatch(/^start: restart member 2 \((follower|leader)\)$/m);
+    expect(world.progressLines.join('\n')).toMatch(/^start: restart member 2 \((follower|leader)\)$/m);
   });
 
   it('starts what does not run, and goes on where another one was killed', { timeout: 30_000 }, async () => {

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { AS_STORED } from '../../../../src/cluster/actions/up.js';
+import { UP_WITH_STORED_SETTINGS } from '../../../../src/cluster/actions/up.js';
 import { addUsers, bringUp, readStatus, type UpContext, type UpRequest } from '../../../../src/cluster/index.js';
 import { CREDENTIAL_FILE } from '../../../../src/cluster/member/secrets.js';
 import { superDigest } from '../../../../src/cluster/member/zoo-cfg.js';
@@ -16,13 +16,13 @@ import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { isTrustedBy } from '../../../support/tls-handshake.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { contextOf, killEverywhere, LONG_STRIDE } from '../../../support/worlds/kill-everywhere.js';
+import { contextOf, killAtEachStep, LONG_STRIDE } from '../../../support/worlds/kill-everywhere.js';
 
 useFakeHostPorts();
 useQuickTime();
 
 const timeoutMs = 20_000;
-const ROTATE = { ...AS_STORED, name: 'zk', timeoutMs, rotateKeys: true };
+const ROTATE = { ...UP_WITH_STORED_SETTINGS, name: 'zk', timeoutMs, rotateKeys: true };
 let out: string;
 beforeEach(async () => {
   out = await mkdtemp(join(tmpdir(), 'zkd-rotation-'));
@@ -85,7 +85,7 @@ async function addUser(world: World, name: string): Promise<string> {
 describe('a rotation of the keys', { timeout: 300_000 }, () => {
   it.each([{}, { ephemeral: true }])('keeps the quorum wherever it is killed, and is repeated once: %j', (given) => {
     let old: MemberFiles | undefined;
-    return killEverywhere(
+    return killAtEachStep(
       async () => {
         const world = await secureWorld(given);
         [old] = await filesOfMembers(world);
@@ -112,8 +112,8 @@ describe('a rotation of the keys', { timeout: 300_000 }, () => {
     await grown.up({ explicitSettings: { size: 3 }, yes: true, timeoutMs });
     expect((await filesOfMembers(grown)).map(({ generation }) => generation)).toEqual([1, 1, 1]);
     let old: MemberFiles | undefined;
-    const shrink = { ...AS_STORED, name: 'zk', timeoutMs, explicitSettings: { size: 1 } };
-    await killEverywhere(
+    const shrink = { ...UP_WITH_STORED_SETTINGS, name: 'zk', timeoutMs, explicitSettings: { size: 1 } };
+    await killAtEachStep(
       async () => {
         const world = await secureWorld({ size: 2 });
         [old] = await filesOfMembers(world);

@@ -4,8 +4,8 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { AS_STORED } from '../../../../src/cluster/actions/up.js';
-import type { AddRequest } from '../../../../src/cluster/actions/add-users.js';
+import { UP_WITH_STORED_SETTINGS } from '../../../../src/cluster/actions/up.js';
+import type { AddUsersRequest } from '../../../../src/cluster/actions/add-users.js';
 import {
   addUsers,
   bringUp,
@@ -25,13 +25,13 @@ import { failureOf } from '../../../support/failure-of.js';
 import { giveCertificate } from '../../../support/member-certificate.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { contextOf, killEverywhere, LONG_STRIDE } from '../../../support/worlds/kill-everywhere.js';
+import { contextOf, killAtEachStep, LONG_STRIDE } from '../../../support/worlds/kill-everywhere.js';
 
 useFakeHostPorts();
 useQuickTime();
 
 const timeoutMs = 20_000;
-const SECURE = { ...AS_STORED, name: 'zk', explicitSettings: { secure: true }, timeoutMs };
+const SECURE = { ...UP_WITH_STORED_SETTINGS, name: 'zk', explicitSettings: { secure: true }, timeoutMs };
 const MEMBERS = ['zkd-zk-1', 'zkd-zk-2', 'zkd-zk-3'];
 let out: string;
 beforeEach(async () => {
@@ -49,7 +49,7 @@ const statusOf = async (world: World) =>
   withRenderedSuggestions(await readStatus(world.engine, 'zk', world.zooKeeper.probe), (all) => all.map(String));
 const filesOf = (world: World, path: string): Promise<string[]> =>
   Promise.all(MEMBERS.map(async (name) => String(await world.engine.readFile(name, path))));
-const add = (context: UpContext, further: Partial<AddRequest> = {}) =>
+const add = (context: UpContext, further: Partial<AddUsersRequest> = {}) =>
   addUsers(
     { cluster: 'zk', names: ['alice'], out, validMs: 90 * DAY_MS, renew: false, timeoutMs, ...further },
     context,
@@ -76,14 +76,14 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
   };
 
   it('has the same keys on all members, wherever its creation was killed', () =>
-    killEverywhere(
+    killAtEachStep(
       async () => createWorld(),
       (context) => bringUp(SECURE, context),
       expectFinished,
     ));
 
   it('is converted by the same command, wherever that was killed, and keeps its quorum', () =>
-    killEverywhere(
+    killAtEachStep(
       () => worldWith({}),
       (context) => bringUp(SECURE, context),
       async (world, where) => {
@@ -99,7 +99,7 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
       await world.up({ ...SECURE, allowPlain: true });
       return world;
     };
-    await killEverywhere(
+    await killAtEachStep(
       halfway,
       (context) => bringUp(SECURE, context),
       async (world, where) => {
@@ -170,7 +170,7 @@ describe('a secure ensemble', { timeout: 180_000 }, () => {
 
   it('is suggested when a plain port is opened to other machines', async () => {
     const suggests = async (explicitSettings: UpRequest['explicitSettings']) =>
-      (await worldWith(explicitSettings)).said.join().includes('--secure');
+      (await worldWith(explicitSettings)).progressLines.join().includes('--secure');
     expect([
       await suggests({ bind: '0.0.0.0' }),
       await suggests({}),
@@ -188,14 +188,14 @@ describe.each([false, true])('a user (ephemeral ensemble: %s)', { timeout: 180_0
   };
 
   it('is added by the same command, wherever that was killed', () =>
-    killEverywhere(empty, add, async (world, where) => {
+    killAtEachStep(empty, add, async (world, where) => {
       await add(contextOf(world));
       expect(await listUsers(world.engine, 'zk'), where).toHaveLength(1);
       expect(await trusting(world, await alice()), where).toBe(3);
     }));
 
   it('is removed by the same command, wherever that was killed', () =>
-    killEverywhere(withAlice, remove, async (world, where) => {
+    killAtEachStep(withAlice, remove, async (world, where) => {
       await remove(contextOf(world));
       expect(await trusting(world, await alice()), where).toBe(0);
       expect(await statusOf(world), where).toMatchObject({ healthy: true, warnings: [] });

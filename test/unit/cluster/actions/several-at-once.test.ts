@@ -121,7 +121,7 @@ it.each(['up', 'run'] as const)(
         await Promise.race([arrived, slow]);
         const quick = await endOf(upThrough(world, () => undefined));
         release();
-        const where = `held before call ${point}: slow ${await slow}, quick ${quick}\n${world.said.join('\n')}`;
+        const where = `held before call ${point}: slow ${await slow}, quick ${quick}\n${world.progressLines.join('\n')}`;
         expect(
           [await slow, quick].every((end) => end === 'done' || end === 'conflict'),
           where,
@@ -149,7 +149,7 @@ it.each([{}, { clientPort: 'auto' }] as const)(
         await Promise.race([arrived, slow]);
         const quick = await endOf(upThrough(world, () => undefined, 'up', TWINS[1], explicitSettings));
         release();
-        const where = `held before call ${point}\n${world.said.join('\n')}`;
+        const where = `held before call ${point}\n${world.progressLines.join('\n')}`;
         expect([await slow, quick], where).toEqual(['done', 'done']);
         const containers = await world.engine.listContainers({});
         expect(new Set(containers.flatMap(({ ports }) => ports.map(({ hostPort }) => hostPort))).size, where).toBe(6);
@@ -164,7 +164,7 @@ it('an up after one that was killed gets other ports if a new ensemble has them 
       const world = createWorld();
       await killBefore(point, world);
       expect(await endOf(upThrough(world, () => undefined, 'up', 'other', { clientPort: 2181 }))).toBe('done');
-      const where = `killed before change ${point}\n${world.said.join('\n')}`;
+      const where = `killed before change ${point}\n${world.progressLines.join('\n')}`;
       expect(await endOf(upThrough(world, () => undefined)), where).toBe('done');
       expect((await world.up()).changed, where).toBe(false);
       await world.down();
@@ -208,7 +208,7 @@ it('an up that looks while another makes the first member does not take the rest
     }),
   );
   expect([await early, await late]).toEqual(['done', 'done']);
-  await expectOneWhole(world, world.said.join('\n'));
+  await expectOneWhole(world, world.progressLines.join('\n'));
 });
 
 it('two at once after one that was killed make one ensemble, wherever it was killed', async () => {
@@ -217,7 +217,7 @@ it('two at once after one that was killed make one ensemble, wherever it was kil
       const world = createWorld();
       await killBefore(point, world);
       const ends = await Promise.all([1, 2].map(() => endOf(upThrough(world, () => undefined))));
-      const where = `killed before change ${point}: ${ends.join(', ')}\n${world.said.join('\n')}`;
+      const where = `killed before change ${point}: ${ends.join(', ')}\n${world.progressLines.join('\n')}`;
       expect(
         ends.every((end) => end === 'done' || end === 'conflict'),
         where,
@@ -242,7 +242,7 @@ it('an up is finished by the next one after podman has made only the volumes of 
   });
   await Promise.race([dead, endOf(killed)]);
   expect(await endOf(upThrough(world, () => undefined))).toBe('done');
-  await expectOneWhole(world, world.said.join('\n'));
+  await expectOneWhole(world, world.progressLines.join('\n'));
 });
 
 it('one that was killed while it took over from another is followed by a third, wherever it was killed', async () => {
@@ -254,7 +254,7 @@ it('one that was killed while it took over from another is followed by a third, 
       await killBefore(changes.lastIndexOf('createContainer') + 3, world);
       await killBefore(point, world);
       const third = await endOf(upThrough(world, () => undefined));
-      expect(third, `killed before change ${point}\n${world.said.join('\n')}`).toBe('done');
+      expect(third, `killed before change ${point}\n${world.progressLines.join('\n')}`).toBe('done');
       await expectOneWhole(world, `killed before change ${point}`);
     }),
   );

@@ -91,7 +91,7 @@ async function stoppedWorld(through?: Parameters<typeof createWorld>[0]): Promis
   const world = createWorld(through);
   await world.up();
   await world.stop();
-  world.said.length = 0;
+  world.progressLines.length = 0;
   return world;
 }
 
@@ -113,7 +113,7 @@ describe('start', () => {
       tookMs: expect.any(Number) as number,
     });
     expect(world.zooKeeper.leader('zk')).toBeDefined();
-    expect(world.said).toContain('done: wait until the ensemble is ready');
+    expect(world.progressLines).toContain('done: wait until the ensemble is ready');
   });
 
   it('keeps the configuration that ZooKeeper wrote, and the data', async () => {
@@ -199,7 +199,7 @@ describe('start', () => {
     const text = files.get('/conf/zoo.cfg')?.content?.toString().replace('tickTime=2000', 'tickTime=3000') ?? '';
     files.put({ path: '/conf/zoo.cfg', content: text, mode: 0o644, uid: 1000, gid: 1000 });
     await world.start();
-    expect(world.said.join('\n')).toContain('warning: the configuration of member 1 was edited (tickTime)');
+    expect(world.progressLines.join('\n')).toContain('warning: the configuration of member 1 was edited (tickTime)');
     expect(files.get('/conf/zoo.cfg')?.content?.toString()).toBe(text);
   });
 
@@ -274,7 +274,7 @@ describe('the wait of start', () => {
   it('is for the members that were named, in view of the others: a stopped or ill one is none of its business', async () => {
     const world = await stoppedWorld();
     await world.start({ members: [1, 2] });
-    expect(world.said).toContain('done: wait until members 1, 2 are in sync');
+    expect(world.progressLines).toContain('done: wait until members 1, 2 are in sync');
     expect(world.engine.container('zkd-zk-3').state).toBe('exited');
     const other = createWorld();
     await other.up({ explicitSettings: { size: 5 } });
@@ -301,14 +301,14 @@ describe('the wait of start', () => {
     const startedAt = performance.now();
     expect(await world.start({ members: [2], timeoutMs: 60_000 })).toMatchObject({ changed: true });
     expect(performance.now() - startedAt).toBeLessThan(5000);
-    expect(world.said).toContain('warning: 1 of 3 voting members run, 2 are needed: not waiting for a quorum');
+    expect(world.progressLines).toContain('warning: 1 of 3 voting members run, 2 are needed: not waiting for a quorum');
   });
 
   it('is a conflict where somebody takes the containers away meanwhile', async () => {
     const world = await stoppedWorld();
     world.zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' });
     const failing = failureOf(world.start({ timeoutMs: 60_000 }));
-    await expect.poll(() => world.said.join('\n')).toContain('start: wait until the ensemble is ready');
+    await expect.poll(() => world.progressLines.join('\n')).toContain('start: wait until the ensemble is ready');
     await world.engine.removeContainer('zkd-zk-1', { force: true });
     expect(await failing).toMatchObject({ code: 'conflict' });
   });

@@ -38,7 +38,7 @@ describe('stop', () => {
       tookMs: expect.any(Number) as number,
     });
     expect(await world.inventory()).toEqual(before);
-    expect(world.said).toContain('done: stop member 2 (zkd-zk-2)');
+    expect(world.progressLines).toContain('done: stop member 2 (zkd-zk-2)');
   });
 
   it('gives each server time to end', async () => {
@@ -164,7 +164,7 @@ describe('stop that fails', () => {
       },
     });
     expect(failure.message).toContain('zkd-zk-1: device is busy');
-    expect(world.said).toContain('failed: stop member 1 (zkd-zk-1)');
+    expect(world.progressLines).toContain('failed: stop member 1 (zkd-zk-1)');
     expect(await world.stop()).toMatchObject({
       members: [member(1, 'stopped'), member(2, 'unchanged'), member(3, 'unchanged')],
     });

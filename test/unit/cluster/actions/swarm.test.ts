@@ -16,7 +16,7 @@ import { SAMPLE_BACKUP } from '../../../support/worlds/backup-world.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
-import { AS_STORED, bringUp } from '../../../../src/cluster/actions/up.js';
+import { UP_WITH_STORED_SETTINGS, bringUp } from '../../../../src/cluster/actions/up.js';
 import type { UpContext } from '../../../../src/cluster/gather/up-context.js';
 import type { UpRequest } from '../../../../src/cluster/plan/up-request.js';
 
@@ -242,7 +242,7 @@ const rescueWith = (context: UpContext) => rescue({ name: 'zk', yes: true, dryRu
 const restoreWith = (context: UpContext, further: Partial<RestoreRequest> = {}) =>
   restore(
     {
-      ...AS_STORED,
+      ...UP_WITH_STORED_SETTINGS,
       ...TIMEOUT,
       from: { file: SAMPLE_BACKUP },
       name: 'zk',
@@ -280,14 +280,16 @@ describe.each([
     remove(world, 'b', 'c');
     haveLastZxid(world, 1, '0x100000009');
     await work(contextOf(world));
-    expect(world.said.join()).toMatch(/configuration of all servers.*create a new CA.*stop trusting the old CA/);
+    expect(world.progressLines.join()).toMatch(
+      /configuration of all servers.*create a new CA.*stop trusting the old CA/,
+    );
     expect(await statusOf(world)).toMatchObject({ healthy: true, warnings: [] });
   });
 
   it('goes on with fewer members if there are no hosts for more', async () => {
     const world = await afterWorstDay();
     expect((await work(contextOf(world))).cluster).toMatchObject({ size: 1 });
-    expect(world.said.join()).toContain('Add hosts, then: zkd cluster up zk --size 3');
+    expect(world.progressLines.join()).toContain('Add hosts, then: zkd cluster up zk --size 3');
   });
 });
 
@@ -387,7 +389,7 @@ it('is not held up by a name server that does not answer: this machine does not 
   // No other test asks for these names: the questions stay open.
   const world = worldOf('x', 'y', 'z');
   await up(world, { swarm: true });
-  expect(world.said.join('\n')).toContain('warning: x, y, z are names that this machine does not know');
+  expect(world.progressLines.join('\n')).toContain('warning: x, y, z are names that this machine does not know');
 });
 
 describe('zkd is killed', () => {
@@ -441,7 +443,7 @@ describe('zkd is killed', () => {
         'replaceHost' in request ? await createEnsemble({}, 'a', 'b', 'c', 'd') : worldOf('a', 'b', 'c', 'd');
       if ('replaceHost' in request) lose(world, 'b');
       const wasKilled = await killAfter(changes, world, (context) =>
-        bringUp({ ...AS_STORED, name: 'zk', ...TIMEOUT, ...request }, context),
+        bringUp({ ...UP_WITH_STORED_SETTINGS, name: 'zk', ...TIMEOUT, ...request }, context),
       );
       await up(world, {}, request);
       expect(await placesOf(world), `after ${changes} changes`).toEqual(places.map((place) => `zkd-zk-${place}`));

@@ -17,7 +17,7 @@ describe('up beside somebody who takes the containers away', () => {
     const world = createWorld();
     world.zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' });
     const failing = failureOf(world.up({ explicitSettings: { size: 1 }, timeoutMs: 60_000 }));
-    await expect.poll(() => world.said.join('\n')).toContain('wait until the ensemble is ready');
+    await expect.poll(() => world.progressLines.join('\n')).toContain('wait until the ensemble is ready');
     await world.engine.removeContainer('zkd-zk-1', { force: true });
     expect(await failing).toMatchObject({ code: 'conflict' });
   });

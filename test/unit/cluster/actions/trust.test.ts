@@ -117,7 +117,7 @@ describe('a new user', { timeout: 60_000 }, () => {
   it('restarts members that do not reload', async () => {
     const world = await secureWorld({ set: { 'client.certReload': 'false' } });
     expect(restartsIn((await add(world, 'alice')).plan)).toHaveLength(3);
-    expect(world.said.join()).not.toContain('has not reloaded');
+    expect(world.progressLines.join()).not.toContain('has not reloaded');
   });
 
   it('is added while another one is', async () => {
@@ -239,7 +239,7 @@ describe('the removal of a user on a swarm', { timeout: 60_000 }, () => {
     await removeAlice(world, { yes: true, dryRun: true });
     expect(await listUsers(world.engine, 'zk')).toMatchObject([{ state: 'active', unknownMembers: [3] }]);
     expect(await removeAlice(world, { yes: true })).toMatchObject({ unknownMembers: [3] });
-    expect(world.said.join()).toContain('member 3 may still let alice in');
+    expect(world.progressLines.join()).toContain('member 3 may still let alice in');
     expect(await listUsers(world.engine, 'zk')).toMatchObject([{ name: 'alice', state: 'unknown' }]);
     world.engine.hosts = hostsWith();
     expect(await listUsers(world.engine, 'zk')).toEqual([]);

@@ -200,8 +200,8 @@ describe('another zkd', () => {
   it('that was first is waited for, and its ensemble taken for ours', async () => {
     const world = intercepted(async ({ index, method }) => {
       // At the moment of the claim somebody else makes the whole ensemble.
-      if (method !== 'createContainer' || index > 20 || world.said.includes('other')) return;
-      world.said.push('other');
+      if (method !== 'createContainer' || index > 20 || world.progressLines.includes('other')) return;
+      world.progressLines.push('other');
       await world.up();
     });
     const { changed, cluster } = await world.up({ timeoutMs: 5000 });
@@ -212,8 +212,8 @@ describe('another zkd', () => {
 
   it('that was first is a conflict for run', async () => {
     const world = intercepted(async ({ method }) => {
-      if (method !== 'createContainer' || world.said.includes('other')) return;
-      world.said.push('other');
+      if (method !== 'createContainer' || world.progressLines.includes('other')) return;
+      world.progressLines.push('other');
       await world.up();
     });
     expect((await failureOf(world.up({ mode: 'run' }))).code).toBe('conflict');

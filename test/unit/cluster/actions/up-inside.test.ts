@@ -17,7 +17,7 @@ const asked = ({ zooKeeper }: World): string[] =>
 describe('on the network of the ensemble', () => {
   it('up asks the members by their names and ports, and shows these', async () => {
     const world = createWorld();
-    await world.runIn('job');
+    await world.runInContainer('job');
     const { cluster } = await world.up({ explicitSettings: { size: 2, network: 'job' } });
     expect(asked(world)).toEqual(['zkd-zk-1:2181', 'zkd-zk-2:2182']);
     expect(cluster?.connect).toBe('zkd-zk-1:2181,zkd-zk-2:2182');
@@ -31,7 +31,7 @@ describe('on the network of the ensemble', () => {
   it('ports of the own container are not taken for the host’s', async () => {
     const world = createWorld();
     taken.add(2181);
-    await world.runIn('job');
+    await world.runInContainer('job');
     expect((await choosePorts(world.engine, 'zk', DEFAULT_SETTINGS, undefined)).ports[1]).toBe(2181);
     world.engine.ownContainer = undefined;
     expect((await choosePorts(world.engine, 'zk', DEFAULT_SETTINGS, undefined)).ports[1]).not.toBe(2181);
@@ -40,7 +40,7 @@ describe('on the network of the ensemble', () => {
   it('a network that is connected in the middle of the wait counts from then on', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 1 } });
-    await world.runIn('bridge');
+    await world.runInContainer('bridge');
     expect((await readStatus(world.engine, 'zk', world.zooKeeper.probe)).healthy).toBe(false);
     const [network] = await world.engine.listNetworks({ name: 'zkd-zk' });
     await world.engine.connectNetwork(network?.id ?? '', 'ci');
@@ -51,7 +51,7 @@ describe('on the network of the ensemble', () => {
 describe('off the network of the ensemble', () => {
   it('up makes nothing, and says on which network to put it: exit 2', async () => {
     const world = createWorld();
-    await world.runIn('bridge');
+    await world.runInContainer('bridge');
     const before = await world.inventory();
     const failure = await failureOf(world.up());
     expect(failure.code).toBe('usage');
@@ -62,10 +62,10 @@ describe('off the network of the ensemble', () => {
 
   it('up --no-wait makes it, and says that nobody looked', async () => {
     const world = createWorld();
-    await world.runIn('bridge');
+    await world.runInContainer('bridge');
     const { changed, cluster } = await world.up({ explicitSettings: { size: 1 }, wait: false });
     expect({ changed, error: cluster?.members[0]?.mode }).toEqual({ changed: true, error: null });
-    expect(world.said.filter((line) => line.startsWith('warning'))).toEqual([
+    expect(world.progressLines.filter((line) => line.startsWith('warning'))).toEqual([
       expect.stringContaining('cannot be reached from here: zkd runs in container "ci"'),
     ]);
     expect(asked(world)).toEqual([]);
@@ -74,7 +74,7 @@ describe('off the network of the ensemble', () => {
   it('up changes nothing of a living one, and says how to get there: exit 6', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 3 } });
-    await world.runIn('bridge');
+    await world.runInContainer('bridge');
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 0 });
     const before = await world.inventory();
     const failure = await failureOf(world.up());
@@ -90,7 +90,7 @@ describe('off the network of the ensemble', () => {
   it('status asks nobody: what answers on the own loopback is somebody else', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 3 } });
-    await world.runIn('bridge');
+    await world.runInContainer('bridge');
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 0 });
     const before = world.zooKeeper.questions.length;
     const { healthy, causes, cluster } = await readStatus(world.engine, 'zk', world.zooKeeper.probe);
@@ -110,7 +110,7 @@ describe('off the network of the ensemble', () => {
 describe('with the network of the engine’s host', () => {
   it('all is as on that host', async () => {
     const world = createWorld();
-    await world.runIn('host');
+    await world.runInContainer('host');
     const { cluster } = await world.up({ explicitSettings: { size: 1 } });
     expect(cluster?.connect).toBe('127.0.0.1:2181');
   });

@@ -77,14 +77,16 @@ describe('up, where nothing is there', () => {
     const world = createWorld();
     const { cluster } = await world.up();
     expect(cluster?.connect).not.toContain(':2181');
-    expect(world.said.join('\n')).toMatch(/warning: ports 2181-2183 are not all free; using ports from 2\d{4} on/);
+    expect(world.progressLines.join('\n')).toMatch(
+      /warning: ports 2181-2183 are not all free; using ports from 2\d{4} on/,
+    );
   });
 
   it('warns of an even size once', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 2 } });
     await world.up();
-    expect(world.said.filter((line) => line.startsWith('warning:'))).toEqual([
+    expect(world.progressLines.filter((line) => line.startsWith('warning:'))).toEqual([
       'warning: 2 voting members survive the loss of 0, as 1 does: an odd size is better',
     ]);
   });
@@ -112,13 +114,13 @@ describe('up, where it is there already', () => {
     const world = createWorld();
     const created = await world.up();
     world.engine.calls.length = 0;
-    world.said.length = 0;
+    world.progressLines.length = 0;
     const again = await world.up({ explicitSettings: { size: 3 } });
     expect(again).toMatchObject({ changed: false, plan: [], cluster: created.cluster });
     expect(new Set(world.engine.calls.map(({ method }) => method))).toEqual(
       new Set(['exec', 'listContainers', 'listNetworks', 'listVolumes']),
     );
-    expect(world.said).toEqual([]);
+    expect(world.progressLines).toEqual([]);
   });
 
   it('starts what is stopped and recreates what is missing, with the data it had', async () => {
@@ -162,7 +164,9 @@ describe('up, where it is there already', () => {
     files.put({ path: '/conf/zoo.cfg', content: text, mode: 0o644, uid: 1000, gid: 1000 });
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
     await world.up();
-    expect(world.said).toContain('warning: the configuration of member 1 was edited (tickTime); it is left as it is');
+    expect(world.progressLines).toContain(
+      'warning: the configuration of member 1 was edited (tickTime); it is left as it is',
+    );
     expect(files.get('/conf/zoo.cfg')?.content?.toString()).toContain('tickTime=3000');
   });
 
@@ -214,6 +218,6 @@ describe('up, where it is there already', () => {
       'configure member 1',
       'start member 1: new container',
     ]);
-    expect(world.said).toContain('start: check whether another zkd is creating ensemble "zk"');
+    expect(world.progressLines).toContain('start: check whether another zkd is creating ensemble "zk"');
   });
 });

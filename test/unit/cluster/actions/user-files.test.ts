@@ -4,7 +4,7 @@ import { cp, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/pro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { AddRequest } from '../../../../src/cluster/actions/add-users.js';
+import type { AddUsersRequest } from '../../../../src/cluster/actions/add-users.js';
 import {
   addUsers,
   listUsers,
@@ -22,7 +22,7 @@ import { copiesRecord, interceptEngine } from '../../../fakes/intercepted-engine
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { contextOf, killEverywhere } from '../../../support/worlds/kill-everywhere.js';
+import { contextOf, killAtEachStep } from '../../../support/worlds/kill-everywhere.js';
 
 useFakeHostPorts();
 useQuickTime();
@@ -34,7 +34,7 @@ beforeEach(async () => {
   return () => rm(out, { recursive: true, force: true });
 });
 
-const add = (context: UpContext, options: Partial<AddRequest> = {}) =>
+const add = (context: UpContext, options: Partial<AddUsersRequest> = {}) =>
   addUsers({ cluster: 'zk', names: ['shop'], out, validMs: 90 * DAY_MS, renew: false, timeoutMs, ...options }, context);
 const removeOld = (world: World) =>
   removeUser({ cluster: 'zk', name: 'shop', onlyOld: true, timeoutMs }, contextOf(world));
@@ -73,7 +73,7 @@ describe.each([false, true])('a renewal (ephemeral ensemble: %s)', { timeout: 18
       expect(await listUsers(world.engine, 'zk'), where).toHaveLength(1);
       expect(await warningsOf(world), where).toEqual([]);
     };
-    await killEverywhere(() => createWithUser({ ephemeral }), renew, check);
+    await killAtEachStep(() => createWithUser({ ephemeral }), renew, check);
     expect(refusals).toBeGreaterThan(0);
   });
 });
@@ -87,7 +87,7 @@ describe('an interrupted renewal', () => {
       isRecorded = call.method === 'createVolume' && !copiesRecord(call);
     });
     await failureOf(add({ ...contextOf(world), engine }, { renew: true }));
-    expect(world.said.join()).toContain('the renewal of user shop is not finished');
+    expect(world.progressLines.join()).toContain('the renewal of user shop is not finished');
     await world.up({ timeoutMs, yes: true });
     return world;
   }
@@ -163,7 +163,7 @@ it('users are told about a new CA after the keys were lost, and keep their own k
   await world.down();
   await world.engine.removeVolume('zkd-zk-1-conf');
   await world.up({ timeoutMs });
-  expect(world.said.join()).toContain('cannot connect until they get new files: zkd cluster user add shop');
+  expect(world.progressLines.join()).toContain('cannot connect until they get new files: zkd cluster user add shop');
   await add(contextOf(world));
   expect(await readKey('shop')).toBe(key);
 });
@@ -185,7 +185,7 @@ describe('a folder with a key for another ensemble of the same name', () => {
     const [saved = ''] = (await readdir(join(out, 'shop'))).filter((name) => name.startsWith('replaced-'));
     expect(await readKey('shop', saved)).toBe(old);
     expect((await stat(join(out, 'shop', saved, 'user.pem'))).mode & 0o777).toBe(0o600);
-    expect(world.said.join()).toContain(saved);
+    expect(world.progressLines.join()).toContain(saved);
     expect(await isTrusted(world, await readKey('shop'))).toBe(true);
   });
 
@@ -216,7 +216,7 @@ it('a folder with the key of another user is refused', async () => {
 it('the certificates name the gateway that zkd writes into the files when it runs in a container', async () => {
   const world = createWorld();
   await world.up({ explicitSettings: { secure: true, size: 1, bind: '0.0.0.0' }, timeoutMs });
-  await world.runIn('bridge');
+  await world.runInContainer('bridge');
   expect((await world.up({ timeoutMs })).changed).toBe(false);
   await add(contextOf(world));
   const [, host] = /^ZKD_CONNECT=(.*):/m.exec(await readFile(join(out, 'shop/zkd.env'), 'utf8')) ?? [];

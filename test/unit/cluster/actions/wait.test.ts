@@ -13,7 +13,7 @@ async function upWorld(size = 3): Promise<World> {
 }
 
 const underWay = (world: World): Promise<unknown> =>
-  expect.poll(() => world.said.join('\n')).toContain('start: wait until ensemble "zk"');
+  expect.poll(() => world.progressLines.join('\n')).toContain('start: wait until ensemble "zk"');
 
 describe('waiting for ready', () => {
   it('ends at once where it is', async () => {
@@ -162,6 +162,6 @@ it.each(['ready', 'stopped', 'gone'] as const)(
     await underWay(world);
     stop.abort(new ZkdError('interrupted', 'Interrupted by SIGINT'));
     expect(await failing).toMatchObject({ code: 'interrupted' });
-    expect(world.said.filter((line) => line.startsWith('failed:'))).toEqual([]);
+    expect(world.progressLines.filter((line) => line.startsWith('failed:'))).toEqual([]);
   },
 );

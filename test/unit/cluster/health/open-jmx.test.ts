@@ -21,13 +21,13 @@ async function earlierEnsemble(given: GivenSettings = {}): Promise<World> {
   );
   await world.up({ explicitSettings: { heapBytes: 2048 * MEBIBYTE, ...given }, timeoutMs: 10_000 });
   isEarlierRelease = false;
-  world.said.length = 0;
+  world.progressLines.length = 0;
   return world;
 }
 
 const warningsOf = async ({ engine, zooKeeper }: World): Promise<string[]> =>
   ((await readStatus(engine, 'zk', zooKeeper.probe)).warnings ?? []).map(String);
-const jmxLines = ({ said }: World): string[] => said.filter((line) => line.includes('JMX'));
+const jmxLines = ({ progressLines }: World): string[] => progressLines.filter((line) => line.includes('JMX'));
 
 describe('members with the JMX port of an earlier release', () => {
   const WARNING = /JMX port of members 1, 2, 3\. .*: zkd cluster up zk --heap 2047m$/;

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { SECRET_PATH } from '../../../../src/cluster/placement/placed-container.js';
 import { reconfigure } from '../../../../src/cluster/apply/reconfigure.js';
-import { onSwarm } from '../../../../src/cluster/placement/swarm.js';
+import { createSwarmPlacement } from '../../../../src/cluster/placement/swarm.js';
 import type { Engine, SwarmCalls } from '../../../../src/engine/index.js';
 
 it('shows the credential neither in the arguments of programs nor in the output', async () => {
@@ -27,7 +27,7 @@ it('shows the credential neither in the arguments of programs nor in the output'
       return { exitCode: 0, stdout: Buffer.from(output), stderr: Buffer.alloc(0) };
     },
   };
-  await reconfigure(onSwarm({ swarm } as Engine), {
+  await reconfigure(createSwarmPlacement({ swarm } as Engine), {
     container: 'm1',
     args: ['-server', 'host1:2181'],
     credential: 'super:hidden',

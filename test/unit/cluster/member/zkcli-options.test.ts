@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { onOneEngine } from '../../../../src/cluster/placement/one-engine.js';
+import { createOneEnginePlacement } from '../../../../src/cluster/placement/one-engine.js';
 import type { Engine } from '../../../../src/engine/index.js';
 
 it("zkCli.sh runs with only Java's first compiler, and keeps the options of the image", async () => {
@@ -19,6 +19,6 @@ it("zkCli.sh runs with only Java's first compiler, and keeps the options of the 
     },
   };
   const request = { container: 'm1', args: ['-server', 'm1:2181'], credential: 'super:word', line: 'config' };
-  const { stdout } = await onOneEngine(engine as Engine).runAdmin(request);
+  const { stdout } = await createOneEnginePlacement(engine as Engine).runAdmin(request);
   expect(stdout.toString()).toBe('-XX:TieredStopAtLevel=1 -Dimage=1 -server m1:2181\n');
 });

@@ -85,7 +85,7 @@ describe('reading it', () => {
 
   it('tells the members’ own names in a container on their network, and that no hosts entry is needed', async () => {
     const world = createWorld();
-    await world.runIn('job');
+    await world.runInContainer('job');
     await world.up({ explicitSettings: { size: 2, network: 'job' } });
     expect(await readEnvironment(world.engine, 'zk')).toEqual({
       ...ENVIRONMENT,
@@ -97,7 +97,7 @@ describe('reading it', () => {
   it('tells no address that leads nowhere: exit 6, with what to do', async () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 2 } });
-    await world.runIn('bridge');
+    await world.runInContainer('bridge');
     const failure = await failureOf(readEnvironment(world.engine, 'zk'));
     expect(failure).toMatchObject({ code: 'zookeeper-unavailable', details: { reason: 'out-of-reach' } });
     expect(failure.suggestions[0]).toEqual('docker network connect zkd-zk ci');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { membersQuestions } from '../../../../src/cluster/actions/agree.js';
+import { buildMemberQuestions } from '../../../../src/cluster/actions/agree.js';
 import { formatConsequence } from '../../../../src/cluster/plan/consequence.js';
 import { describeClosing } from '../../../../src/cluster/plan/plan-security.js';
 
@@ -8,8 +8,8 @@ const connection = (id: number): string => ` /10.0.0.${id}:5000[1](queued=0,sid=
 it('does not ask again about closing the plain ports if only the sessions have changed', () => {
   const confirmed = [describeClosing([connection(1)])];
   const current = [describeClosing([connection(2)])];
-  expect(membersQuestions('zk', current, confirmed)).toEqual([]);
-  expect(membersQuestions('zk', current, ['an outage'])).toHaveLength(1);
+  expect(buildMemberQuestions('zk', current, confirmed)).toEqual([]);
+  expect(buildMemberQuestions('zk', current, ['an outage'])).toHaveLength(1);
 });
 
 it('lists the first ten sessions of all members, and counts the others', () => {

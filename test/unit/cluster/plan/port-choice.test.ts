@@ -35,7 +35,7 @@ describe('ports that nobody asked for', () => {
   });
 
   it('are those of the backup for a restored ensemble, and move if one is taken', async () => {
-    const restored = () => choosePorts(new FakeEngine(), 'zk', DEFAULT_SETTINGS, undefined, { usual: 2281 });
+    const restored = () => choosePorts(new FakeEngine(), 'zk', DEFAULT_SETTINGS, undefined, { preferred: 2281 });
     expect(await restored()).toEqual({ ports: { 1: 2281, 2: 2282, 3: 2283 }, movedFrom: null });
     taken.add(2283);
     expect((await restored()).movedFrom).toBe('ports 2281-2283 are not all');

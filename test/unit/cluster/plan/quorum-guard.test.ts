@@ -35,8 +35,8 @@ function member(id: number, is: Is): MemberView {
 }
 
 const ensemble = (...members: Is[]): MemberView[] => members.map((is, index) => member(index + 1, is));
-const lossOf = (members: readonly MemberView[], ...away: number[]) =>
-  findQuorumLoss({ name: 'zk', members, away, command: 'stop' });
+const lossOf = (members: readonly MemberView[], ...affected: number[]) =>
+  findQuorumLoss({ name: 'zk', members, affected, command: 'stop' });
 
 describe('taking members away', () => {
   it('is refused where the quorum goes with them, and names the way past it', () => {
@@ -54,7 +54,7 @@ describe('taking members away', () => {
   it('is said in the word of the command', () => {
     const members = ensemble('serving');
     const words = (['stop', 'restart', 'rm'] as const).map(
-      (command) => findQuorumLoss({ name: 'zk', members, away: [1], command })?.message,
+      (command) => findQuorumLoss({ name: 'zk', members, affected: [1], command })?.message,
     );
     expect(words).toEqual([
       expect.stringMatching(/^Stopping member 1 /),
@@ -72,7 +72,7 @@ describe('taking members away', () => {
     ['what has no quorum', ['serving', 'port-closed', 'not-serving'], [1]],
     ['what is all silent', ['not-serving', 'not-serving', 'not-serving'], [1, 2, 3]],
     ['nobody', ['serving'], []],
-  ])('is allowed: %s', (_, members, away) => expect(lossOf(ensemble(...members), ...away)).toBeUndefined());
+  ])('is allowed: %s', (_, members, affected) => expect(lossOf(ensemble(...members), ...affected)).toBeUndefined());
 
   it.each<[string, Is[], number[]]>([
     ['the only one', ['serving'], [1]],
@@ -83,8 +83,8 @@ describe('taking members away', () => {
     ['the second of three, while the first only says that it follows', ['serving', 'serving', 'cut-off'], [1]],
     ['a voter whose partner may serve without answering zkd', ['serving', 'port-closed', 'silent'], [1]],
     ['a voter that answers but may not say how it is', ['not-whitelisted', 'not-whitelisted', 'port-closed'], [1]],
-  ])('is refused: %s', (_, members, away) =>
-    expect(lossOf(ensemble(...members), ...away)).toMatchObject({ code: 'refused' }),
+  ])('is refused: %s', (_, members, affected) =>
+    expect(lossOf(ensemble(...members), ...affected)).toMatchObject({ code: 'refused' }),
   );
 
   it('is refused exactly where a quorum that is there would not be any more', () => {
@@ -93,12 +93,12 @@ describe('taking members away', () => {
       fc.property(
         fc.array(is, { minLength: 1, maxLength: 9 }),
         fc.array(fc.integer({ min: 1, max: 9 })),
-        (members, away) => {
+        (members, affected) => {
           const voters = members.filter((state) => state !== 'observing').length;
           const serving = members.filter((state) => state === 'serving').length;
-          const left = members.filter((state, index) => state === 'serving' && !away.includes(index + 1)).length;
+          const left = members.filter((state, index) => state === 'serving' && !affected.includes(index + 1)).length;
           const isLost = serving >= quorumOf(voters) && left < quorumOf(voters);
-          expect(lossOf(ensemble(...members), ...away) !== undefined).toBe(isLost);
+          expect(lossOf(ensemble(...members), ...affected) !== undefined).toBe(isLost);
         },
       ),
     );
