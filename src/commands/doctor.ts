@@ -97,13 +97,13 @@ Exits with 10 if a check fails, and with --strict also for a warning.`;
 
   async #examineServers(flags: DoctorFlags): Promise<Diagnosis> {
     const signal = this.interruption();
-    const insight = this.insight(flags, 'no container is looked at');
+    const inspectorOptions = this.inspectorOptions(flags, 'no container is looked at');
     const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     const connection = await this.connection(flags);
     const own = name === undefined ? undefined : { name, engine: await this.engine(flags) };
     const progress = flags.deep ? trackNodes(await this.progress(), 'Read the tree') : undefined;
     const request = {
-      ...insight,
+      ...inspectorOptions,
       connection,
       own,
       signal,

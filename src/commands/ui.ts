@@ -49,7 +49,7 @@ The page is read-only without --write, and in a dry run. The data of a znode is 
       showsSecrets: flags['show-secrets'],
       registry: flags.registry,
       probe: this.context.queryServer,
-      insight: this.insight(flags, 'containers are unknown'),
+      inspectorOptions: this.inspectorOptions(flags, 'containers are unknown'),
       engine: () => this.engine(flags),
       connection: () => this.connection(flags),
       connect: () => this.connect(flags),

@@ -17,7 +17,7 @@ import type { Connection } from './connection.js';
 import READ_INSIDE from './read-inside.sh';
 import { findServerContainer } from './server-container.js';
 
-export interface InsightOptions {
+export interface InspectorOptions {
   /** One for each server, in their order, or for the servers on the same hosts. */
   readonly adminUrls: readonly URL[];
   /** Undefined if no engine answers. */
@@ -28,7 +28,7 @@ export interface InsightOptions {
 const INSIDE_MS = 5000;
 const HTTP_INSIDE = String.raw`exec 3<>"/dev/tcp/127.0.0.1/$0" && printf 'GET /commands/%s HTTP/1.0\r\n\r\n' "$1" >&3 && cat <&3`;
 
-export class ServerInsight {
+export class ServerInspector {
   readonly #containers = new Map<string, Promise<ContainerDetails | undefined>>();
   readonly #insides = new Map<string, Promise<ReadonlyMap<string, string> | undefined>>();
   readonly #urls: ReadonlyMap<string, URL>;
@@ -38,7 +38,7 @@ export class ServerInsight {
 
   constructor(
     private readonly connection: Connection,
-    private readonly options: InsightOptions,
+    private readonly options: InspectorOptions,
   ) {
     this.#urls = urlsByServer(connection.servers, options.adminUrls);
   }

@@ -2,7 +2,7 @@
  * Measures what a server does now: two samples a second apart, with a timed write in between. It uses one connection at
  * a time, so that the server does not reject the doctor's own.
  */
-import type { InsightOptions } from '../connection/index.js';
+import type { InspectorOptions } from '../connection/index.js';
 import { pause } from '../runtime/async/pause.js';
 import { hostOf, identifyConnection, measureSessions, readClients } from '../sessions/index.js';
 import {
@@ -19,7 +19,7 @@ const INTERVAL_MS = 1000;
 /** Requests per second. */
 const BUSY_CLIENT_RATE = 10;
 
-export interface ActivityRequest extends Pick<InsightOptions, 'queryEngine'> {
+export interface ActivityRequest extends Pick<InspectorOptions, 'queryEngine'> {
   /** Sends a four-letter word, and returns undefined if there is no answer. */
   readonly query: (word: string) => Promise<string | undefined>;
   /** Causes a few writes between the samples, so that even an idle server shows its fsyncs. */

@@ -1,6 +1,6 @@
 /** Reads the log of a server's container, and finds the causes in it. */
 import { analyzeLog, type LogAnalysis, type MemberView } from '../cluster/index.js';
-import type { InsightOptions } from '../connection/index.js';
+import type { InspectorOptions } from '../connection/index.js';
 import type { ContainerDetails, LogLine } from '../engine/index.js';
 
 export type ServerLog = LogAnalysis;
@@ -11,7 +11,7 @@ const LINES_READ = 5000;
 /** Returns undefined if the log cannot be read, as with some log drivers. */
 export function examineLog(
   container: ContainerDetails,
-  { queryEngine, signal }: Pick<InsightOptions, 'queryEngine'> & { readonly signal: AbortSignal },
+  { queryEngine, signal }: Pick<InspectorOptions, 'queryEngine'> & { readonly signal: AbortSignal },
   { status, silence }: MemberView['health'],
 ): Promise<ServerLog | undefined> {
   // If the client port does not answer, the state is read from the log.

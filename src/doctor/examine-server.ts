@@ -1,6 +1,6 @@
 /** Reads what one server, its AdminServer and its container give away. */
 import { hasTimedOut, type Member, type MemberView } from '../cluster/index.js';
-import { type ServerInsight, type Connection, type InsightOptions } from '../connection/index.js';
+import { type ServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import type { ContainerDetails } from '../engine/index.js';
 import { hasCode, hasReason } from '../errors.js';
 import { KEEPER_VERSION, parsePairs, type Address, type ServerProbe } from '../zookeeper/index.js';
@@ -10,9 +10,9 @@ import type { OwnSessions } from './own-sessions.js';
 import { MONITORING_WORDS, type Activity, type Disk, type ServerFacts } from './server-facts.js';
 import { isLoopback } from '../runtime/loopback.js';
 
-export interface Examination extends Pick<InsightOptions, 'queryEngine'> {
+export interface Examination extends Pick<InspectorOptions, 'queryEngine'> {
   readonly connection: Connection;
-  readonly insight: ServerInsight;
+  readonly inspector: ServerInspector;
   readonly ownSessions: OwnSessions;
   readonly probe: ServerProbe;
   readonly signal: AbortSignal;
@@ -23,9 +23,9 @@ const PATIENCE_MS = 3000;
 export const askWord = (
   address: Address,
   word: string,
-  { insight, signal }: Examination,
+  { inspector, signal }: Examination,
 ): Promise<string | undefined> =>
-  insight.probe(address, word, { timeoutMs: PATIENCE_MS, signal }).catch(() => undefined);
+  inspector.probe(address, word, { timeoutMs: PATIENCE_MS, signal }).catch(() => undefined);
 
 export async function examineServer(
   address: Address,
@@ -33,16 +33,16 @@ export async function examineServer(
   view: MemberView,
   how: Examination,
 ): Promise<ServerFacts> {
-  const { insight } = how;
+  const { inspector } = how;
   const { status, silence, servers } = view.health;
   const hasCommitted = view.roundTrip?.outcome === 'done';
-  const found = await insight.container(address, member.containerId);
+  const found = await inspector.container(address, member.containerId);
   // Another server may have the port of a container that has ended.
   const container = found?.state !== 'running' && status ? undefined : found;
   const isExposed = exposureOf(address, container);
   const [{ settings, ...answers }, inside, log] = await Promise.all([
     queryServer(address, view, isExposed, how),
-    insight.inside(address),
+    inspector.inside(address),
     container && examineLog(container, how, view.health),
   ]);
   const rejectsConnections = silence === 'closed' && showsRejections(answers);

@@ -1,7 +1,7 @@
 /** Collects the facts for the checks. It changes no znode, and asks only the servers of the connection. */
 import { X509Certificate } from 'node:crypto';
 import { checkServers, checkStatus, isInRecord, listUsers, type Member, type StatusCheck } from '../cluster/index.js';
-import { loadServerInsight, type Connection, type InsightOptions } from '../connection/index.js';
+import { loadServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import type { Engine } from '../engine/index.js';
 import { findPemBlocks } from '../runtime/text/pem.js';
 import { cmd } from '../runtime/text/suggestion.js';
@@ -14,7 +14,7 @@ import { leads } from './finding.js';
 import { OwnSessions } from './own-sessions.js';
 import { surveyTree } from './survey-tree.js';
 
-export interface DoctorRequest extends InsightOptions {
+export interface DoctorRequest extends InspectorOptions {
   readonly connection: Connection;
   /** Set for an ensemble of zkd. */
   readonly own: { readonly name: string; readonly engine: Engine } | undefined;
@@ -28,9 +28,9 @@ type Check = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typeof ch
 
 export async function examine(request: DoctorRequest): Promise<Facts> {
   const { connection, own, probe, signal, onTreeProgress } = request;
-  const { ServerInsight } = await loadServerInsight();
-  const insight = new ServerInsight(connection, request);
-  const how = { ...request, insight, ownSessions: new OwnSessions(connection, signal) };
+  const { ServerInspector } = await loadServerInspector();
+  const inspector = new ServerInspector(connection, request);
+  const how = { ...request, inspector, ownSessions: new OwnSessions(connection, signal) };
   const check: Check = await (own
     ? checkStatus(own.engine, own.name, probe)
     : checkServers(connection, { probe, signal }));
@@ -46,7 +46,7 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
   const members = cluster.members.every(isBalanced)
     ? cluster.members
     : cluster.members.filter((one) => !isBalanced(one));
-  for (const member of members.filter(isBalanced)) how.insight.ignoreContainer(addressOf(member.address));
+  for (const member of members.filter(isBalanced)) how.inspector.ignoreContainer(addressOf(member.address));
   const servers = await Promise.all(
     members.flatMap((member) =>
       check.view.members

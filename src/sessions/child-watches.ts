@@ -2,15 +2,15 @@
  * Counts the watches on children. `wchc` lists only data watches, and `mntr` counts both kinds for the whole server. So
  * the difference belongs to a session only if it is zero, or if no other session is connected to that server.
  */
-import { loadServerInsight, type DistinctServer } from '../connection/index.js';
+import { loadServerInspector, type DistinctServer } from '../connection/index.js';
 import { adviseWhitelist, Metrics, parseConnections } from '../zookeeper/index.js';
 import {
   completeReport,
   readOwners,
-  type Inquiry,
+  type LookupContext,
   type Owners,
   type SessionReport,
-  type WordInquiry,
+  type SessionlessLookupContext,
 } from './inquiry.js';
 
 type SendWord = (server: DistinctServer, word: string) => Promise<string>;
@@ -34,15 +34,15 @@ export interface SessionWords {
   readonly servers: readonly ServerWatches[] | undefined;
 }
 
-export async function readSessionWords(inquiry: WordInquiry, withWatches: boolean): Promise<SessionWords> {
-  if (!withWatches) return { owners: await readOwners(inquiry, []), servers: undefined };
-  const { connection, signal } = inquiry;
-  const { probe } = new (await loadServerInsight()).ServerInsight(connection, inquiry);
+export async function readSessionWords(lookup: SessionlessLookupContext, withWatches: boolean): Promise<SessionWords> {
+  if (!withWatches) return { owners: await readOwners(lookup, []), servers: undefined };
+  const { connection, signal } = lookup;
+  const { probe } = new (await loadServerInspector()).ServerInspector(connection, lookup);
   const send: SendWord = async ({ address, isBalanced }, word) =>
     isBalanced ? '' : probe(address, word, { timeoutMs: TIMEOUT_MS, signal }).catch(() => '');
   const servers = await connection.findServers(signal);
   const totalsBefore = await Promise.all(servers.map((server) => readTotal(server, send)));
-  const owners = await readOwners(inquiry, [], true);
+  const owners = await readOwners(lookup, [], true);
   const { watches } = owners.view;
   if (watches === null) return { owners, servers: [] };
 
@@ -61,9 +61,12 @@ export async function readSessionWords(inquiry: WordInquiry, withWatches: boolea
 }
 
 /** Lists the sessions, with their watches if these were read. Warns of child watches whose session is unknown. */
-export async function reportSessionWords(inquiry: Inquiry, { owners, servers }: SessionWords): Promise<SessionReport> {
-  const { session, warn } = inquiry;
-  const report = await completeReport(inquiry, owners, servers !== undefined);
+export async function reportSessionWords(
+  lookup: LookupContext,
+  { owners, servers }: SessionWords,
+): Promise<SessionReport> {
+  const { session, warn } = lookup;
+  const report = await completeReport(lookup, owners, servers !== undefined);
   if (!servers || report.view.watches === null) return report;
   const counts = servers.map((server) => ({ ...server, sessions: server.sessions.filter((id) => id !== session.id) }));
   const bySession = new Map<string, number>([[session.id, 0]]);

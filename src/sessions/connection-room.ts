@@ -1,9 +1,9 @@
 /** Finds out whether the servers take a session and a four-letter word from one host at the same time. */
-import { loadServerInsight } from '../connection/index.js';
+import { loadServerInspector } from '../connection/index.js';
 import { hasReason } from '../errors.js';
 import { parsePairs, parseConnections, type Address } from '../zookeeper/index.js';
 import { hostOf } from './identify-owner.js';
-import type { WordInquiry } from './inquiry.js';
+import type { SessionlessLookupContext } from './inquiry.js';
 
 const TIMEOUT_MS = 1000;
 const NEEDED_CONNECTIONS = 2;
@@ -12,12 +12,12 @@ const NEEDED_CONNECTIONS = 2;
  * Whether a server may reject the second connection (`maxClientCnxns`). It is unknown which address zkd has there, so
  * the host with the most connections counts. A server that does not answer is not at issue.
  */
-export async function mayLackRoom(inquiry: WordInquiry): Promise<boolean> {
-  const { connection, signal } = inquiry;
-  const insight = new (await loadServerInsight()).ServerInsight(connection, { ...inquiry, warn: () => undefined });
+export async function mayLackRoom(lookup: SessionlessLookupContext): Promise<boolean> {
+  const { connection, signal } = lookup;
+  const inspector = new (await loadServerInspector()).ServerInspector(connection, { ...lookup, warn: () => undefined });
   const isCrowded = async (address: Address): Promise<boolean> => {
     const query = (word: string): Promise<string> =>
-      insight.askAnyServer(address, word, { timeoutMs: TIMEOUT_MS, signal });
+      inspector.askAnyServer(address, word, { timeoutMs: TIMEOUT_MS, signal });
     const connections = await query('cons').catch((error: unknown) =>
       hasReason(error, 'not-whitelisted') ? null : undefined,
     );

@@ -7,7 +7,7 @@ export { declareSelf, newerDeclaration, readAtLeast, readDeclaration, readPermit
 export { watchedPathsOf, type SessionEntry } from './list-sessions.js';
 export type { DeclaredOwner, Owner } from './owner.js';
 export { type SessionsView } from './read-sessions.js';
-export { readOwners, reportSessions, type Inquiry, type Owners, type SessionReport } from './inquiry.js';
+export { readOwners, reportSessions, type LookupContext, type Owners, type SessionReport } from './inquiry.js';
 export { readSessionWords, reportSessionWords, type SessionWords } from './child-watches.js';
 export { mayLackRoom } from './connection-room.js';
 export { measureSessions, type SessionActivity } from './measure-sessions.js';

@@ -1,10 +1,10 @@
 /** Finds the owners of sessions: asks every server for its connections, and an engine for its containers. */
 import {
   describeBalancer,
-  loadServerInsight,
+  loadServerInspector,
   type DistinctServer,
   type Connected,
-  type InsightOptions,
+  type InspectorOptions,
 } from '../connection/index.js';
 import { hasReason } from '../errors.js';
 import { readClients, type Clients } from './clients.js';
@@ -25,25 +25,25 @@ export interface Owners {
   readonly of: (session: string | null, declared: DeclaredOwner | null) => Owner;
 }
 
-export interface Inquiry extends Connected, InsightOptions {
+export interface LookupContext extends Connected, InspectorOptions {
   readonly signal: AbortSignal;
   /** Called if the result lacks something that could not be read. */
   readonly onPartial: () => void;
 }
 
 /** The part of an inquiry that needs no session. */
-export type WordInquiry = Omit<Inquiry, 'session'>;
+export type SessionlessLookupContext = Omit<LookupContext, 'session'>;
 
 /** `declared`: what contenders say of themselves, whose containers are looked for too. */
 export async function readOwners(
-  inquiry: WordInquiry,
+  lookup: SessionlessLookupContext,
   declared: readonly (DeclaredOwner | null)[],
   withWatches = false,
 ): Promise<Owners> {
-  const { connection, signal, queryEngine, warn } = inquiry;
-  const insight = new (await loadServerInsight()).ServerInsight(connection, inquiry);
+  const { connection, signal, queryEngine, warn } = lookup;
+  const inspector = new (await loadServerInspector()).ServerInspector(connection, lookup);
   const servers = await connection.findServers(signal);
-  const view = await readSessions(servers, insight, {
+  const view = await readSessions(servers, inspector, {
     timeoutMs: PATIENCE_MS,
     signal,
     withWatches,
@@ -76,15 +76,19 @@ export interface SessionReport {
   readonly view: SessionsView;
 }
 
-export async function reportSessions(inquiry: Inquiry, withWatches: boolean): Promise<SessionReport> {
-  return completeReport(inquiry, await readOwners(inquiry, [], withWatches), withWatches);
+export async function reportSessions(lookup: LookupContext, withWatches: boolean): Promise<SessionReport> {
+  return completeReport(lookup, await readOwners(lookup, [], withWatches), withWatches);
 }
 
 /** Adds what only a session can read to the answers of the servers. */
-export async function completeReport(inquiry: Inquiry, owners: Owners, withWatches: boolean): Promise<SessionReport> {
-  const { session, warn, onPartial } = inquiry;
+export async function completeReport(
+  lookup: LookupContext,
+  owners: Owners,
+  withWatches: boolean,
+): Promise<SessionReport> {
+  const { session, warn, onPartial } = lookup;
   const { view: asked, clients } = owners;
-  const view = asked.ephemerals ? asked : await withOwnersOfEphemerals(asked, inquiry);
+  const view = asked.ephemerals ? asked : await withOwnersOfEphemerals(asked, lookup);
   for (const { server, cause, isRefusal } of view.silent)
     if (!isRefusal) warn(`${server} did not list its connections: ${cause}`);
   if (!view.isComplete && view.silent.length === 0 && !view.balancers)
@@ -101,7 +105,7 @@ function explainUnknownWatches({ rejectsWatches, balancers }: SessionsView): str
 }
 
 /** Without `dump`, the tree shows the sessions that own znodes. Their numbers count only if all of it can be read. */
-async function withOwnersOfEphemerals(view: SessionsView, { session, signal }: Inquiry): Promise<SessionsView> {
+async function withOwnersOfEphemerals(view: SessionsView, { session, signal }: LookupContext): Promise<SessionsView> {
   const { walk } = await import('../znodes/index.js');
   const ephemerals = new Map<string, string[]>();
   let isWhole = session.chroot === null;

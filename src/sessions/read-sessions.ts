@@ -1,5 +1,5 @@
 /** Asks every ensemble member for its connections and sessions. */
-import type { DistinctServer, ServerInsight } from '../connection/index.js';
+import type { DistinctServer, ServerInspector } from '../connection/index.js';
 import { hasReason, messageOf } from '../errors.js';
 import {
   parseServerConfiguration,
@@ -47,7 +47,7 @@ export interface ReadSessionsOptions {
   readonly now: () => number;
 }
 
-type Probes = Pick<ServerInsight, 'probe' | 'askAnyServer'>;
+type Probes = Pick<ServerInspector, 'probe' | 'askAnyServer'>;
 type Answer = string | Error;
 
 interface Answers extends Readonly<Record<'cons' | 'dump' | 'conf' | 'wchc', Answer>> {

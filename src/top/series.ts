@@ -1,5 +1,5 @@
 /** The samples of one set of servers. Each search for servers starts a new series, so its probes are in no interval. */
-import { loadServerInsight, type InsightOptions } from '../connection/index.js';
+import { loadServerInspector, type InspectorOptions } from '../connection/index.js';
 import { waitAtMost } from '../runtime/async/within.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Measurement } from './measure.js';
@@ -9,7 +9,7 @@ import { WatchedServer } from './watched-server.js';
 
 const SERVERS_AT_ONCE = 9;
 
-export interface SeriesOptions extends InsightOptions {
+export interface SeriesOptions extends InspectorOptions {
   /** The maximum time for each answer. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
@@ -28,8 +28,8 @@ export class Series {
   /** Finds the servers and takes their first samples. */
   static async start(ensemble: Ensemble, options: SeriesOptions, previous: Series | undefined): Promise<Series> {
     const { timeoutMs, signal } = options;
-    const { ServerInsight } = await loadServerInsight();
-    const { probe } = new ServerInsight(ensemble.connection, options);
+    const { ServerInspector } = await loadServerInspector();
+    const { probe } = new ServerInspector(ensemble.connection, options);
     const watch = (target: Target): WatchedServer =>
       new WatchedServer(target, new Sampler((word) => probe(target.server, word, { timeoutMs, signal })));
     const found = await findTargets(ensemble, probe, signal);

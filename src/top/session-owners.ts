@@ -1,5 +1,5 @@
 /** Finds the containers of the busiest sessions. It queries the engine only for connections that are new to it. */
-import type { InsightOptions } from '../connection/index.js';
+import type { InspectorOptions } from '../connection/index.js';
 import { waitAtMost } from '../runtime/async/within.js';
 import { hostOf, identifyConnection, readClients, type Clients, type Owner } from '../sessions/index.js';
 import type { BusySession } from './measure.js';
@@ -28,7 +28,7 @@ export class SessionOwners {
   readonly #known = new Map<string, Owner>();
   #engineFailedAtMs = -Infinity;
 
-  constructor(private readonly queryEngine: InsightOptions['queryEngine']) {}
+  constructor(private readonly queryEngine: InspectorOptions['queryEngine']) {}
 
   async describe(sessions: readonly BusySession[]): Promise<SessionLoad[]> {
     if (this.#known.size > MAX_KNOWN_OWNERS) this.#known.clear();

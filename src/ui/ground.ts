@@ -1,5 +1,5 @@
 /** What the server of the page works with. The command provides it. */
-import type { Connected, Connection, InsightOptions } from '../connection/index.js';
+import type { Connected, Connection, InspectorOptions } from '../connection/index.js';
 import type { Engine } from '../engine/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerProbe } from '../zookeeper/index.js';
@@ -14,7 +14,7 @@ export interface UiContext {
   /** The parent znode of the services. */
   readonly registry: string;
   readonly probe: ServerProbe;
-  readonly insight: InsightOptions;
+  readonly inspectorOptions: InspectorOptions;
   readonly engine: () => Promise<Engine>;
   readonly connection: () => Promise<Connection>;
   readonly connect: () => Promise<Connected>;

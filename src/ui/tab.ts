@@ -6,7 +6,7 @@ import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.
 import type { UiContext } from './ground.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
 
-export type ServerContext = Omit<FeedContext, 'inquire' | 'signal'>;
+export type ServerContext = Omit<FeedContext, 'openLookup' | 'signal'>;
 
 export const problemOf = (error: unknown, { renderSuggestions }: UiContext): Problem => ({
   code: error instanceof ZkdError ? error.code : 'failure',
@@ -51,8 +51,8 @@ export class Tab {
   async #runFeed(key: string, feed: Feed<unknown>, argument: string, signal: AbortSignal): Promise<void> {
     const context = this.#context;
     const warnings = new Set<string>();
-    const insight = { ...context.insight, warn: (text: string) => void warnings.add(text) };
-    const inquire = async () => ({ ...(await this.#connect(signal)), ...insight, signal, onPartial() {} });
+    const inspectorOptions = { ...context.inspectorOptions, warn: (text: string) => void warnings.add(text) };
+    const openLookup = async () => ({ ...(await this.#connect(signal)), ...inspectorOptions, signal, onPartial() {} });
     const [command = ''] = context.renderSuggestions([feed.command(argument, context)]);
     let lastLine = '';
     const send = async (update: Omit<Update, 'key'>): Promise<void> => {
@@ -61,7 +61,7 @@ export class Tab {
     };
     const onOutage = (error: unknown): void => void send({ problem: problemOf(error, context) });
     await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
-      for await (const data of feed.follow(argument, { ...context, insight, inquire, signal })) {
+      for await (const data of feed.follow(argument, { ...context, inspectorOptions, openLookup, signal })) {
         recovered();
         await send({ data, warnings: [...warnings], problem: null });
         warnings.clear();

@@ -10,12 +10,12 @@ import {
   type Access,
   type Connected,
   type Credentials,
-  type InsightOptions,
+  type InspectorOptions,
 } from '../../connection/index.js';
 import type { Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import type { Inquiry } from '../../sessions/index.js';
+import type { LookupContext } from '../../sessions/index.js';
 import { requiresTls, withManagedFipsAdvice, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ambiguousEphemeralError } from '../ensemble-variables.js';
 import { explainDenial, findDenial, USE_SUPER_USER } from '../explain-denial.js';
@@ -54,17 +54,22 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   /** The same for a look at who is connected. What cannot be read ends the command with `partial`. */
-  protected inquire<T>(flags: Flags, work: (inquiry: Inquiry) => Promise<T>): Promise<T> {
-    return this.inSession(flags, (session, _, connection) => work(this.inquiry(flags, { session, connection })));
+  protected withLookup<T>(flags: Flags, work: (lookup: LookupContext) => Promise<T>): Promise<T> {
+    return this.inSession(flags, (session, _, connection) => work(this.lookupContext(flags, { session, connection })));
   }
 
-  protected inquiry(flags: Flags, connected: Connected): Inquiry {
-    const insight = this.insight(flags, 'cannot tell which containers they are');
-    return { ...connected, ...insight, signal: this.interruption(), onPartial: () => this.setExitCode('partial') };
+  protected lookupContext(flags: Flags, connected: Connected): LookupContext {
+    const inspectorOptions = this.inspectorOptions(flags, 'cannot tell which containers they are');
+    return {
+      ...connected,
+      ...inspectorOptions,
+      signal: this.interruption(),
+      onPartial: () => this.setExitCode('partial'),
+    };
   }
 
   /** Each of its warnings is printed once. `missing`: see {@link queryEngine}. */
-  protected insight(flags: Flags, missing: string): InsightOptions {
+  protected inspectorOptions(flags: Flags, missing: string): InspectorOptions {
     const said = new Set<string>();
     return {
       adminUrls: adminUrlsOf(flags),

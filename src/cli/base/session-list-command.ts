@@ -4,7 +4,7 @@ import {
   mayLackRoom,
   readSessionWords,
   reportSessionWords,
-  type Inquiry,
+  type LookupContext,
   type SessionReport,
   type SessionWords,
 } from '../../sessions/index.js';
@@ -18,20 +18,20 @@ export abstract class SessionListCommand<Result extends object> extends SessionC
   protected async reportSessions(flags: Flags, withWatches: boolean): Promise<OwnReport> {
     const signal = this.interruption();
     const connection = await this.connection(flags);
-    const insight = this.insight(flags, 'cannot tell which containers they are');
-    const wordInquiry = { connection, ...insight, signal, onPartial: () => this.setExitCode('partial') };
-    if (!(await mayLackRoom(wordInquiry))) {
-      return this.inquire(flags, async (lookup) => report(lookup, await readSessionWords(lookup, withWatches)));
+    const inspectorOptions = this.inspectorOptions(flags, 'cannot tell which containers they are');
+    const probeLookup = { connection, ...inspectorOptions, signal, onPartial: () => this.setExitCode('partial') };
+    if (!(await mayLackRoom(probeLookup))) {
+      return this.withLookup(flags, async (lookup) => report(lookup, await readSessionWords(lookup, withWatches)));
     }
     const reportSparingly = async (): Promise<OwnReport> => {
-      const words = await readSessionWords(wordInquiry, withWatches);
+      const words = await readSessionWords(probeLookup, withWatches);
       const { session } = await this.sessions.open(connection, { signal, isProbe: true });
-      return report({ ...wordInquiry, session }, words);
+      return report({ ...probeLookup, session }, words);
     };
     return unlessAborted(reportSparingly(), signal);
   }
 }
 
-async function report(lookup: Inquiry, words: SessionWords): Promise<OwnReport> {
+async function report(lookup: LookupContext, words: SessionWords): Promise<OwnReport> {
   return { ...(await reportSessionWords(lookup, words)), ownId: lookup.session.id };
 }

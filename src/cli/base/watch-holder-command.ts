@@ -1,6 +1,6 @@
 /** The base class of `lock watch` and `leader watch`, which print a line for each change of the holder or leader. */
 import { loadInspection, type Contender } from '../../recipes/index.js';
-import type { Inquiry } from '../../sessions/index.js';
+import type { LookupContext } from '../../sessions/index.js';
 import type { EngineFlagValues } from '../flags/engine.js';
 import type { SessionFlagValues } from '../flags/session.js';
 import { describeContender } from '../render/contender.js';
@@ -21,18 +21,18 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
       readonly labels: { readonly acquired: string; readonly released: string };
     },
   ): Promise<Streamed> {
-    const inquire = async (): Promise<Inquiry> => {
+    const openLookup = async (): Promise<LookupContext> => {
       const isFirst = !this.sessions.hasConnected;
       const connected = await this.connect(flags);
       if (isFirst && (await connected.session.exists(path)) === null)
         this.printInfo(`Watching "${path}", which does not exist yet`);
-      return this.inquiry(flags, connected);
+      return this.lookupContext(flags, connected);
     };
     const onConnection = (isThere: boolean): void =>
       this.printInfo(isThere ? 'Connected again' : 'The session has ended; opening a new one');
     await this.stream(async (signal) => {
       for await (const { type, time, holder } of (await loadInspection()).reportHolders(path, topic, {
-        inquire,
+        openLookup,
         signal,
         onConnection,
       }))

@@ -35,10 +35,10 @@ Without a path, all elections are shown; the JSON document and exit code 9 are t
 
   async run(): Promise<InspectResult> {
     const { args, flags } = await this.parse(LeaderInspect);
-    const result = await this.inquire(flags, async (inquiry): Promise<InspectResult> => {
+    const result = await this.withLookup(flags, async (lookup): Promise<InspectResult> => {
       const { reportElection, reportElections } = await loadInspection();
-      if (args.path === undefined) return { elections: await reportElections(inquiry, '/') };
-      return reportElection(inquiry, args.path);
+      if (args.path === undefined) return { elections: await reportElections(lookup, '/') };
+      return reportElection(lookup, args.path);
     });
     if (this.jsonEnabled()) return result;
     const { renderElection } = await import('../../cli/render/contender.js');

@@ -26,8 +26,8 @@ export default class LeaderLs extends SessionCommand<LsResult> {
 
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(LeaderLs);
-    const elections = await this.inquire(flags, async (inquiry) =>
-      (await loadInspection()).reportElections(inquiry, args.path),
+    const elections = await this.withLookup(flags, async (lookup) =>
+      (await loadInspection()).reportElections(lookup, args.path),
     );
     const result = { elections };
     if (this.jsonEnabled()) return result;

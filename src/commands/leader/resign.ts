@@ -56,15 +56,15 @@ export default class LeaderResign extends SessionCommand<ResignResult> {
   async run(): Promise<ResignResult> {
     const { args, flags } = await this.parse(LeaderResign);
     const { path } = args;
-    const result = await this.inquire(flags, async (inquiry) => {
-      const { session, signal } = inquiry;
+    const result = await this.withLookup(flags, async (lookup) => {
+      const { session, signal } = lookup;
       const { askToResign, declarationOf, inspectElection, withOwner } = await loadInspection();
       const { leader, recipe } = (await inspectElection(session, path)).state;
       if (!leader)
         throw new ZkdError('not-found', `Nobody leads "${path}"`, {
           suggestions: [cmd`zkd leader inspect ${path}`],
         });
-      const owners = await readOwners(inquiry, [declarationOf(leader)]);
+      const owners = await readOwners(lookup, [declarationOf(leader)]);
       const own = withOwner(owners.of);
       // The node contains the request if the leader was asked before. A lock holder of zkd also has a declaration, but
       // does not react to requests.

@@ -53,9 +53,9 @@ If nobody holds the lock, the command succeeds. A znode that has changed in the 
   async run(): Promise<BreakResult> {
     const { args, flags } = await this.parse(LockBreak);
     const { path } = args;
-    const { holders, minimumHold } = await this.inquire(flags, async (inquiry) => {
+    const { holders, minimumHold } = await this.withLookup(flags, async (lookup) => {
       const { planBreak } = await loadInspection();
-      return this.execute(await planBreak(inquiry, path, flags.force));
+      return this.execute(await planBreak(lookup, path, flags.force));
     });
     const { isDryRun: dryRun } = this;
     for (const holder of holders)

@@ -18,8 +18,8 @@ export default class LockGraph extends SessionCommand<GraphResult> {
 
   async run(): Promise<GraphResult> {
     const { args, flags } = await this.parse(LockGraph);
-    const result = await this.inquire(flags, async (inquiry) =>
-      (await loadInspection()).reportGraph(inquiry, args.path),
+    const result = await this.withLookup(flags, async (lookup) =>
+      (await loadInspection()).reportGraph(lookup, args.path),
     );
     if (this.jsonEnabled()) return result;
     if (flags.dot) {

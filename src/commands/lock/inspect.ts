@@ -47,9 +47,9 @@ The exit code is 0 whether the lock is held or not. With --check it is 10 if the
 
   async run(): Promise<InspectResult> {
     const { args, flags } = await this.parse(LockInspect);
-    const result = await this.inquire(flags, async (inquiry): Promise<InspectResult> => {
+    const result = await this.withLookup(flags, async (lookup): Promise<InspectResult> => {
       const { reportLock, reportLocks } = await loadInspection();
-      return args.path === undefined ? { locks: await reportLocks(inquiry, '/') } : reportLock(inquiry, args.path);
+      return args.path === undefined ? { locks: await reportLocks(lookup, '/') } : reportLock(lookup, args.path);
     });
     const [asked, others = []] = 'locks' in result ? [result.locks] : [[result.lock], result.others];
     if (flags.check && asked.some(({ held }) => held)) this.setExitCode('negative');

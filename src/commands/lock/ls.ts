@@ -23,8 +23,8 @@ export default class LockLs extends SessionCommand<LsResult> {
 
   async run(): Promise<LsResult> {
     const { args, flags } = await this.parse(LockLs);
-    const locks = await this.inquire(flags, async (inquiry) =>
-      (await loadInspection()).reportLocks(inquiry, args.path),
+    const locks = await this.withLookup(flags, async (lookup) =>
+      (await loadInspection()).reportLocks(lookup, args.path),
     );
     const result = { locks };
     if (this.jsonEnabled()) return result;

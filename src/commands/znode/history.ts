@@ -66,7 +66,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
       // The history is of use without them.
       const asking =
         'cluster' in from
-          ? this.inquire(flags, (inquiry) => readOwners(inquiry, [])).catch(() => undefined)
+          ? this.withLookup(flags, (lookup) => readOwners(lookup, [])).catch(() => undefined)
           : undefined;
       const [{ source }, owners] = await Promise.all([openData(from, ['datalog'], { ...context, defer }), asking]);
       (await this.progress()).close();

@@ -7,7 +7,7 @@ import {
   type ClientContainer,
   type Clients,
   type DeclaredOwner,
-  type Inquiry,
+  type LookupContext,
   type SessionsView,
 } from '../../sessions/index.js';
 import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -124,10 +124,10 @@ export interface BrokenLock {
  * Plans the removal of a lock's holders and of its minimum hold. Without `force`, rejects unless all holders are
  * certainly gone.
  */
-export async function planBreak(inquiry: Inquiry, path: string, force: boolean): Promise<ChangePlan<BrokenLock>> {
-  const { session } = inquiry;
+export async function planBreak(lookup: LookupContext, path: string, force: boolean): Promise<ChangePlan<BrokenLock>> {
+  const { session } = lookup;
   const { state } = await inspectLock(session, path);
-  const owners = await readOwners(inquiry, state.holders.map(declarationOf));
+  const owners = await readOwners(lookup, state.holders.map(declarationOf));
   const weighed = state.holders.map((holder) => ({
     holder,
     evidence: assessHolder(holder, declarationOf(holder), owners.view, owners.clients),

@@ -1,5 +1,5 @@
 /** Locks and elections with the owners of their contenders. */
-import { readOwners, type Inquiry, type Owner } from '../../sessions/index.js';
+import { readOwners, type LookupContext, type Owner } from '../../sessions/index.js';
 import type { SessionSource } from '../../zookeeper/index.js';
 import { contenderName, type Contender, type QueuedNode } from './contender.js';
 import { findElections, findLocks } from './find-locks.js';
@@ -13,41 +13,41 @@ export interface GraphResult extends WaitGraph {
   readonly owners: Readonly<Record<string, Owner>>;
 }
 
-const ownersOf = async (inquiry: Inquiry, nodes: readonly (QueuedNode | null)[]) =>
+const ownersOf = async (lookup: LookupContext, nodes: readonly (QueuedNode | null)[]) =>
   (
     await readOwners(
-      inquiry,
+      lookup,
       nodes.map((node) => node && declarationOf(node)),
     )
   ).of;
 
-function reportDenied({ warn, onPartial }: Inquiry, denied: readonly string[], what: string): void {
+function reportDenied({ warn, onPartial }: LookupContext, denied: readonly string[], what: string): void {
   for (const path of denied) warn(`no permission to read "${path}": ${what} in it are not shown`);
   if (denied.length > 0) onPartial();
 }
 
-async function locksBelow(inquiry: Inquiry, root: string) {
-  const { states, denied } = await findLocks(inquiry.session, { root, signal: inquiry.signal });
-  reportDenied(inquiry, denied, 'locks');
+async function locksBelow(lookup: LookupContext, root: string) {
+  const { states, denied } = await findLocks(lookup.session, { root, signal: lookup.signal });
+  reportDenied(lookup, denied, 'locks');
   return states;
 }
 
-export async function reportLocks(inquiry: Inquiry, root: string) {
-  const states = await locksBelow(inquiry, root);
+export async function reportLocks(lookup: LookupContext, root: string) {
+  const states = await locksBelow(lookup, root);
   const all = states.flatMap(({ holders, waiters }) => [...holders, ...waiters]);
-  const of = await ownersOf(inquiry, all);
+  const of = await ownersOf(lookup, all);
   return states.map((state) => ownLock(state, of));
 }
 
-export async function reportLock(inquiry: Inquiry, path: string) {
-  const { state, others } = await inspectLock(inquiry.session, path);
+export async function reportLock(lookup: LookupContext, path: string) {
+  const { state, others } = await inspectLock(lookup.session, path);
   const all = [state, ...others].flatMap(({ holders, waiters }) => [...holders, ...waiters]);
-  const of = await ownersOf(inquiry, all);
+  const of = await ownersOf(lookup, all);
   return { lock: ownLock(state, of), ...(others.length > 0 && { others: others.map((one) => ownLock(one, of)) }) };
 }
 
-export async function reportGraph(inquiry: Inquiry, root: string): Promise<GraphResult> {
-  const locks = await reportLocks(inquiry, root);
+export async function reportGraph(lookup: LookupContext, root: string): Promise<GraphResult> {
+  const locks = await reportLocks(lookup, root);
   const graph = graphOf(locks, contenderName);
   const shown = new Set(sessionsOf(graph));
   const owners: Record<string, Owner> = {};
@@ -56,18 +56,18 @@ export async function reportGraph(inquiry: Inquiry, root: string): Promise<Graph
   return { ...graph, owners };
 }
 
-export async function reportElections(inquiry: Inquiry, root: string) {
-  const { states, denied } = await findElections(inquiry.session, { root, signal: inquiry.signal });
-  reportDenied(inquiry, denied, 'elections');
+export async function reportElections(lookup: LookupContext, root: string) {
+  const { states, denied } = await findElections(lookup.session, { root, signal: lookup.signal });
+  reportDenied(lookup, denied, 'elections');
   const all = states.flatMap(({ leader, candidates }) => [leader, ...candidates]);
-  const of = await ownersOf(inquiry, all);
+  const of = await ownersOf(lookup, all);
   return states.map((state) => ownElection(state, of));
 }
 
-export async function reportElection(inquiry: Inquiry, path: string) {
-  const { state, others } = await inspectElection(inquiry.session, path);
+export async function reportElection(lookup: LookupContext, path: string) {
+  const { state, others } = await inspectElection(lookup.session, path);
   const all = [state, ...others].flatMap(({ leader, candidates }) => [leader, ...candidates]);
-  const of = await ownersOf(inquiry, all);
+  const of = await ownersOf(lookup, all);
   const election = ownElection(state, of);
   return { election, ...(others.length > 0 && { others: others.map((one) => ownElection(one, of)) }) };
 }
@@ -76,15 +76,15 @@ export async function reportElection(inquiry: Inquiry, path: string) {
 export async function* reportHolders(
   path: string,
   topic: 'lock' | 'election',
-  { inquire, ...source }: Omit<SessionSource, 'open'> & { readonly inquire: () => Promise<Inquiry> },
+  { openLookup, ...source }: Omit<SessionSource, 'open'> & { readonly openLookup: () => Promise<LookupContext> },
 ) {
-  let inquiry!: Inquiry;
+  let lookup!: LookupContext;
   const known = new Map<string, Contender>();
   const keyOf = ({ node, session }: QueuedNode): string => `${node} ${session ?? ''}`;
-  const open = async () => (inquiry = await inquire()).session;
+  const open = async () => (lookup = await openLookup()).session;
   const events = watchHolder({ ...source, path, open, keyOf, look: (session) => readHolders(session, path, topic) });
   for await (const { type, time, held } of events) {
-    const holder = known.get(keyOf(held)) ?? withOwner(await ownersOf(inquiry, [held]))(held);
+    const holder = known.get(keyOf(held)) ?? withOwner(await ownersOf(lookup, [held]))(held);
     if (type === 'acquired') known.set(keyOf(held), holder);
     else known.delete(keyOf(held));
     yield { type, time, path, holder };

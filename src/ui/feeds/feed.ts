@@ -2,7 +2,7 @@
 import { ZkdError } from '../../errors.js';
 import { retryUntil, systemClock } from '../../runtime/async/retry-until.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
-import type { Inquiry } from '../../sessions/index.js';
+import type { LookupContext } from '../../sessions/index.js';
 import type { Watch, ZooKeeperSession } from '../../zookeeper/index.js';
 import type { UiContext } from '../ground.js';
 import type { StatusMonitor } from '../monitor.js';
@@ -11,7 +11,7 @@ export interface FeedContext extends UiContext {
   readonly monitor: StatusMonitor;
   readonly signal: AbortSignal;
   /** With the session of the tab. Its warnings are shown with the next data. */
-  readonly inquire: () => Promise<Inquiry>;
+  readonly openLookup: () => Promise<LookupContext>;
   /** The ids of the sessions that this process has opened. */
   readonly listOwnSessions: () => Promise<string[]>;
 }

@@ -12,7 +12,7 @@ export const locks = {
       checkPath(root),
       async () => {
         const { reportLocks, graphOf } = await loadInspection();
-        const found = await reportLocks(await context.inquire(), root);
+        const found = await reportLocks(await context.openLookup(), root);
         return { locks: found, graph: graphOf(found) };
       },
       context,
@@ -24,17 +24,17 @@ export const leaders = {
   follow: (root: string, context: FeedContext) =>
     pollOnTreeChange(
       checkPath(root),
-      async () => (await loadInspection()).reportElections(await context.inquire(), root),
+      async () => (await loadInspection()).reportElections(await context.openLookup(), root),
       context,
     ),
 };
 
 export const sessions = {
   command: () => cmd`zkd session ls`,
-  follow: (_: string, { inquire, signal, listOwnSessions }: FeedContext) =>
+  follow: (_: string, { openLookup, signal, listOwnSessions }: FeedContext) =>
     poll(
       async () => {
-        const { sessions: all, view } = await reportSessions(await inquire(), false);
+        const { sessions: all, view } = await reportSessions(await openLookup(), false);
         const ownIds = await listOwnSessions();
         return all
           .filter(({ id }) => !ownIds.includes(id))

@@ -38,10 +38,17 @@ async function* pollOnStatusChange<Data>(
 export const doctor = {
   command: () => cmd`zkd doctor`,
   follow(_: string, context: FeedContext) {
-    const { insight, own, probe, signal, connection, renderSuggestions } = context;
+    const { inspectorOptions, own, probe, signal, connection, renderSuggestions } = context;
     const read = async () =>
       diagnose(
-        await examine({ ...insight, own, probe, signal, connection: await connection(), onTreeProgress: undefined }),
+        await examine({
+          ...inspectorOptions,
+          own,
+          probe,
+          signal,
+          connection: await connection(),
+          onTreeProgress: undefined,
+        }),
       ).map((check) => ({ ...check, cures: renderSuggestions(check.cures) }));
     return pollOnStatusChange(read, 60_000, context);
   },
@@ -50,12 +57,12 @@ export const doctor = {
 export const election = {
   command: () => cmd`zkd cluster trace`,
   follow(_: string, context: FeedContext) {
-    const { own, signal, insight } = context;
+    const { own, signal, inspectorOptions } = context;
     const read = async (): Promise<readonly TraceEvent[]> => {
       let last: readonly TraceEvent[] = [];
       const output = {
         show: async (events: readonly TraceEvent[]) => (last = findLastElection(events)),
-        warn: insight.warn,
+        warn: inspectorOptions.warn,
       };
       if (own)
         await traceEnsemble(

@@ -14,7 +14,7 @@ export const instances = {
     pollOnTreeChange(
       context.registry,
       async () => {
-        const { session, queryEngine, warn } = await context.inquire();
+        const { session, queryEngine, warn } = await context.openLookup();
         const { registrations, denied, warnings } = await listRegistrations(
           session,
           { root: context.registry },
@@ -29,8 +29,8 @@ export const instances = {
 
 export const balancers = {
   command: () => cmd`zkd lb ls`,
-  follow: (_: string, { engine, insight, signal }: FeedContext) =>
-    poll(async () => listBalancers(await engine(), ({ message }) => insight.warn(message)), {
+  follow: (_: string, { engine, inspectorOptions, signal }: FeedContext) =>
+    poll(async () => listBalancers(await engine(), ({ message }) => inspectorOptions.warn(message)), {
       signal,
       intervalMs: 2000,
     }),
@@ -38,10 +38,10 @@ export const balancers = {
 
 export const deliveries = {
   command: () => cmd`zkd config status`,
-  follow: (_: string, { inquire, signal }: FeedContext) =>
+  follow: (_: string, { openLookup, signal }: FeedContext) =>
     poll(
       async () => {
-        const { session, queryEngine, warn } = await inquire();
+        const { session, queryEngine, warn } = await openLookup();
         const localEngine = await queryEngine(async (engine) => ({ engine, view: await viewEngine(engine) }));
         const { targets, denied, newer } = await readDeliveryStatus(session, localEngine, signal);
         for (const text of [...newer, ...denied.map((target) => `no permission to read the record of "${target}"`)])

@@ -7,7 +7,7 @@ import { findSecrets } from '../../configuration/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import { withCleanUp } from '../../runtime/async/clean-up.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { readDeclaration, readOwners, type Inquiry } from '../../sessions/index.js';
+import { readDeclaration, readOwners, type LookupContext } from '../../sessions/index.js';
 import { decompress, findNodes } from '../../znodes/index.js';
 import { checkPath, formatAclEntry, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { ChangeCounter, poll, type FeedContext } from './feed.js';
@@ -17,9 +17,9 @@ const MAX_HEX_BYTES = 65_536;
 
 export const children = {
   command: (path: string) => cmd`zkd znode ls ${path}`,
-  async *follow(path: string, { inquire, signal }: FeedContext) {
+  async *follow(path: string, { openLookup, signal }: FeedContext) {
     const changes = new ChangeCounter();
-    const { session } = await inquire();
+    const { session } = await openLookup();
     const read = async (): Promise<readonly string[]> => {
       const found = await session.watchChildren(checkPath(path));
       changes.follow(found.watch);
@@ -32,8 +32,8 @@ export const children = {
 /** For the rows on the screen, one path in each line. */
 export const rows = {
   command: () => cmd`zkd znode tree /`,
-  async *follow(paths: string, { inquire, signal }: FeedContext) {
-    const { session } = await inquire();
+  async *follow(paths: string, { openLookup, signal }: FeedContext) {
+    const { session } = await openLookup();
     const describe = async (path: string) => {
       const stat = await session.exists(checkPath(path)).catch(() => null);
       return stat ? [[path, { count: stat.numChildren, kind: stat.kind }] as const] : [];
@@ -50,8 +50,8 @@ const isHidden = async (session: ZooKeeperSession, path: string, { showsSecrets 
   !showsSecrets &&
   (await findSecrets(session, { root: '/', keys: [path], known: new Map([[path, { path }]]) })).size > 0;
 
-async function describeNode(path: string, { data, stat }: NodeData, inquiry: Inquiry, context: FeedContext) {
-  const [{ acl }, hidden] = await Promise.all([inquiry.session.getAcl(path), isHidden(inquiry.session, path, context)]);
+async function describeNode(path: string, { data, stat }: NodeData, lookup: LookupContext, context: FeedContext) {
+  const [{ acl }, hidden] = await Promise.all([lookup.session.getAcl(path), isHidden(lookup.session, path, context)]);
   const declared = hidden ? null : readDeclaration(data);
   return {
     stat,
@@ -60,12 +60,12 @@ async function describeNode(path: string, { data, stat }: NodeData, inquiry: Inq
       formatAclEntry(entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':…') } : entry),
     ),
     owner:
-      stat.ephemeralOwner === null ? null : (await readOwners(inquiry, [declared])).of(stat.ephemeralOwner, declared),
-    content: hidden ? null : describeData(path, data, inquiry),
+      stat.ephemeralOwner === null ? null : (await readOwners(lookup, [declared])).of(stat.ephemeralOwner, declared),
+    content: hidden ? null : describeData(path, data, lookup),
   };
 }
 
-function describeData(path: string, stored: Buffer, { warn }: Inquiry) {
+function describeData(path: string, stored: Buffer, { warn }: LookupContext) {
   let data = stored;
   try {
     ({ data } = decompress(path, stored));
@@ -85,11 +85,11 @@ export const node = {
   command: (path: string) => cmd`zkd znode get ${path} --pretty`,
   async *follow(path: string, context: FeedContext) {
     const changes = new ChangeCounter();
-    const inquiry = await context.inquire();
-    const { session } = inquiry;
+    const lookup = await context.openLookup();
+    const { session } = lookup;
     const read = async () => {
       if (!changes.isWatching) changes.follow((await session.watchNode(checkPath(path))).watch);
-      return (await session.exists(path)) && describeNode(path, await session.get(path), inquiry, context);
+      return (await session.exists(path)) && describeNode(path, await session.get(path), lookup, context);
     };
     // A new ACL or child fires no watch.
     yield* poll(read, { signal: context.signal, intervalMs: 2000, revision: changes.revision });
@@ -98,9 +98,9 @@ export const node = {
 
 export const history = {
   command: (path: string) => cmd`zkd znode history ${path}`,
-  async *follow(path: string, { own, probe, signal, engine, inquire }: FeedContext) {
-    const inquiry = await inquire();
-    const { warn } = inquiry;
+  async *follow(path: string, { own, probe, signal, engine, openLookup }: FeedContext) {
+    const lookup = await openLookup();
+    const { warn } = lookup;
     const observer = { start() {}, end() {}, update() {}, warn };
     yield await withCleanUp(async (defer) => {
       const { source } = await openData(ensembleOrigin(own?.name), ['datalog'], {
@@ -117,7 +117,7 @@ export const history = {
       );
       for await (const entries of reading) last = [...last, ...entries].slice(-MAX_RESULTS);
       if (last.length === MAX_RESULTS) warn(`these are the last ${MAX_RESULTS} changes`);
-      const owners = await readOwners(inquiry, []);
+      const owners = await readOwners(lookup, []);
       return last.reverse().map((entry) => historyDocument(entry, false, owners));
     });
   },
@@ -128,7 +128,7 @@ const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/
 const createSearchFeed = (field: 'name' | 'data') => ({
   command: (text: string) => cmd`zkd znode find / --${field} ${escapeRegExp(text)}`,
   async *follow(text: string, context: FeedContext) {
-    const { session, warn } = await context.inquire();
+    const { session, warn } = await context.openLookup();
     const paths: string[] = [];
     try {
       for await (const { path } of findNodes(session, '/', { [field]: new RegExp(escapeRegExp(text)) }, context)) {
