@@ -10,11 +10,7 @@ import { FakeMembers } from '../../fakes/fake-members.js';
 import { loadCommand } from '../../support/commands.js';
 import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { runCommand, runJson, stepByStep, type RunOptions, type RunResult } from '../../support/run-command.js';
-import { useQuickTime } from '../../support/run/quick-time.js';
-import { signalsFromNow, type SignalName } from '../../support/signals.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
-
-useQuickTime();
 
 let folder: string;
 let template: string;
@@ -26,9 +22,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }));
 
 let world: RegistryWorld;
-let send: (name: SignalName) => void;
 beforeEach(async () => {
-  send = signalsFromNow();
   world = await createRegistryWorld();
   for (const name of ['web-1', 'web-2', 'web-3']) await world.serve('web', name);
   world.znodes.put('/config/app/color', { data: 'blue' });
@@ -168,7 +162,7 @@ describe('config sync', () => {
   it('finishes with the containers it is at before Ctrl-C ends it', async () => {
     const seen: string[] = [];
     world.engine.onExec = async ({ name }) => {
-      send('SIGINT');
+      process.kill(process.pid, 'SIGINT');
       await sleep(300);
       seen.push(name);
       return {};
@@ -243,7 +237,7 @@ describe('config sync --watch', () => {
     const steps = stepByStep(
       () => ['red', 'green', 'white'].forEach((color) => change(color)()),
       replace,
-      () => send('SIGINT'),
+      () => process.kill(process.pid, 'SIGINT'),
     );
     const { stdout, exitCode } = await sync(['app', '--target', `web-1:${PATH}`, '--watch', '--settle', '20ms'], steps);
     const line = `web-1: delivered ${PATH}`;
@@ -259,7 +253,7 @@ describe('config sync --watch', () => {
           world.znodes.put('/config/app/color', { data: 'red' });
         })(),
       () => void world.engine.unpauseContainer('web-1'),
-      () => send('SIGINT'),
+      () => process.kill(process.pid, 'SIGINT'),
     );
     const { stderr } = await sync(['app', '--target', `web-1:${PATH}`, '--watch', '--settle', '20ms'], steps);
     expect(stderr).toContain('"web-1" does not run: its state is "paused"');
@@ -276,7 +270,7 @@ describe('config sync --watch', () => {
     };
     const steps = stepByStep(
       () => undefined,
-      () => send('SIGINT'),
+      () => process.kill(process.pid, 'SIGINT'),
     );
     const { stdout } = await sync(['app', '--target', `web-1:${PATH}`, '--exec', 'reload', '--watch'], steps);
     expect(stdout).toMatch(/^web-1: failed .*: Cannot set znode .*\nweb-1: delivered .*\n$/);
@@ -293,7 +287,7 @@ describe('config sync --watch', () => {
     const steps = stepByStep(
       () => undefined,
       () => void replace(),
-      () => send('SIGINT'),
+      () => process.kill(process.pid, 'SIGINT'),
     );
     const argv = ['app', '--target', `web-1:${PATH}`, '--target', `web-2:${PATH}`, '--exec', 'reload', '--watch'];
     const { stdout } = await sync(argv, steps);
@@ -313,7 +307,7 @@ describe('config sync --watch', () => {
       // The one that has refused it: another container may do better.
       () => void replace('web-2'),
       () => undefined,
-      () => send('SIGINT'),
+      () => process.kill(process.pid, 'SIGINT'),
     );
     const argv = ['app', '--target', `web-2:${PATH}`, '--target', `web-1:${PATH}`, '--exec', 'reload', '--watch'];
     const { stdout, stderr } = await sync(argv, { onOutput: (soFar) => onOutput?.({ ...soFar, stderr: '' }) });
@@ -338,7 +332,7 @@ describe('config sync --watch', () => {
     };
     const steps = stepByStep(
       () => setTimeout(() => world.znodes.put('/config/app/color', { data: 'red' }), 1500),
-      () => send('SIGINT'),
+      () => process.kill(process.pid, 'SIGINT'),
     );
     const argv = ['app', '--target', `web-1:${PATH}`, '--exec', 'reload', '--watch', '--json'];
     const { stdout } = await sync(argv, steps);

@@ -3,12 +3,9 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { readMarks, restartMark, setMark } from '../../../src/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { runCommand } from '../../support/run-command.js';
-import { useQuickTime } from '../../support/run/quick-time.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
 import { createRegistryWorld, type RegistryWorld } from '../../support/worlds/registry-world.js';
 import { CONNECT } from '../../support/worlds/znode-world.js';
-
-useQuickTime();
 
 let world: RegistryWorld;
 let ids: string[];
