@@ -193,7 +193,7 @@ describe('config sync', () => {
       [target, 2, 'Nothing to deliver'],
       [['app', '--template', template, ...target], 2, 'Too many things to deliver'],
       [['app', '--target', 'web-1'], 2, 'Target "web-1" is not valid: use CONTAINER:PATH, as web-1:/etc/app.conf'],
-      [['app', '--target', 'web-1:etc/x'], 2, 'give the absolute path of a file'],
+      [['app', '--target', 'web-1:etc/x'], 2, 'use the absolute path of a file'],
       [['app', ...target, '--signal', 'FOO'], 2, 'Signal "FOO" is not known: give a name such as HUP or USR1'],
       [['app', ...target, '--owner', 'root'], 2, 'give numeric IDs'],
       [['app', ...target, '--restart', '--signal', 'HUP'], 2, ''],

@@ -154,7 +154,7 @@ describe('numbers', () => {
   });
 
   it.each(['1.5', '1e1', '01', '+3', '', ' ', '0x3', '३', '3a', '1000'])('rejects %j', (input) =>
-    expect(() => parseWholeNumber(input, 'Size', 1, 9)).toThrow('give a whole number from 1 to 9'),
+    expect(() => parseWholeNumber(input, 'Size', 1, 9)).toThrow('use a whole number from 1 to 9'),
   );
 
   it('reads decimals of the range', () => {

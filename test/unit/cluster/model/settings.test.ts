@@ -196,7 +196,7 @@ describe('a zoo.cfg setting', () => {
     '=hunter2',
   ])('never repeats the value of what it cannot read: %j', async (input) => {
     const failure = await failureOf(() => parseZooSetting(input));
-    expect(failure).toMatchObject({ code: 'usage', message: expect.stringContaining('give key=value') as string });
+    expect(failure).toMatchObject({ code: 'usage', message: expect.stringContaining('use key=value') as string });
     expect(JSON.stringify([failure.message, failure.details, failure.suggestions])).not.toContain('hunter2');
   });
 

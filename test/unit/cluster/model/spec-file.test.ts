@@ -118,7 +118,7 @@ describe('a wrong file', () => {
     for (const value of [key === 'tlsName' ? '["?"]' : '[1]', '{a: 1}', 'null', '"?"']) {
       const [problem, ...more] = await problemsOf(`name: zk\n${fileKey}: ${value}\n`);
       expect(more).toEqual([]);
-      expect(problem).toMatch(new RegExp(`^line 2: "${fileKey}": .*give `));
+      expect(problem).toMatch(new RegExp(`^line 2: "${fileKey}": .*use `));
     }
   });
 
