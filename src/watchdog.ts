@@ -6,7 +6,7 @@
 import { createInterface } from 'node:readline';
 import { evaluateDeadline, msUntilNextAction, type DeadlineRules } from './runtime/watchdog/deadline.js';
 import { TERMINATING_SIGNALS } from './runtime/process/listen-to-signals.js';
-import { elapsedMs, currentTimestamp, type Timestamp } from './runtime/text/moment.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from './runtime/timestamp.js';
 import { ProcessTree } from './runtime/process/process-tree.js';
 import type { WatchdogMessage, WatchdogReport, WatchedTarget } from './runtime/watchdog/watchdog-messages.js';
 

@@ -1,7 +1,7 @@
 /** Runs the registry's agent, and keeps the balancers of its engine in step once it leads. */
 import { messageOf } from '../errors.js';
 import { identifyRegistry, runAgent, type AgentContext, type AgentRules } from '../registry/index.js';
-import { retryDuringOutage } from '../runtime/async/outlast.js';
+import { retryDuringOutage } from '../runtime/async/retry-during-outage.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 import type { SyncOutcome } from './sync.js';

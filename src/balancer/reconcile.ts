@@ -15,7 +15,7 @@ import {
   type AddressedRegistration,
   type RegistryView,
 } from '../registry/index.js';
-import { retryUntilAborted } from '../runtime/async/outlast.js';
+import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import { ReconcileLoop, RESYNC_MS, RETRY_MS } from '../runtime/async/reconcile-loop.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { LABEL, ROLE } from './model/names.js';

@@ -2,7 +2,7 @@
 import type { AddressOwner } from '../cluster/index.js';
 import type { EndpointOptions } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
-import { waitAtMost } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import type { ServerAddress } from '../zookeeper/index.js';
 import type { CommandContext } from './command-context.js';
 

@@ -5,7 +5,7 @@
 import { ZkdError, messageOf } from '../errors.js';
 import { exitNumber, type ExitCodeName } from '../exit-codes.js';
 import { maskValue } from '../runtime/text/encode-text.js';
-import { findSimilarWords } from '../runtime/text/nearest.js';
+import { findSimilarWords } from '../runtime/text/similar-words.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
 import { asMessage, type Style } from './terminal/style.js';
 import { wrapMessage } from './terminal/wrap.js';

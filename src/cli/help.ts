@@ -10,7 +10,7 @@ import { formatJson } from '../runtime/text/encode-text.js';
 import { hasJsonFlag } from './flags/output.js';
 import { topicVariableOf } from './flags/topic-variables.js';
 import { contextOf } from './command-context.js';
-import { unknownCommand } from './pointers/unknown-command.js';
+import { unknownCommand } from './hints/unknown-command.js';
 
 /** The exit codes of every command. */
 const COMMON: readonly ExitCodeName[] = ['ok', 'failure', 'usage', 'engine-unavailable', 'interrupted', 'terminated'];

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { ZkdCommand } from '../cli/base/base-command.js';
-import { writeAndWait } from '../cli/terminal/flow.js';
+import { writeAndWait } from '../cli/terminal/write-and-wait.js';
 
 interface HelpResult {
   readonly help: string;

@@ -1,7 +1,7 @@
 /** One ZooKeeper and how to get in: sessions and four-letter words take the same way. Opens nothing by itself. */
 import { isIP, isIPv4 } from 'node:net';
 import { hasReason, ZkdError } from '../errors.js';
-import { waitAtMost } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import { resolveHost } from '../runtime/resolve-host.js';
 import { cmd } from '../runtime/text/suggestion.js';

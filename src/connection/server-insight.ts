@@ -1,7 +1,7 @@
 /** What can be learnt of servers beside their client port: from their AdminServer, and from their containers. */
 import type { ContainerDetails, Engine } from '../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
-import { waitAtMost } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import {
   formatServer,

@@ -3,7 +3,7 @@ import type { Hook } from '@oclif/core/hooks';
 import { formatFailure, toFailure, type Failure } from '../cli/failure.js';
 import { hasJsonFlag } from '../cli/flags/output.js';
 import { contextOf } from '../cli/command-context.js';
-import { unknownCommand } from '../cli/pointers/unknown-command.js';
+import { unknownCommand } from '../cli/hints/unknown-command.js';
 import { loadStyle } from '../cli/terminal/style.js';
 import { describeTerminal, widthOf } from '../cli/terminal/terminal.js';
 import { formatJson } from '../runtime/text/encode-text.js';

@@ -2,7 +2,7 @@
 import { hasReason, ZkdError } from '../errors.js';
 import { forEachConcurrently } from '../runtime/async/work-pool.js';
 import type { ChangePlan } from '../runtime/change.js';
-import { findSimilarWords } from '../runtime/text/nearest.js';
+import { findSimilarWords } from '../runtime/text/similar-words.js';
 import type { FourLetterProbe } from '../zookeeper/index.js';
 import { explainError, nameOf, type Target } from './targets.js';
 

@@ -1,6 +1,6 @@
 /** The samples of one set of servers. Each search for servers starts a new series, so its probes are in no interval. */
 import { loadServerInspector, type InspectorOptions } from '../connection/index.js';
-import { waitAtMost } from '../runtime/async/within.js';
+import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Measurement } from './measure.js';
 import { Sampler } from './sample.js';

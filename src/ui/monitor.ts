@@ -1,7 +1,7 @@
 /** Follows the status for all tabs. ZooKeeper keeps no past figures, so this keeps the last ones. */
 import { EventEmitter, once } from 'node:events';
 import { checkServers, checkStatus, watchStatus, type StatusCheck, type StatusResult } from '../cluster/index.js';
-import { retryUntilAborted } from '../runtime/async/outlast.js';
+import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import type { UiContext } from './ground.js';
 
 export interface Sample {

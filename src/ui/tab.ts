@@ -1,7 +1,7 @@
 /** The feeds of one tab of a browser. They share a session, which takes their watches with it when the tab closes. */
 import type { Connected } from '../connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
-import { retryUntilAborted } from '../runtime/async/outlast.js';
+import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';
 import type { UiContext } from './ground.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';

@@ -2,7 +2,7 @@
  * The interface between a session and its client: one connection that carries the session. There are two
  * implementations: `protocol-client.ts`, and one for the npm package `zookeeper`.
  */
-import type { Timestamp } from '../runtime/text/moment.js';
+import type { Timestamp } from '../runtime/timestamp.js';
 import type { AclEntry, NodeChange, SessionOptions, TransactionStep } from './port.js';
 import type { RawStat } from './stat.js';
 import type { Watches, WatchKind } from './watches.js';

@@ -4,7 +4,7 @@
  * `path`.
  */
 
-import type { Timestamp } from '../runtime/text/moment.js'; // failure: used after its end
+import type { Timestamp } from '../runtime/timestamp.js'; // failure: used after its end
 
 /** The lifetime of a node. Names of sequential nodes end with a ten-digit number from the server. */
 export type CreateMode =

@@ -1,6 +1,6 @@
 /** What people type by habit. */
 import { expect, it } from 'vitest';
-import { findSimilarCommands } from '../../src/runtime/text/nearest.js';
+import { findSimilarCommands } from '../../src/runtime/text/similar-words.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
 import { loadCommands } from '../support/commands.js';

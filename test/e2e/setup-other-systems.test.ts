@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { isAlive } from '../../src/runtime/process/process-end.js';
+import { isAlive } from '../../src/runtime/process/process-exit.js';
 import { openPullingEngine } from '../support/machines/pulling-engine.js';
 import { pretend, Sandbox } from '../support/machines/setup-sandbox.js';
 

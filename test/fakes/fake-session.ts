@@ -6,7 +6,7 @@
  */
 import { ZkdError } from '../../src/errors.js';
 import type { SessionReason } from '../../src/reasons.js';
-import { currentTimestamp, type Timestamp } from '../../src/runtime/text/moment.js';
+import { currentTimestamp, type Timestamp } from '../../src/runtime/timestamp.js';
 import { isWithin } from '../../src/znodes/index.js';
 import type * as port from '../../src/zookeeper/port.js';
 import { digestId } from '../../src/zookeeper/index.js';

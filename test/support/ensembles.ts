@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import type { Engine } from '../../src/engine/index.js';
-import { isAlive } from '../../src/runtime/process/process-end.js';
+import { isAlive } from '../../src/runtime/process/process-exit.js';
 import { hasReason } from '../../src/errors.js';
 
 /** Test ensembles start with this; nothing else on a machine should. */

@@ -19,7 +19,7 @@ import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
 import { restoreAccountVariables } from '../account-variables.js';
 import { ChildReport } from '../child-report.js';
 import { formatFailure, toFailure, unknownFlagsOf, type Failure } from '../failure.js';
-import { parseBoolean } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { explainFlags } from '../flags/explained.js';
 import { normalizeBooleanVariables } from '../flags/boolean.js';
 import { ownExitBase } from '../flags/child.js';
@@ -28,7 +28,7 @@ import { dropExcludedVariables } from '../flags/exclusive.js';
 import { hasJsonFlag } from '../flags/output.js';
 import { describeSharedVariable, findSharedVariables, type SharedVariable } from '../flags/shared-variables.js';
 import { readTarget, type CommandTarget } from '../flags/target.js';
-import type { FailedCommand } from '../pointers/table.js';
+import type { FailedCommand } from '../hints/table.js';
 import { withRaisedLimit } from '../probe-limit.js';
 import { rejectSettingsFile } from '../settings-file-guard.js';
 import { renderSuggestion } from '../suggestion.js';
@@ -301,7 +301,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
     const explained = await this.#pointToEnsemble(error, { name, flags });
     if (failure.code === 'not-found') return toFailure(explained, name, flags);
-    const { findHints } = await import('../pointers/usage-error.js');
+    const { findHints } = await import('../hints/usage-error.js');
     return toFailure(explained, name, flags, findHints(error, { name, flags }, this.argv));
   }
 
@@ -309,7 +309,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     if (!(error instanceof ZkdError) || !('cluster' in error.details)) return error;
     const engine = await this.#engine.peek();
     if (!engine) return error;
-    const { explainContainerName } = await import('../pointers/member-container.js');
+    const { explainContainerName } = await import('../hints/member-container.js');
     return explainContainerName(error, command, engine);
   }
 

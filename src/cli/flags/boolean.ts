@@ -1,6 +1,6 @@
 /** Parses the environment variables of boolean flags. */
 import { ZkdError } from '../../errors.js';
-import { parseBoolean } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 
 /** The part of a flag's definition used here. */
 interface Flag {

@@ -4,7 +4,7 @@ import { boolean, custom, option } from '@oclif/core/flags';
 import { ZkdError } from '../../errors.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
 import type { ContenderKind } from '../../recipes/index.js';
-import { parseBoolean } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { sessionTimeoutFlag } from './session.js';
 import { durationFlag } from './duration.js';
 

@@ -3,7 +3,7 @@
  * meant for an ensemble, would let `znode create` wait until Ctrl-C. So each topic has a variable of its own, such as
  * `ZKD_LOCK_MODE`, which overrides the short one.
  */
-import { parseBoolean } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 
 /** The part of a flag's definition used here. */
 interface Flag {

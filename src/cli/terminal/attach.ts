@@ -4,8 +4,8 @@
  * restored.
  */
 import type { AttachedExec, ExecEnd, TerminalSize } from '../../engine/index.js';
-import { onResize, forwardSignals, type ForwardedSignal } from '../../runtime/process/passed-signals.js';
-import { writeAndWait } from './flow.js';
+import { onResize, forwardSignals, type ForwardedSignal } from '../../runtime/process/forward-signals.js';
+import { writeAndWait } from './write-and-wait.js';
 import type { CommandContext } from '../command-context.js';
 
 type Streams = Pick<CommandContext, 'stdin' | 'stdout' | 'stderr'>;

@@ -2,7 +2,7 @@
 import type { Access } from '../../connection/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { SessionAccess } from '../../zookeeper/index.js';
 import { networkName } from '../model/names.js';

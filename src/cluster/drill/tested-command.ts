@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Defer } from '../../runtime/async/clean-up.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { startChild, type ChildExit, type ChildOptions } from '../../runtime/process/run-child.js';

@@ -1,7 +1,7 @@
 /** One writer that is bound to each member. A writer that roams would measure its own library. */
 import { messageOf, ZkdError } from '../../errors.js';
 import { pause } from '../../runtime/async/pause.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { removeTree } from '../../znodes/index.js';
 import {
   nodeName,

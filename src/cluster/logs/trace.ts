@@ -1,5 +1,5 @@
 /** `trace`: one timeline of what the members' logs and the engine's events show of elections and Zab. */
-import { retryUntilAborted } from '../../runtime/async/outlast.js';
+import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { compare } from '../../runtime/compare.js';
 import { engineTime, readEngineLines, type EngineLine } from './engine-lines.js';
 import { parseLogEntry } from './log-entry.js';

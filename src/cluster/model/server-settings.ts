@@ -3,7 +3,7 @@
  * the sources of 3.5.10, 3.6.4, 3.7.2, 3.8.6 and 3.9.6. Pure.
  */
 import { getHashes } from 'node:crypto';
-import { findSimilarWords } from '../../runtime/text/nearest.js';
+import { findSimilarWords } from '../../runtime/text/similar-words.js';
 import { compareVersions } from './image-version.js';
 
 /** Keys of zoo.cfg by the release that introduced them. Without those that zkd sets itself. */

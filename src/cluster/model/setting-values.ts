@@ -3,7 +3,7 @@ import { isIP, isIPv4 } from 'node:net';
 import { invalidValue } from '../../errors.js';
 import { splitLines } from '../../runtime/text/decode-text.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { parseBoolean } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { parseZooSetting } from './further-settings.js';
 
 export interface ValueKind<T> {

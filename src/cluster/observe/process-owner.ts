@@ -2,7 +2,7 @@
 import { readFile, readlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { isUp, type Engine } from '../../engine/index.js';
-import { isRunning, readOwnStartTime } from '../../runtime/process/process-end.js';
+import { isRunning, readOwnStartTime } from '../../runtime/process/process-exit.js';
 
 export interface ProcessOwner {
   readonly version: number;

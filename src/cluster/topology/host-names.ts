@@ -1,7 +1,7 @@
 /** Resolves host names on this machine, with a timeout. */
 import { isIP } from 'node:net';
 import { resolveHost } from '../../runtime/resolve-host.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 
 /** A name server that does not answer must not hold up a command. */
 const LONGEST_LOOKUP_MS = 2000;

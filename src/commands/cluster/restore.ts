@@ -4,7 +4,7 @@ import { restore, type DataOrigin, type RestoreResult } from '../../backup/index
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { dataOriginOf, LOCATION_FLAGS, locationFlags } from '../../cli/flags/data-origin.js';
-import { logPointFlag } from '../../cli/flags/moment.js';
+import { logPointFlag } from '../../cli/flags/log-point.js';
 import { pullFlag } from '../../cli/flags/pull.js';
 import { mergeExplicitSettings, settingFlags } from '../../cli/flags/settings.js';
 import { timeoutFlag, waitFlag } from '../../cli/flags/wait.js';

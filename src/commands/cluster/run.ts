@@ -4,7 +4,7 @@ import { generateRunName, withEnsemble, type UpResult } from '../../cluster/inde
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
-import { runInForeground } from '../../runtime/process/run-in-front.js';
+import { runInForeground } from '../../runtime/process/run-in-foreground.js';
 
 const replaceHost = { ...UpCommand.flags['replace-host'], hidden: true };
 

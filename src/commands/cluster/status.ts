@@ -1,7 +1,7 @@
 import { boolean } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { externalConnection, externalServerFlags } from '../../cli/flags/other-servers.js';
+import { externalConnection, externalServerFlags } from '../../cli/flags/external-servers.js';
 import { intervalFlag, probeTimeoutFlag } from '../../cli/flags/wait.js';
 import { renderStatus } from '../../cli/render/cluster.js';
 import {

@@ -1,7 +1,7 @@
 import { option } from '@oclif/core/flags';
 import { ClusterCommand } from '../../cli/base/cluster-command.js';
 import { clusterArgument } from '../../cli/flags/cluster.js';
-import { externalConnection, externalServerFlags } from '../../cli/flags/other-servers.js';
+import { externalConnection, externalServerFlags } from '../../cli/flags/external-servers.js';
 import { timeoutFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { WAIT_STATES, waitForEnsemble, waitForServers, type WaitResult } from '../../cluster/index.js';

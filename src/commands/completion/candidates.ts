@@ -2,7 +2,7 @@ import { ZkdCommand } from '../../cli/base/base-command.js';
 import { expectationAt, type Candidate, type Expectation } from '../../cli/completion/expected.js';
 import { engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
 import { clusterFlag } from '../../cli/flags/cluster.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 
 /** Users do not wait longer than this for a completion. */
 const PATIENCE_MS = 1000;

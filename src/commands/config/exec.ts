@@ -17,7 +17,7 @@ import {
 import { rejectOnWindows } from '../../cli/native-windows.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
-import { describeOtherUserProcesses } from '../../runtime/process/foreign-processes.js';
+import { describeOtherUserProcesses } from '../../runtime/process/other-user-processes.js';
 import { durationFlag } from '../../cli/flags/duration.js';
 
 /** The document of `--result`. */

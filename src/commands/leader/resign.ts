@@ -1,6 +1,6 @@
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
-import { parseBoolean } from '../../runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeContender } from '../../cli/render/contender.js';
 import { hasReason, ZkdError } from '../../errors.js';

@@ -7,7 +7,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { fencingToken, keepLock, lockLostError } from '../../recipes/index.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
-import { isAlive, waitForProcessExit } from '../../runtime/process/process-end.js';
+import { isAlive, waitForProcessExit } from '../../runtime/process/process-exit.js';
 import type { Streamed } from '../../cli/base/output-command.js';
 
 export default class LockHold extends HoldCommand<Streamed> {

@@ -11,7 +11,7 @@ import {
 } from '../../backup/index.js';
 import { SessionCommand } from '../../cli/base/session-command.js';
 import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/data-origin.js';
-import { logPointFlag } from '../../cli/flags/moment.js';
+import { logPointFlag } from '../../cli/flags/log-point.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { historyDocument, renderHistory, type HistoryDocument } from '../../cli/render/history.js';
 import { renderUndo } from '../../cli/render/undo.js';

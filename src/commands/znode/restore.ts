@@ -3,7 +3,7 @@ import { planTreeRestore } from '../../backup/index.js';
 import { WriteTreeCommand, type WriteTreeCommandResult } from '../../cli/base/write-tree-command.js';
 import { dryRunFlag, yesFlag } from '../../cli/flags/confirm.js';
 import { filesFlags, ensembleOrigin, dataOriginOf } from '../../cli/flags/data-origin.js';
-import { logPointFlag } from '../../cli/flags/moment.js';
+import { logPointFlag } from '../../cli/flags/log-point.js';
 import { counterFlags, counterOptions, type CounterFlagValues } from '../../cli/flags/write-tree.js';
 import { pathArgument } from '../../cli/flags/znode.js';
 import { describeParent, listPaths, renderDifference } from '../../cli/render/znode.js';

@@ -16,7 +16,7 @@ import {
   type EngineView,
   type RegistryView,
 } from '../../registry/index.js';
-import { retryDuringOutage } from '../../runtime/async/outlast.js';
+import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { deliver, type DeliveryOutcome } from './deliver.js';
 import type { DeliverySpec } from './plan-delivery.js';

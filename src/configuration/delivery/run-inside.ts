@@ -4,7 +4,7 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 
 export interface ExecRequest {
   readonly containerId: string;

@@ -4,13 +4,13 @@ import {
   selectOtherUserProcesses,
   watchForOtherUserProcesses,
   type OtherUserProcess,
-} from '../../runtime/process/foreign-processes.js';
-import { forwardSignals, type ForwardedSignal } from '../../runtime/process/passed-signals.js';
+} from '../../runtime/process/other-user-processes.js';
+import { forwardSignals, type ForwardedSignal } from '../../runtime/process/forward-signals.js';
 import { isGroupAlive, signalCommand } from '../../runtime/process/process-group.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { startChild, type ChildExit, type StartedChild } from '../../runtime/process/run-child.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import type { Configuration } from '../store/read.js';
 import {
   areSameVariables,

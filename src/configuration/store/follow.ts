@@ -1,7 +1,7 @@
 /** Follows a configuration: returns it at the start and after each change. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, hasReason, isUnavailable, ZkdError } from '../../errors.js';
-import { retryDuringOutage } from '../../runtime/async/outlast.js';
+import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { watchTree, type ZnodeEvent } from '../../znodes/index.js';

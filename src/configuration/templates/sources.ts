@@ -1,7 +1,7 @@
 /** Reads the data for templates (keys, registered services and variables), either once or again after each change. */
 import { isUnavailable } from '../../errors.js';
 import { followRegistry, joinContainers, listRegistrations, type Registration } from '../../registry/index.js';
-import { retryDuringOutage } from '../../runtime/async/outlast.js';
+import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
 import { escapeLine } from '../../runtime/text/encode-text.js';
 import type { SessionSource, ZooKeeperSession } from '../../zookeeper/index.js';
 import { followConfiguration, maxSettleMs } from '../store/follow.js';

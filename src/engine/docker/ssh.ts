@@ -9,7 +9,7 @@ import type { ClientRequest, RequestOptions } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import { getExtraStdio } from '../../runtime/process/kept-from-children.js';
+import { getExtraStdio } from '../../runtime/process/extra-stdio.js';
 import { runHelper } from '../../runtime/process/run-helper.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import type { EngineTransport } from '../endpoint.js';

@@ -3,7 +3,7 @@ import {
   runsAsOtherUser,
   selectOtherUserProcesses,
   type OtherUserProcess,
-} from '../../runtime/process/foreign-processes.js';
+} from '../../runtime/process/other-user-processes.js';
 import { signalCommand } from '../../runtime/process/process-group.js';
 import type { ProcessInfo } from '../../runtime/process/process-info.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';

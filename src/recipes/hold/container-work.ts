@@ -2,13 +2,13 @@
 import { isUp, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { hasCode, messageOf, ZkdError } from '../../errors.js';
 import { listContainerProcesses, killContainerProcesses } from '../../runtime/process/container-processes.js';
-import { isShutdownSignal } from '../../runtime/process/passed-signals.js';
+import { isShutdownSignal } from '../../runtime/process/forward-signals.js';
 import type { ProcessTree } from '../../runtime/process/process-tree.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { findAbandoned, recordTerm, type Election } from './term-record.js';
 import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { waitForContainerExit, waitForExitCode } from '../../registry/index.js';
 import type { GuardedWork, StartedWork } from './guarded-work.js';
 import { pause } from '../../runtime/async/pause.js';

@@ -1,5 +1,5 @@
 /** Work that runs while a lock is held: a command on this machine, or a container. */
-import type { OtherUserProcess } from '../../runtime/process/foreign-processes.js';
+import type { OtherUserProcess } from '../../runtime/process/other-user-processes.js';
 import type { ProcessTree } from '../../runtime/process/process-tree.js';
 import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { WatchedTarget } from '../../runtime/watchdog/watchdog-messages.js';

@@ -12,7 +12,7 @@
  */
 import { ZkdError } from '../../errors.js';
 import type { DeadlineRules } from '../../runtime/watchdog/deadline.js';
-import { earlierOf, addMs, type Timestamp } from '../../runtime/text/moment.js';
+import { earlierOf, addMs, type Timestamp } from '../../runtime/timestamp.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { ServerTicks } from '../../zookeeper/index.js';
 

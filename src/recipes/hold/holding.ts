@@ -8,7 +8,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import type { LossReason } from '../../reasons.js';
 import { evaluateDeadline } from '../../runtime/watchdog/deadline.js';
-import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/text/moment.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/timestamp.js';
 import { joinPath, type NodeData, type ServerTicks, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { REVOKE_REQUEST } from '../inspect/contender.js';
 import { renegotiated, type Belief, type HoldRules, type SessionTerms } from './hold-rules.js';

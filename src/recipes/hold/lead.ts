@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 import type { EndpointOptions, Engine } from '../../engine/index.js';
 import { hasCode, messageOf } from '../../errors.js';
 import { Lazy } from '../../runtime/async/lazy.js';
-import { retryDuringOutage, type OutagePolicy } from '../../runtime/async/outlast.js';
+import { retryDuringOutage, type OutagePolicy } from '../../runtime/async/retry-during-outage.js';
 import { systemClock } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import { ProcessTree } from '../../runtime/process/process-tree.js';

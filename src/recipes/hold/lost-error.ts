@@ -1,6 +1,6 @@
 /** The error for a lost lock or leadership, including what happened to the command that ran. */
 import { ZkdError } from '../../errors.js';
-import { describeOtherUserProcesses } from '../../runtime/process/foreign-processes.js';
+import { describeOtherUserProcesses } from '../../runtime/process/other-user-processes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Acquired } from './acquire.js';
 import type { RunOutcome } from './run-holding.js';

@@ -5,7 +5,7 @@
  */
 import type { Connection } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import {
   formatServer,
   parseServerStatus,

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, hasReason } from '../../errors.js';
 import type { LossReason } from '../../reasons.js';
-import { watchForOtherUserProcesses, type OtherUserProcess } from '../../runtime/process/foreign-processes.js';
-import { elapsedMs, currentTimestamp } from '../../runtime/text/moment.js';
-import { isShutdownSignal, forwardSignals, type ShutdownSignal } from '../../runtime/process/passed-signals.js';
+import { watchForOtherUserProcesses, type OtherUserProcess } from '../../runtime/process/other-user-processes.js';
+import { elapsedMs, currentTimestamp } from '../../runtime/timestamp.js';
+import { isShutdownSignal, forwardSignals, type ShutdownSignal } from '../../runtime/process/forward-signals.js';
 import type { ChildExit } from '../../runtime/process/run-child.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';

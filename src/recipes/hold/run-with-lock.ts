@@ -1,6 +1,6 @@
 /** Runs work under a granted lock, and warns of what may outlive the lock. */
-import { describeOtherUserProcesses } from '../../runtime/process/foreign-processes.js';
-import { detectRemoteWork } from '../../runtime/process/runs-elsewhere.js';
+import { describeOtherUserProcesses } from '../../runtime/process/other-user-processes.js';
+import { detectRemoteWork } from '../../runtime/process/remote-work.js';
 import { declareSelf } from '../../sessions/index.js';
 import { endMinimumHold } from '../inspect/minimum-hold-node.js';
 import type { GuardedWork } from './guarded-work.js';

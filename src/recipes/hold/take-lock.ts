@@ -1,7 +1,7 @@
 /** Waits for a lock through outages, and says what it waits for. */
 import type { Connected } from '../../connection/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
-import { retryDuringOutage } from '../../runtime/async/outlast.js';
+import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { declareSelf } from '../../sessions/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';

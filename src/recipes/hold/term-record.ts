@@ -8,7 +8,7 @@ import { hostname } from 'node:os';
 import { isUp, type ContainerDetails, type Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
-import { isRunning, readOwnStartTime } from '../../runtime/process/process-end.js';
+import { isRunning, readOwnStartTime } from '../../runtime/process/process-exit.js';
 import { signalCommand } from '../../runtime/process/process-group.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';

@@ -1,7 +1,7 @@
 /** Asks a lock holder to release the lock. */
 import { hasReason, ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { QueuedNode } from './contender.js';

@@ -5,7 +5,7 @@
  */
 import type { ContainerDetails, Engine, EngineIdentity } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
-import { retryUntilAborted } from '../../runtime/async/outlast.js';
+import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { holdNode } from '../../znodes/index.js';
 import { formatServer, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';

@@ -1,7 +1,7 @@
 /** Keeps a container observer up to date, even if the engine restarts or its event stream breaks. */
 import type { Engine } from '../../engine/index.js';
 import { isUnavailable, messageOf } from '../../errors.js';
-import { retryUntilAborted } from '../../runtime/async/outlast.js';
+import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import type { ContainerObserver } from './container-observer.js';
 import { pause } from '../../runtime/async/pause.js';
 import { RESYNC_MS } from '../../runtime/async/reconcile-loop.js';

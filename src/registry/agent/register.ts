@@ -1,7 +1,7 @@
 /** Registers a single container on request, and removes registrations. */
 import { hasReason, mayBeDone, messageOf, ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine, EngineEvent } from '../../engine/index.js';
-import { retryUntilAborted } from '../../runtime/async/outlast.js';
+import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { createNode } from '../../znodes/index.js';

@@ -1,6 +1,6 @@
 /** The members of a process tree that earlier listings have shown. */
-import { elapsedMs, currentTimestamp, type Timestamp } from '../text/moment.js';
-import { isIdInUse } from './process-end.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../timestamp.js';
+import { isIdInUse } from './process-exit.js';
 import type { ProcessIdentity } from './process-info.js';
 
 /**

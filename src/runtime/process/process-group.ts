@@ -1,5 +1,5 @@
 /** Signals a command together with its process group. */
-import { isIdInUse } from './process-end.js';
+import { isIdInUse } from './process-exit.js';
 import type { ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
 

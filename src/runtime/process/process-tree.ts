@@ -5,9 +5,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import { messageOf } from '../../errors.js';
-import { currentTimestamp } from '../text/moment.js';
+import { currentTimestamp } from '../timestamp.js';
 import { KnownMembers, type KnownMember } from './known-members.js';
-import { isIdInUse } from './process-end.js';
+import { isIdInUse } from './process-exit.js';
 import { signalCommand, type CommandProcess } from './process-group.js';
 import { MARK_VARIABLE, type ListOptions, type ProcessInfo, type ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';

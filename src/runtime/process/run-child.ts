@@ -1,7 +1,7 @@
 /** Starts child processes that share this process's terminal. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
-import { getExtraStdio } from './kept-from-children.js';
+import { getExtraStdio } from './extra-stdio.js';
 
 export interface ChildOptions {
   readonly command: readonly [string, ...string[]];

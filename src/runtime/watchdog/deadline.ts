@@ -1,5 +1,5 @@
 /** The deadline until which work may run. Each proof that it still may extends the deadline. Pure. */
-import { elapsedMs, type Timestamp } from '../text/moment.js';
+import { elapsedMs, type Timestamp } from '../timestamp.js';
 
 export interface DeadlineRules {
   /** The work must have ended this long after the last answered proof was requested. */

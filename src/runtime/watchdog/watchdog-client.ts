@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { ZkdError } from '../../errors.js';
-import { getExtraStdio } from '../process/kept-from-children.js';
+import { getExtraStdio } from '../process/extra-stdio.js';
 import { MARK_VARIABLE } from '../process/process-info.js';
 import { INDEPENDENT_MARK, type TreeFindings } from '../process/process-tree.js';
 import type { WatchdogMessage, WatchdogReport } from './watchdog-messages.js';

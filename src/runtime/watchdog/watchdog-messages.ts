@@ -2,7 +2,7 @@
 import type { TreeFindings } from '../process/process-tree.js';
 import type { SharedGroup } from '../process/shared-group.js';
 import type { DeadlineRules } from './deadline.js';
-import type { Timestamp } from '../text/moment.js';
+import type { Timestamp } from '../timestamp.js';
 
 /** The engine options of the command line. */
 interface EngineOptions {

@@ -6,7 +6,7 @@
  * callbacks.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Timestamp } from '../../runtime/text/moment.js';
+import type { Timestamp } from '../../runtime/timestamp.js';
 import type {
   Client,
   ClientEvents,

@@ -4,7 +4,7 @@
  */
 import type { ClientKind } from '../session/connect.js';
 import type { SessionOptions } from '../port.js';
-import { setExtraStdioProvider } from '../../runtime/process/kept-from-children.js';
+import { setExtraStdioProvider } from '../../runtime/process/extra-stdio.js';
 import { makeCreation } from './create-with-acl.js';
 import { keepSockets } from './keep-sockets.js';
 import { makeOpen } from './open.js';

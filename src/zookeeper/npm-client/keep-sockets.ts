@@ -1,6 +1,6 @@
 /** Keeps child processes from inheriting the library's sockets, which it opens without close-on-exec. */
 import { openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import type { ExtraStdio } from '../../runtime/process/kept-from-children.js';
+import type { ExtraStdio } from '../../runtime/process/extra-stdio.js';
 
 const DESCRIPTORS = '/proc/self/fd';
 /** The value in Linux's `fcntl.h` on every architecture that Node supports. */

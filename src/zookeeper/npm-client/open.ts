@@ -4,7 +4,7 @@
  * reconnect is not usable (see `client.ts`).
  */
 import { ZkdError, messageOf } from '../../errors.js';
-import { currentTimestamp } from '../../runtime/text/moment.js';
+import { currentTimestamp } from '../../runtime/timestamp.js';
 import type { OpenClient } from '../client.js';
 import { NpmClient } from './client.js';
 import type { NativeClientClass } from './library.js';

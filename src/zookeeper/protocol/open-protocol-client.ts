@@ -1,6 +1,6 @@
 /** Single attempts to connect with ZooKeeper's own protocol. */
 import type { Socket } from 'node:net';
-import { currentTimestamp } from '../../runtime/text/moment.js';
+import { currentTimestamp } from '../../runtime/timestamp.js';
 import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import type { EndReason, KnownAddress, OpenClient, OpenClientOptions } from '../client.js';
 import { closePacket, connectPacket, readGrant } from './jute.js';

@@ -4,7 +4,7 @@
  * thirds of the session timeout, the connection counts as lost.
  */
 import type { Socket } from 'node:net';
-import type { Timestamp } from '../../runtime/text/moment.js';
+import type { Timestamp } from '../../runtime/timestamp.js';
 import { Authentication } from './authentication.js';
 import type { Client, ClientEvents, SessionPass } from '../client.js';
 import { closePacket, setWatchesPacket, PING, type Grant, type WatchedPaths } from './jute.js';

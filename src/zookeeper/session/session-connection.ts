@@ -3,7 +3,7 @@
  * preserved. When a connection is lost, another client resumes the session.
  */
 import { backoffMs } from '../../runtime/async/backoff.js';
-import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/text/moment.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/timestamp.js';
 import { pause } from '../../runtime/async/pause.js';
 import type { Client, ClientRequests, Done, EndReason, SaslProblem, SessionPass } from '../client.js';
 import { sessionError } from '../errors.js';

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
 import type { SessionReason } from '../../reasons.js';
 import { backoffMs } from '../../runtime/async/backoff.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { debugLog } from '../../runtime/debug.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
 import { codeError, sessionError, timeoutError, type Asked, type Outcome } from '../errors.js';

@@ -1,7 +1,7 @@
 /** A ZooKeeper session. `port.ts` documents its guarantees. */
 import { hasReason } from '../../errors.js';
-import type { Timestamp } from '../../runtime/text/moment.js';
-import { waitAtMost } from '../../runtime/async/within.js';
+import type { Timestamp } from '../../runtime/timestamp.js';
+import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { sessionError, type Asked } from '../errors.js';
 import { checkPath } from '../paths.js';
 import type {

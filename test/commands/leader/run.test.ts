@@ -3,7 +3,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { isAlive, readOwnStartTime } from '../../../src/runtime/process/process-end.js';
+import { isAlive, readOwnStartTime } from '../../../src/runtime/process/process-exit.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { createLockWorld, enqueue, type LockWorld } from '../../support/worlds/lock-world.js';

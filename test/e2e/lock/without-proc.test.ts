@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
-import { isAlive } from '../../../src/runtime/process/process-end.js';
+import { isAlive } from '../../../src/runtime/process/process-exit.js';
 import { signalCommand } from '../../../src/runtime/process/process-group.js';
 import { asShellWord } from '../../../src/runtime/text/encode-text.js';
 import { parseConnectString } from '../../../src/zookeeper/index.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { normalizeBooleanVariables } from '../../../src/cli/flags/boolean.js';
-import { parseBoolean } from '../../../src/runtime/text/yes-or-no.js';
+import { parseBoolean } from '../../../src/runtime/text/parse-boolean.js';
 
 const FLAGS = {
   'dry-run': { type: 'boolean', env: 'ZKD_DRY_RUN' },

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { evaluateDeadline } from '../../../src/runtime/watchdog/deadline.js';
-import type { Timestamp } from '../../../src/runtime/text/moment.js';
+import type { Timestamp } from '../../../src/runtime/timestamp.js';
 import { holdRules, renegotiated } from '../../../src/recipes/hold/hold-rules.js';
 import { failureOf } from '../../support/failure-of.js';
 

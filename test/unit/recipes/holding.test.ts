@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keepLock, type Holding, type HoldingEvents } from '../../../src/recipes/hold/holding.js';
 import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
 import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
-import { currentTimestamp } from '../../../src/runtime/text/moment.js';
+import { currentTimestamp } from '../../../src/runtime/timestamp.js';
 import type { ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { failureOf } from '../../support/failure-of.js';

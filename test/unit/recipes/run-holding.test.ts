@@ -3,7 +3,10 @@ import type { StartedWork } from '../../../src/recipes/hold/guarded-work.js';
 import { fencingToken, runWhileHolding, type RunWhileHolding } from '../../../src/recipes/hold/run-holding.js';
 import { holdRules } from '../../../src/recipes/hold/hold-rules.js';
 import { REVOKE_REQUEST } from '../../../src/recipes/inspect/contender.js';
-import { describeOtherUserProcesses, type OtherUserProcess } from '../../../src/runtime/process/foreign-processes.js';
+import {
+  describeOtherUserProcesses,
+  type OtherUserProcess,
+} from '../../../src/runtime/process/other-user-processes.js';
 import { ProcessTree } from '../../../src/runtime/process/process-tree.js';
 import type { ChildExit } from '../../../src/runtime/process/run-child.js';
 import type { WatchdogMessage } from '../../../src/runtime/watchdog/watchdog-messages.js';

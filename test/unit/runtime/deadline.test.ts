@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { evaluateDeadline, msUntilNextAction, type DeadlineRules } from '../../../src/runtime/watchdog/deadline.js';
-import { elapsedMs, currentTimestamp, type Timestamp } from '../../../src/runtime/text/moment.js';
+import { elapsedMs, currentTimestamp, type Timestamp } from '../../../src/runtime/timestamp.js';
 
 const at = (monotonicMs: number, wallMs = monotonicMs): Timestamp => ({ monotonicMs, wallMs });
 const RULES: DeadlineRules = { validMs: 100, graceMs: 30 };

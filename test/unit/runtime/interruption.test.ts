@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { afterEach, expect, it, vi } from 'vitest';
 import type { ZkdError } from '../../../src/errors.js';
 import { listenForInterruption, unlessAborted, type Interruption } from '../../../src/runtime/process/interruption.js';
-import { forwardSignals } from '../../../src/runtime/process/passed-signals.js';
+import { forwardSignals } from '../../../src/runtime/process/forward-signals.js';
 import { signalsFromNow } from '../../support/signals.js';
 
 let interruption: Interruption | undefined;

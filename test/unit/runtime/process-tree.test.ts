@@ -5,13 +5,13 @@ import { createInterface } from 'node:readline';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { listContainerProcesses } from '../../../src/runtime/process/container-processes.js';
 import { procTable } from '../../../src/runtime/process/proc-table.js';
-import { isAlive, isRunning, waitForProcessExit } from '../../../src/runtime/process/process-end.js';
+import { isAlive, isRunning, waitForProcessExit } from '../../../src/runtime/process/process-exit.js';
 import { isGroupAlive, signalCommand } from '../../../src/runtime/process/process-group.js';
 import type { ProcessTable } from '../../../src/runtime/process/process-info.js';
 import { hasProc } from '../../../src/runtime/process/process-table.js';
 import { INDEPENDENT_MARK, ProcessTree } from '../../../src/runtime/process/process-tree.js';
 import { psTable } from '../../../src/runtime/process/ps-table.js';
-import { addMs, currentTimestamp } from '../../../src/runtime/text/moment.js';
+import { addMs, currentTimestamp } from '../../../src/runtime/timestamp.js';
 import { PS_WITHOUT_ENVIRONMENTS } from '../../support/machines/like-macos.js';
 
 type Source = readonly [string, ProcessTable];

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import type { Timestamp } from '../../../src/runtime/text/moment.js';
+import type { Timestamp } from '../../../src/runtime/timestamp.js';
 import type { EndReason } from '../../../src/zookeeper/client.js';
 import { NpmClient } from '../../../src/zookeeper/npm-client/client.js';
 import type { NativeClient, NativeRequests } from '../../../src/zookeeper/npm-client/library.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { findSimilarWords, findSimilarCommands } from '../../../src/runtime/text/nearest.js';
+import { findSimilarWords, findSimilarCommands } from '../../../src/runtime/text/similar-words.js';
 
 const COMMANDS = [
   'cluster up',

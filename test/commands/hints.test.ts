@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from '@oclif/core/parser';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { ARGUMENT_HINTS, COMMAND_HINTS, FLAG_HINTS } from '../../src/cli/pointers/table.js';
+import { ARGUMENT_HINTS, COMMAND_HINTS, FLAG_HINTS } from '../../src/cli/hints/table.js';
 import { ZkdError } from '../../src/errors.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { flagsOf, loadCommands } from '../support/commands.js';

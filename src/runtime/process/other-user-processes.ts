@@ -3,7 +3,7 @@
  * process has no permission to end or signal them, nor to read their environment. So the process tree knows them
  * only by their parent and their process group.
  */
-import { isRunning } from './process-end.js';
+import { isRunning } from './process-exit.js';
 import { signalCommand } from './process-group.js';
 import type { ProcessIdentity, ProcessInfo } from './process-info.js';
 

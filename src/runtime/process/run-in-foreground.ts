@@ -1,5 +1,5 @@
 /** Runs a user's command that gets the signals of this process. */
-import { forwardSignals } from './passed-signals.js';
+import { forwardSignals } from './forward-signals.js';
 import { signalCommand } from './process-group.js';
 import { startChild, type ChildExit, type ChildOptions } from './run-child.js';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { waitAtMost } from '../../../src/runtime/async/within.js';
+import { waitAtMost } from '../../../src/runtime/async/wait-at-most.js';
 
 it('answers what the work answers in time', async () => {
   expect(await waitAtMost(10_000, Promise.resolve('done'))).toBe('done');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { detectRemoteWork } from '../../../src/runtime/process/runs-elsewhere.js';
+import { detectRemoteWork } from '../../../src/runtime/process/remote-work.js';
 
 it.each([
   ['ssh db1 ./migrate', 'on the other machine'],

@@ -1,6 +1,6 @@
 /** Builds the error for an unknown command. */
 import { ZkdError } from '../../errors.js';
-import { findSimilarCommands } from '../../runtime/text/nearest.js';
+import { findSimilarCommands } from '../../runtime/text/similar-words.js';
 import { withoutValue } from '../failure.js';
 import { COMMAND_HINTS } from './table.js';
 
