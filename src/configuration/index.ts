@@ -39,7 +39,7 @@ export { appsOfReadings, chooseReading } from './formats/choose-reading.js';
 export { FILE_FORMATS, type ConfigurationFile } from './formats/configuration-file.js';
 export { parseFile, type FileOptions, type Readings } from './formats/parse-file.js';
 export { copyDeliveredFiles, moveDeliveryRecords } from './delivery/hand-over.js';
-export { isReloadDue, updateFile, previewFileUpdate, type OutputFile } from './files/place-file.js';
+export { isReloadDue, updateFile, previewFileUpdate, type OutputFile } from './files/update-file.js';
 export type { ChangedKey, KeyChange } from './store/plan.js';
 export { previewKeys } from './store/preview.js';
 export { readConfiguration, type Configuration, type ConfigurationKey, type KeyRange } from './store/read.js';

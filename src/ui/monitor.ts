@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events';
 import { checkServers, checkStatus, watchStatus, type StatusCheck, type StatusResult } from '../cluster/index.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
-import type { UiContext } from './ground.js';
+import type { UiContext } from './context.js';
 
 export interface Sample {
   readonly timeMs: number;

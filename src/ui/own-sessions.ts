@@ -1,6 +1,6 @@
 /** Tells the sessions of this process from those of other clients. */
 import type { ZooKeeperSession } from '../zookeeper/index.js';
-import type { UiContext } from './ground.js';
+import type { UiContext } from './context.js';
 import type { ServerContext } from './tab.js';
 
 /** A list of the servers can be older than the end of a session, so this many ended ones are remembered. */

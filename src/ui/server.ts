@@ -8,7 +8,7 @@ import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { parseStoredObject } from '../runtime/stored-format.js';
 import { readAtMost } from '../runtime/streams/read-at-most.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import type { UiContext } from './ground.js';
+import type { UiContext } from './context.js';
 import { StatusMonitor } from './monitor.js';
 import { trackSessions } from './own-sessions.js';
 import type { Greeting } from './protocol.js';

@@ -3,7 +3,7 @@ import type { Connected } from '../connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';
-import type { UiContext } from './ground.js';
+import type { UiContext } from './context.js';
 import { FEEDS, type Problem, type Update } from './protocol.js';
 
 export type ServerContext = Omit<FeedContext, 'openLookup' | 'signal'>;

@@ -2,7 +2,7 @@
 import { ZkdError } from '../errors.js';
 import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
 import { checkPath, isWholeAcl, parentPath } from '../zookeeper/index.js';
-import type { UiContext } from './ground.js';
+import type { UiContext } from './context.js';
 
 export const WRITE_ACTIONS = ['create', 'set', 'remove'] as const;
 

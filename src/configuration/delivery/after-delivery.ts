@@ -2,7 +2,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { versionOf } from './delivery-source.js';
-import { runInContainer } from './run-inside.js';
+import { runInContainer } from './run-in-container.js';
 
 export type AfterDelivery =
   | { readonly kind: 'nothing' }

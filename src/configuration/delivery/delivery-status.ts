@@ -22,7 +22,7 @@ import type { NamedTarget } from './delivery-targets.js';
 import { readWithBackup } from './backup.js';
 import { readSources } from '../templates/sources.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { compareWithRunningInstances } from './living-instances.js';
+import { compareWithRunningInstances } from './running-instances.js';
 
 export interface TargetStatus {
   readonly container: string;

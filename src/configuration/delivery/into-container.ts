@@ -11,7 +11,7 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import { withRollback } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { notifyProgram, type AfterDelivery } from './after-delivery.js';
-import { waitUntilHealthy, detectExternalStop } from './await-healthy.js';
+import { waitUntilHealthy, detectExternalStop } from './wait-until-healthy.js';
 import { versionOf } from './delivery-source.js';
 import {
   createBackupEntry,

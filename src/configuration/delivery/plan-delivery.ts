@@ -7,7 +7,7 @@ import { renderContent, sourcesRequestOf, type SourceRoots, type DeliverySource 
 import { findInstances, findNamedContainers, type FoundTargets, type TargetSelector } from './delivery-targets.js';
 import { hasSecrets } from '../store/secrets.js';
 import { readSources } from '../templates/sources.js';
-import { findCandidates } from './living-instances.js';
+import { findCandidates } from './running-instances.js';
 
 export interface DeliverySpec extends DeliveryRules {
   readonly selector: TargetSelector;

@@ -26,8 +26,8 @@ import { hasSecrets } from '../store/secrets.js';
 import { followSources } from '../templates/sources.js';
 import { ReconcileLoop, RETRY_MS } from '../../runtime/async/reconcile-loop.js';
 import type { Sources } from '../templates/template-data.js';
-import { RegistrationGate } from './gate.js';
-import { findCandidates, listRunningInstances } from './living-instances.js';
+import { RegistrationGate } from './registration-gate.js';
+import { findCandidates, listRunningInstances } from './running-instances.js';
 
 export interface ReconcileRequest extends DeliverySpec {
   /** How long nothing must have changed before the delivery starts. */

@@ -4,7 +4,7 @@ import { retryUntil, systemClock } from '../../runtime/async/retry-until.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
 import type { LookupContext } from '../../sessions/index.js';
 import type { Watch, ZooKeeperSession } from '../../zookeeper/index.js';
-import type { UiContext } from '../ground.js';
+import type { UiContext } from '../context.js';
 import type { StatusMonitor } from '../monitor.js';
 
 export interface FeedContext extends UiContext {

@@ -3,7 +3,7 @@ import { listBalancers } from '../../balancer/index.js';
 import { noteOf } from '../../cli/render/registration.js';
 import { readDeliveryStatus } from '../../configuration/index.js';
 import { DEFAULT_ROOT, listRegistrations, viewEngine } from '../../registry/index.js';
-import type { UiContext } from '../ground.js';
+import type { UiContext } from '../context.js';
 import { pollOnTreeChange, poll, type FeedContext } from './feed.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 

@@ -3,7 +3,7 @@ import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { linkTo, useAddress } from './address.js';
 import { stayConnected, useFeed, useConnection } from './live.js';
-import { Alert, Badge } from './parts.js';
+import { Alert, Badge } from './components.js';
 import { Locks } from './views/locks.js';
 import { Overview } from './views/overview.js';
 import { Services } from './views/services.js';

@@ -1,6 +1,6 @@
 /** Drains, the settings of a successor, and the configuration of instances that come and go. */
 import { beforeEach, expect, it } from 'vitest';
-import { RegistrationGate } from '../../../src/configuration/delivery/gate.js';
+import { RegistrationGate } from '../../../src/configuration/delivery/registration-gate.js';
 import { describeSuccessor, fullNetworkName, viewEngine } from '../../../src/registry/index.js';
 import { openFakeSession } from '../../fakes/fake-session.js';
 import { runCommand } from '../../support/run-command.js';

@@ -4,7 +4,7 @@ import { joinPath, parentPath } from '../../../zookeeper/paths.js';
 import type { DataOf, Problem, WriteRequest } from '../../protocol.js';
 import { goTo } from '../address.js';
 import { post } from '../live.js';
-import { Alert } from '../parts.js';
+import { Alert } from '../components.js';
 
 export type ZnodeData = NonNullable<DataOf<'node'>>;
 

@@ -1,7 +1,7 @@
 /** An election as one lane for each member, with its phases. */
 import type { TraceEvent } from '../../../cluster/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
-import { formatTime, Table } from '../parts.js';
+import { formatTime, Table } from '../components.js';
 
 const PHASES: readonly TraceEvent['kind'][] = ['fault', 'election', 'discovery', 'synchronization', 'broadcast'];
 

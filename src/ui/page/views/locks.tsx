@@ -3,7 +3,17 @@ import type { Contender, ElectionState } from '../../../recipes/index.js';
 import { formatDurationMs } from '../../../runtime/text/quantities.js';
 import { linkTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
-import { Badge, Card, Empty, Filter, OwnerLink, PathLink, SessionLink, Table, useTruncatedList } from '../parts.js';
+import {
+  Badge,
+  Card,
+  Empty,
+  Filter,
+  OwnerLink,
+  PathLink,
+  SessionLink,
+  Table,
+  useTruncatedList,
+} from '../components.js';
 import { WaitGraph } from './wait-graph.js';
 
 function Queue({ contenders, holds = false }: { readonly contenders: readonly Contender[]; readonly holds?: boolean }) {

@@ -2,7 +2,7 @@
 import type { Member } from '../../../cluster/index.js';
 import type { CheckResult } from '../../../doctor/index.js';
 import { useFeed, useConnection } from '../live.js';
-import { Badge, Card, Empty, Suggestions } from '../parts.js';
+import { Badge, Card, Empty, Suggestions } from '../components.js';
 import { Chart, colourOf } from './chart.js';
 import { Election } from './election.js';
 

@@ -1,7 +1,7 @@
 /** Instances, balancers and delivered configuration. */
 import { linkTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
-import { Badge, Card, Empty, Filter, formatTime, SessionLink, Table } from '../parts.js';
+import { Badge, Card, Empty, Filter, formatTime, SessionLink, Table } from '../components.js';
 
 const serviceLink = ({ service }: { readonly service: string | null }) =>
   service && <a href={linkTo('services', { service })}>{service}</a>;

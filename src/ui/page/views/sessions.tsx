@@ -14,7 +14,7 @@ import {
   Table,
   useTruncatedList,
   type Tone,
-} from '../parts.js';
+} from '../components.js';
 
 /** By the path of a contender's znode. */
 type Roles = ReadonlyMap<string, { readonly label: string; readonly tone: Tone; readonly path: string }>;

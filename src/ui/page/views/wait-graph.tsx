@@ -2,7 +2,7 @@
 import { describeOwner } from '../../../cli/render/owner.js';
 import type { DataOf } from '../../protocol.js';
 import { linkTo } from '../address.js';
-import { Alert } from '../parts.js';
+import { Alert } from '../components.js';
 
 const MAX_SESSIONS = 24;
 const BOX_SPACING = 216;

@@ -4,7 +4,7 @@ import { escapeLine } from '../../../runtime/text/encode-text.js';
 import { parentPath } from '../../../zookeeper/paths.js';
 import { linkTo } from '../address.js';
 import { useFeed, useConnection } from '../live.js';
-import { Badge, Card, Empty, formatTime, OwnerLink, SessionLink, Table } from '../parts.js';
+import { Badge, Card, Empty, formatTime, OwnerLink, SessionLink, Table } from '../components.js';
 import { Editor, isEditable, type Change, type ZnodeData } from './editor.js';
 
 const FORMAT_LABELS = { json: 'JSON', text: 'Text', hex: 'Hex' } as const;

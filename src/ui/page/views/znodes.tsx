@@ -1,7 +1,7 @@
 /** The tree, and beside it one znode or what a search has found. */
 import { goTo, type Query } from '../address.js';
 import { useFeed } from '../live.js';
-import { Card, Empty, PathLink, Table } from '../parts.js';
+import { Card, Empty, PathLink, Table } from '../components.js';
 import { Tree } from './tree.js';
 import { Znode } from './znode.js';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { resolveOwner } from '../../../src/configuration/files/file-owner.js';
-import { updateFile, type OutputFile } from '../../../src/configuration/files/place-file.js';
+import { updateFile, type OutputFile } from '../../../src/configuration/files/update-file.js';
 
 let folder: string;
 let path: string;

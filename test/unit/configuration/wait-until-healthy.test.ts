@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { evaluateHealth, type HealthResult } from '../../../src/configuration/delivery/await-healthy.js';
+import { evaluateHealth, type HealthResult } from '../../../src/configuration/delivery/wait-until-healthy.js';
 import type { ContainerDetails } from '../../../src/engine/index.js';
 
 type Facts = Partial<Pick<ContainerDetails, 'state' | 'health' | 'lastHealthCheck' | 'restarts' | 'exitCode'>>;
