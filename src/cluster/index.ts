@@ -1,7 +1,7 @@
 /** Manages ZooKeeper ensembles on a container engine. Commands and other modules import only from here. */
 export type { Cluster, Member } from './health/status/describe.js';
 export { findBackupMembers, type BackupMember } from './health/backup-member.js';
-export { selectMembersWithCompleteFiles } from './actions/complete-members.js';
+export { selectMembersWithCompleteFiles } from './actions/backup-sources.js';
 export type { CauseKind } from './health/problems/problem.js';
 export { removeContainers, takeDown, type RemovalResult } from './actions/down.js';
 export {

@@ -1,7 +1,7 @@
 /** `down` and `rm`: remove containers, the network and, only if requested, data volumes. */
 import { isUp, type Engine } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
-import { endPartitions } from '../apply/cut.js';
+import { endPartitions } from '../apply/partition.js';
 import { chooseVolumes, removeVolumes } from '../apply/remove-volumes.js';
 import { TEMPORARY_LABEL } from '../model/names.js';
 import { chooseMembers } from '../observe/choose-members.js';
@@ -26,7 +26,7 @@ import { activeCut } from '../observe/faults.js';
 import { nameCut } from '../model/fault.js';
 import { saveProgress, type ProgressCheck } from '../health/checks/check-progress.js';
 import type { MemberAction } from './member-actions.js';
-import { checkShutdown } from './remember.js';
+import { checkShutdown } from './record-progress.js';
 import type { ActionContext } from '../../action-context.js';
 
 export interface RemovalResult {

@@ -1,6 +1,6 @@
 /** `heal`: ends every fault of an ensemble, and waits until it is ready. */
 import { retryUntil } from '../../runtime/async/retry-until.js';
-import { clearRoutes, endPartitions } from '../apply/cut.js';
+import { clearRoutes, endPartitions } from '../apply/partition.js';
 import { nameCut } from '../model/fault.js';
 import { nameMembers } from '../model/members.js';
 import { activeCut, observeForFault } from '../observe/faults.js';

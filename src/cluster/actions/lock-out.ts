@@ -23,8 +23,8 @@ import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planLockOut, type LockOutPlan } from '../plan/plan-lock-out.js';
 import { withRemovals } from '../plan/plan-users.js';
 import { formatPlan } from '../plan/plan.js';
-import { buildMemberQuestions } from './agree.js';
-import { checkShutdown } from './remember.js';
+import { buildMemberQuestions } from './questions.js';
+import { checkShutdown } from './record-progress.js';
 import { startMembers } from './start.js';
 import { UP_WITH_STORED_SETTINGS, type UpResult } from './up.js';
 

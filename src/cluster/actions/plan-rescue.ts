@@ -9,13 +9,13 @@ import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/obser
 import { isRotationUnfinished } from '../observe/security/rotation.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { refuseBlind } from '../observe/addresses.js';
-import { requireAvailableHosts } from '../placement/regroup.js';
+import { requireAvailableHosts } from '../placement/seed-record.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { warnAboutRecordProblem } from '../gather/recover-record.js';
-import { refuseUnsavedRescue } from '../gather/unfit-data.js';
+import { refuseUnsavedRescue } from '../gather/unusable-data.js';
 import type { UpContext } from '../gather/up-context.js';
 import { keepSecure } from '../plan/lost-record.js';
-import { waitUntilIdle } from './await-quiet.js';
+import { waitUntilIdle } from './wait-until-idle.js';
 import { findMostRecent, readSurvivor, unknownSurvivor, type Survivor } from './survivors.js';
 
 export interface RescuePlan {

@@ -8,10 +8,10 @@ import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { placementOf } from '../placement/placement-of.js';
-import { buildSeedRecord, checkForShrinkage } from '../placement/regroup.js';
+import { buildSeedRecord, checkForShrinkage } from '../placement/seed-record.js';
 import { planOperations } from '../plan/plan-operations.js';
 import { applyPlan } from '../apply/apply.js';
-import { buildMemberQuestions } from './agree.js';
+import { buildMemberQuestions } from './questions.js';
 import { saveRecord } from '../apply/save-record.js';
 import { stopImmediately } from '../apply/stop-container.js';
 import { startEpoch, type PlanEpoch } from './start-epoch.js';
@@ -21,7 +21,7 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import type { UpContext } from '../gather/up-context.js';
 import { describeLoss, matchesConfirmedPlan, planRescue, type RescuePlan } from './plan-rescue.js';
-import { unfinishedError } from './unfinished.js';
+import { unfinishedError } from './unfinished-error.js';
 
 export interface RescueRequest {
   readonly name: string;

@@ -33,7 +33,7 @@ import type { ServerListWaits } from '../apply/server-list.js';
 import { cleanUpAfterFailure, notReadyError } from '../apply/up-failure.js';
 import { changeOptionsOf, warnAboutPortRetry, contextForPortRetry, type UpContext } from '../gather/up-context.js';
 import type { Resize } from '../plan/resize-stage.js';
-import { buildResizeQuestions } from './agree.js';
+import { buildResizeQuestions } from './questions.js';
 
 /** The record as if all of these were its members, to ask them for their state. */
 const withMembers = (record: EnsembleRecord, members: readonly MemberEntry[]): EnsembleRecord => ({

@@ -4,7 +4,7 @@
  */
 import { isUp } from '../../engine/index.js';
 import { applyPlan } from '../apply/apply.js';
-import { waitUntilIdle } from './await-quiet.js';
+import { waitUntilIdle } from './wait-until-idle.js';
 import { chooseMembers } from '../observe/choose-members.js';
 import type { ActionResult } from './member-actions.js';
 import { networkName } from '../model/names.js';
@@ -20,11 +20,11 @@ import { neverStartedError, missingContainersError } from '../plan/start-plan.js
 import { createRollingSteps } from '../apply/rolling-steps.js';
 import { createStartGate } from '../apply/start-gate.js';
 import { saveProgress } from '../health/checks/check-progress.js';
-import { checkShutdown } from './remember.js';
+import { checkShutdown } from './record-progress.js';
 import { awaitStarted } from './start.js';
 import { membersOf, recordInUse, refuseBlind } from '../observe/addresses.js';
 import { readClusterHealth } from '../gather/cluster-health.js';
-import { refuseEmptiedMembers } from '../apply/unfit-data.js';
+import { refuseEmptiedMembers } from '../apply/unusable-data.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
 

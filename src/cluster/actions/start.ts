@@ -2,12 +2,12 @@
 import { applyPlan, concurrentRemovalError } from '../apply/apply.js';
 import { awaitReady } from '../health/await-ready.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
-import { recordProgress } from './remember.js';
+import { recordProgress } from './record-progress.js';
 import { quorumOf, type WantedMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planStart, type StartPlan } from '../plan/start-plan.js';
-import { refuseEmptiedMembers } from '../apply/unfit-data.js';
+import { refuseEmptiedMembers } from '../apply/unusable-data.js';
 import { createStartGate } from '../apply/start-gate.js';
 import { notReadyError } from '../apply/up-failure.js';
 import { membersOf } from '../observe/addresses.js';

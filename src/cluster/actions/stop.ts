@@ -5,7 +5,7 @@
 import { isUp } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import { saveProgress } from '../health/checks/check-progress.js';
-import { checkShutdown } from './remember.js';
+import { checkShutdown } from './record-progress.js';
 import { chooseMembers } from '../observe/choose-members.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
 import { viewAfterElection } from '../health/await-election.js';

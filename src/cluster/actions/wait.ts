@@ -9,7 +9,7 @@ import { awaitReady } from '../health/await-ready.js';
 import { checkServers } from '../health/external/foreign-status.js';
 import type { MemberCause } from '../health/readiness.js';
 import type { StatusResult } from '../health/status/status.js';
-import { recordProgress } from './remember.js';
+import { recordProgress } from './record-progress.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { notReadyError } from '../apply/up-failure.js';
 import { membersOf } from '../observe/addresses.js';

@@ -2,7 +2,7 @@
 import { isUp } from '../../engine/index.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { formatSetAside, type SetAsidePlan } from '../plan/plan-removal.js';
+import { formatSetAside, type SetAsidePlan } from '../plan/plan-set-aside.js';
 import { ensureRecordSaved } from './save-record.js';
 import { stopImmediately } from './stop-container.js';
 import { placementOf } from '../placement/placement-of.js';

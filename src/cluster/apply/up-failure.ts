@@ -9,7 +9,7 @@ import type { AwaitResult } from '../health/await-ready.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';
 import type { CreatedResources } from './apply-context.js';
-import { LEFT_TO_ANOTHER_ZKD, removeCreatedResources, listCreatedVolumes } from './remove-made.js';
+import { LEFT_TO_ANOTHER_ZKD, removeCreatedResources, listCreatedVolumes } from './remove-created.js';
 
 /** The parts of the request that are needed to handle a failure. */
 interface FailedRequest {

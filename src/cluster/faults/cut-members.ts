@@ -1,7 +1,7 @@
 /** Starts the side containers of a cut: all of them, or none. */
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
-import { endPartitions, PERL_PATH, startPartition } from '../apply/cut.js';
+import { endPartitions, PERL_PATH, startPartition } from '../apply/partition.js';
 import { cutLabels, nameCut, type Cut } from '../model/fault.js';
 import { cutName } from '../model/names.js';
 import type { LocalEnsemble } from '../observe/faults.js';

@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { hostOf } from '../../sessions/index.js';
-import { endPartitions } from '../apply/cut.js';
+import { endPartitions } from '../apply/partition.js';
 import { activeCut, observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { addressesOf, cutInForce, cutMembers, demandPerl, endOfCuts, livingMembers, timeIn } from './cut-members.js';
 import { askMembers, readClients, type Client } from './clients.js';

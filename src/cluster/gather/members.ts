@@ -13,7 +13,7 @@ import { DEFAULT_SETTINGS, checkSettings, withGiven } from '../model/settings.js
 import { settingWarning } from '../model/server-settings.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { type EnsembleView } from '../health/view.js';
-import { refuseUnreachableCreation } from '../plan/reach-guards.js';
+import { refuseUnreachableCreation } from '../plan/reachability-guards.js';
 import { predictHealthAfterFault, readClusterHealth } from './cluster-health.js';
 import { planSecurity } from './security.js';
 import type { UpContext } from './up-context.js';

@@ -4,7 +4,7 @@ import type { ObservedEnsemble } from '../observe/observe.js';
 import { buildPreparation, type Preparation } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { planRebuild } from './rebuild.js';
-import { checkMemberData } from './unfit-data.js';
+import { checkMemberData } from './unusable-data.js';
 import type { UpContext } from './up-context.js';
 
 /** Changes nothing of the ensemble. Throws if data must not be set aside. */

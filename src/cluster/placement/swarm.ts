@@ -11,7 +11,7 @@ import { findKeys } from '../observe/security/keys.js';
 import { imageForHosts, placeEnsemble, placeAdditionalMembers, settingsOnSwarm } from './place-members.js';
 import { buildSwarmContainerSpec, SECRET_PATH } from './placed-container.js';
 import type { Placement } from './placement.js';
-import { buildLocalSeedRecord } from './regroup.js';
+import { buildLocalSeedRecord } from './seed-record.js';
 import { TUNE_ZKCLI } from './zkcli-options.js';
 import { readSecretCredentials } from './credentials.js';
 

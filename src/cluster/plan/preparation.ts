@@ -9,9 +9,9 @@ import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
 import type { ProgressCheck, Unsaved } from '../health/checks/check-progress.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 import type { Rebuild } from './plan-rebuild.js';
-import { formatSetAside, planSetAside, type SetAsidePlan } from './plan-removal.js';
+import { formatSetAside, planSetAside, type SetAsidePlan } from './plan-set-aside.js';
 import { planReinstalledHost } from './replace-host.js';
-import type { DataCheck } from './unfit-data.js';
+import type { DataCheck } from './unusable-data.js';
 import type { UpRequest } from './up-request.js';
 
 export interface Preparation {

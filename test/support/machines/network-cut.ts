@@ -1,5 +1,5 @@
 /** Cuts a container off from one address, in the way of `cluster fault`. */
-import { endPartition, startPartition } from '../../../src/cluster/apply/cut.js';
+import { endPartition, startPartition } from '../../../src/cluster/apply/partition.js';
 import { openEngine } from '../../../src/engine/index.js';
 import { docker } from '../story.js';
 

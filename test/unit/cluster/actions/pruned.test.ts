@@ -15,7 +15,7 @@ import { interceptEngine, isLook } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { contextOf } from '../../../support/worlds/kill-everywhere.js';
+import { contextOf } from '../../../support/worlds/kill-at-each-step.js';
 
 useFakeHostPorts();
 useQuickTime();

@@ -25,7 +25,7 @@ import { failureOf } from '../../../support/failure-of.js';
 import { giveCertificate } from '../../../support/member-certificate.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { contextOf, killAtEachStep, LONG_STRIDE } from '../../../support/worlds/kill-everywhere.js';
+import { contextOf, killAtEachStep, LONG_STRIDE } from '../../../support/worlds/kill-at-each-step.js';
 
 useFakeHostPorts();
 useQuickTime();

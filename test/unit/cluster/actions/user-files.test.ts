@@ -22,7 +22,7 @@ import { copiesRecord, interceptEngine } from '../../../fakes/intercepted-engine
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
-import { contextOf, killAtEachStep } from '../../../support/worlds/kill-everywhere.js';
+import { contextOf, killAtEachStep } from '../../../support/worlds/kill-at-each-step.js';
 
 useFakeHostPorts();
 useQuickTime();

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { buildMemberQuestions } from '../../../../src/cluster/actions/agree.js';
+import { buildMemberQuestions } from '../../../../src/cluster/actions/questions.js';
 import { formatConsequence } from '../../../../src/cluster/plan/consequence.js';
 import { describeClosing } from '../../../../src/cluster/plan/plan-security.js';
 

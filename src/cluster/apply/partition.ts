@@ -3,7 +3,7 @@ import type { ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { cutName } from '../model/names.js';
-import SCRIPT from './cut.pl';
+import SCRIPT from './partition.pl';
 
 export const PERL_PATH = '/usr/bin/perl';
 

@@ -6,7 +6,7 @@ import { checkProgress } from '../health/checks/check-progress.js';
 import { observe } from '../observe/observe.js';
 import { describeUnsaved } from '../health/problems/progress-problems.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
-import { warnAboutDataProblems } from './remember.js';
+import { warnAboutDataProblems } from './record-progress.js';
 import type { ActionContext } from '../../action-context.js';
 
 /** Returns the members whose files are complete, in the same order. Rejects with `refused` if there is none. */

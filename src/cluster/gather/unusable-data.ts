@@ -5,7 +5,7 @@ import { checkProgress } from '../health/checks/check-progress.js';
 import { findEmptied } from '../health/checks/member-files.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
-import { evaluateData, type DataCheck } from '../plan/unfit-data.js';
+import { evaluateData, type DataCheck } from '../plan/unusable-data.js';
 import { onlyInMemoryError } from '../plan/unsaved-guards.js';
 import type { UpContext } from './up-context.js';
 

@@ -7,7 +7,7 @@ import { requireSources } from '../gather/rebuild.js';
 import { awaitReady } from '../health/await-ready.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import type { Preparation } from '../plan/preparation.js';
-import { checkMemberData } from '../gather/unfit-data.js';
+import { checkMemberData } from '../gather/unusable-data.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { saveRecord } from './save-record.js';

@@ -7,7 +7,7 @@ import type { Cluster, Member } from '../health/status/describe.js';
 import { observe } from '../observe/observe.js';
 import { withComparison } from '../health/checks/record-comparison.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { viewQuickly, warnAboutDataProblems } from './remember.js';
+import { viewQuickly, warnAboutDataProblems } from './record-progress.js';
 
 export interface SaveContext extends UpContext {
   /** Does what `up --rebuild` does. */
