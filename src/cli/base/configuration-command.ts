@@ -3,9 +3,9 @@
  * secrets.
  */
 import {
-  appsOfReadings,
+  appsOfInterpretations,
   changeKeys,
-  chooseReading,
+  chooseInterpretation,
   compareWithFile,
   findSecrets,
   parseFile,
@@ -21,7 +21,7 @@ import {
   type KeyRange,
   type KeyChange,
   type KeyDifference,
-  type Readings,
+  type Interpretations,
 } from '../../configuration/index.js';
 import { executeChange, type ChangePlan } from '../../runtime/change.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
@@ -85,7 +85,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   }
 
   /** Reads the given file, or stdin for `-`. With `app` all its keys belong to this application. */
-  protected async readFile(file: string, options: FileOptions): Promise<Readings> {
+  protected async readFile(file: string, options: FileOptions): Promise<Interpretations> {
     const bytes = await readInput(file, this.context.stdin, { label: 'Thefile', maxKilobytes: 16 * 1024 });
     return parseFile(bytes, file === '-' ? 'standard input' : file, options);
   }
@@ -94,15 +94,15 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   protected async compare(
     session: ZooKeeperSession,
     root: string,
-    readings: Readings,
+    interpretations: Interpretations,
   ): Promise<Comparison & { readonly file: ConfigurationFile }> {
     const configuration = await readConfiguration(session, {
       root,
-      prefix: prefixOf(appsOfReadings(readings)),
+      prefix: prefixOf(appsOfInterpretations(interpretations)),
       signal: this.interruption(),
     });
-    const file = chooseReading(readings, configuration.keys);
-    this.warnAboutFile(file, readings.app);
+    const file = chooseInterpretation(interpretations, configuration.keys);
+    this.warnAboutFile(file, interpretations.app);
     return { ...compareWithFile(configuration, file), file };
   }
 

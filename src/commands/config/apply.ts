@@ -43,9 +43,9 @@ Keys that are not in the file stay. With --prune they are removed from the appli
   async run(): Promise<ChangeDocument> {
     const { args, flags } = await this.parse(ConfigApply);
     const { root, prune } = flags;
-    const readings = await this.readFile(args.file, flags);
+    const interpretations = await this.readFile(args.file, flags);
     return this.inSession(flags, async (session) => {
-      const comparison = await this.compare(session, root, readings);
+      const comparison = await this.compare(session, root, interpretations);
       const changes = changesOf(comparison, { prune });
       if (prune) this.reportDenied(comparison.denied);
       const { differences, ephemeral } = comparison;

@@ -40,9 +40,9 @@ A key is secret if it is below a znode that not everybody may read. Secret value
 
   async run(): Promise<DiffResult> {
     const { args, flags } = await this.parse(ConfigDiff);
-    const readings = await this.readFile(args.file, flags);
+    const interpretations = await this.readFile(args.file, flags);
     const different = await this.inSession(flags, async (session) => {
-      const comparison = await this.compare(session, flags.root, readings);
+      const comparison = await this.compare(session, flags.root, interpretations);
       this.reportDenied(comparison.denied);
       const differences = comparison.differences.filter((difference) => !flags['ignore-extra'] || !isExtra(difference));
       this.print(await this.describeDifferences(session, differences, flags));

@@ -12,7 +12,7 @@ export type ContainerFile = FileEntry & { readonly content: Buffer };
 
 export interface FileWithBackup {
   readonly path: string;
-  readonly now: ContainerFile | undefined;
+  readonly current: ContainerFile | undefined;
   /** The file to restore after a failure: the existing one, or the backup if the last delivery was not completed. */
   readonly backup: ContainerFile | undefined;
   /** Versions delivered since the backup that are not known to be good; empty if the last delivery was completed. */
@@ -45,19 +45,19 @@ export const isSameFile = (a: ContainerFile | undefined, b: ContainerFile | unde
 
 /** Rejects with `refused` if a newer zkd wrote the backup, because then it is not known which file to restore. */
 export async function readWithBackup(engine: Engine, containerId: string, path: string): Promise<FileWithBackup> {
-  const [now, backupEntry] = await Promise.all(
+  const [current, backupEntry] = await Promise.all(
     [path, backupPathOf(path)].map((each) => engine.readEntry(containerId, each)),
   );
   const stored = backupEntry && parseBackup(backupEntry);
-  if (!stored) return { path, now, backup: now, unproven: [] };
+  if (!stored) return { path, current, backup: current, unproven: [] };
   const before = stored.file
     ? { ...stored.file, path, content: Buffer.from(stored.file.content, 'base64') }
     : undefined;
   // After an incomplete rollback the old file may be back, while the program still uses the new one.
-  const isKnown = !now || stored.unproven.includes(versionOf(now.content)) || isSameFile(now, before);
+  const isKnown = !current || stored.unproven.includes(versionOf(current.content)) || isSameFile(current, before);
   // Somebody else has replaced the file since the backup.
-  if (!isKnown) return { path, now, backup: now, unproven: [] };
-  return { path, now, backup: before, unproven: stored.unproven, stored };
+  if (!isKnown) return { path, current, backup: current, unproven: [] };
+  return { path, current, backup: before, unproven: stored.unproven, stored };
 }
 
 /** Returns the backup, which must be written before the new file with this version. */

@@ -129,7 +129,7 @@ async function compareFiles(
   const desired = found.map(({ path, backup }) =>
     entryOf(path, content, { ...defaultOwnershipOf(container), ...backup }, owner),
   );
-  const areFilesCurrent = found.every(({ now }, index) => isSameFile(now, desired[index]));
+  const areFilesCurrent = found.every(({ current }, index) => isSameFile(current, desired[index]));
   const isUnfinished = found.some(({ unproven }) => unproven.length > 0);
   return {
     found,

@@ -225,7 +225,7 @@ class Reconciler {
         this.#healthyVersions.set(outcome.container, content.version);
         if (this.#gate)
           admissions.push(
-            this.#gate.pass(session, view, idOf(outcome.container, view) ?? '').catch(() => this.#scheduleRetry()),
+            this.#gate.admit(session, view, idOf(outcome.container, view) ?? '').catch(() => this.#scheduleRetry()),
           );
       }
       if (outcome.outcome !== 'unchanged')

@@ -19,7 +19,7 @@ export class RegistrationGate {
     if (this.#closedBySession !== session.id) {
       this.#admitted.clear();
       await Promise.all(
-        instances.filter(({ state }) => state === 'running').map(({ id }) => this.pass(session, view, id)),
+        instances.filter(({ state }) => state === 'running').map(({ id }) => this.admit(session, view, id)),
       );
       await setMark(session, view.engine.id, gateMark(this.#root, this.#service, session.id), 'ephemeral');
       this.#closedBySession = session.id;
@@ -35,7 +35,7 @@ export class RegistrationGate {
     return !this.#admitted.has(containerId);
   }
 
-  async pass(session: ZooKeeperSession, { engine }: EngineView, containerId: string): Promise<void> {
+  async admit(session: ZooKeeperSession, { engine }: EngineView, containerId: string): Promise<void> {
     if (!this.holds(containerId)) return;
     await setMark(session, engine.id, passMark(session.id, containerId), 'ephemeral');
     this.#admitted.add(containerId);

@@ -154,12 +154,12 @@ async function keepBackup(
   { containerId, version }: FileReplacement,
   file: FileWithBackup,
 ): Promise<void> {
-  const { path, now, unproven } = await readWithBackup(engine, containerId, file.path);
+  const { path, current, unproven } = await readWithBackup(engine, containerId, file.path);
   if (unproven.length > 0) return;
   const saved = await engine.readEntry(containerId, backupPathOf(path));
   if (!saved || parseStoredObject(saved.content) === undefined) {
     // A delivery that notifies no program starts without a backup.
-    await engine.writeFiles(containerId, [createBackupEntry(file, now ? versionOf(now.content) : version)]);
+    await engine.writeFiles(containerId, [createBackupEntry(file, current ? versionOf(current.content) : version)]);
     return;
   }
   // The next delivery would take a partly written file for somebody's edit, and ignore the backup. The backup is not

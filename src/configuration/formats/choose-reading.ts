@@ -6,7 +6,7 @@ import { ZkdError } from '../../errors.js';
 import { foldersOf } from '../store/keys.js';
 import type { Configuration } from '../store/read.js';
 import { appOf, type ConfigurationFile } from './configuration-file.js';
-import type { Reading, Readings } from './parse-file.js';
+import type { Interpretation, Interpretations } from './parse-file.js';
 import { hasSlashInMapKey, isActivationKey } from './spring-documents.js';
 
 type StoredKeys = Configuration['keys'];
@@ -22,40 +22,42 @@ const QUOTED = /^["']/;
 /** Syntax that one format interprets and another leaves in the value. */
 const SYNTAX_PATTERNS: readonly RegExp[] = [QUOTED, /\s#/, /\\/, /\$/, /\s$/];
 
-/** Returns the applications whose keys {@link chooseReading} needs. */
-export function appsOfReadings({ current, earlier }: Readings): Set<string> {
-  const readings = 'file' in current ? [current, ...earlier] : earlier;
-  return new Set(readings.flatMap(({ file }) => [...file.apps]));
+/** Returns the applications whose keys {@link chooseInterpretation} needs. */
+export function appsOfInterpretations({ current, earlier }: Interpretations): Set<string> {
+  const interpretations = 'file' in current ? [current, ...earlier] : earlier;
+  return new Set(interpretations.flatMap(({ file }) => [...file.apps]));
 }
 
 /**
  * Returns the keys of the file, with a warning if the choice matters. Throws `usage` if the stored keys fit several
  * readings, or if only an earlier release accepts the file and the stored keys do not show that it was applied.
  */
-export function chooseReading(readings: Readings, stored: StoredKeys): ConfigurationFile {
-  const { source, app, current, earlier } = readings;
+export function chooseInterpretation(interpretations: Interpretations, stored: StoredKeys): ConfigurationFile {
+  const { source, app, current, earlier } = interpretations;
   if ('file' in current && current.asDotenv && wasExpanded(current.file, stored))
-    return chooseReading({ ...readings, current: current.asDotenv, earlier: [] }, stored);
+    return chooseInterpretation({ ...interpretations, current: current.asDotenv, earlier: [] }, stored);
   if ('error' in current) {
-    for (const reading of earlier) {
-      const key = findAppliedKey(reading.file, stored);
-      if (key !== undefined) return useEarlierReading(reading, key, source);
+    for (const interpretation of earlier) {
+      const key = findAppliedKey(interpretation.file, stored);
+      if (key !== undefined) return useEarlierInterpretation(interpretation, key, source);
     }
     const { code, message, details, suggestions } = current.error;
-    const choices = earlier.map((reading) => `--format ${reading.format} reads the file as ${releasesOf(reading)} did`);
+    const choices = earlier.map(
+      (interpretation) => `--format ${interpretation.format} reads the file as ${releasesOf(interpretation)} did`,
+    );
     throw new ZkdError(code, message, { details, suggestions: [...suggestions, ...choices] });
   }
   let file = current.file;
-  for (const reading of earlier.filter((candidate) => !haveSameValues(candidate.file, current.file))) {
-    const evidence = findEvidence(current.file, reading.file, stored);
+  for (const interpretation of earlier.filter((candidate) => !haveSameValues(candidate.file, current.file))) {
+    const evidence = findEvidence(current.file, interpretation.file, stored);
     if (evidence.earlier !== undefined && evidence.current === undefined)
-      return useEarlierReading(reading, evidence.earlier, source);
+      return useEarlierInterpretation(interpretation, evidence.earlier, source);
     const key = evidence.earlier ?? (evidence.current === undefined ? evidence.unclear : undefined);
-    if (key !== undefined) throw ambiguousFileError(source, current, reading, key);
+    if (key !== undefined) throw ambiguousFileError(source, current, interpretation, key);
     if (evidence.current === undefined && file === current.file)
       file = withWarning(
         file,
-        `${source} is read with --format ${current.format}; earlier releases stored other keys or values for it, as --format ${reading.format} does`,
+        `${source} is read with --format ${current.format}; earlier releases stored other keys or values for it, as --format ${interpretation.format} does`,
       );
   }
   return app === undefined ? file : omitEmptyFolders(file, stored);
@@ -72,14 +74,14 @@ function wasExpanded({ values }: ConfigurationFile, stored: StoredKeys): boolean
   });
 }
 
-function useEarlierReading({ format, file }: Reading, key: string, source: string): ConfigurationFile {
+function useEarlierInterpretation({ format, file }: Interpretation, key: string, source: string): ConfigurationFile {
   return withWarning(
     file,
     `${source} is read with --format ${format}, because the stored key "${key}" shows that an earlier release read it that way; pass --format to choose`,
   );
 }
 
-function ambiguousFileError(source: string, current: Reading, earlier: Reading, key: string): ZkdError {
+function ambiguousFileError(source: string, current: Interpretation, earlier: Interpretation, key: string): ZkdError {
   const message = `Earlier releases read ${source} differently, and the stored keys, such as "${key}", fit both readings`;
   return new ZkdError('usage', `${message}: pass --format`, {
     suggestions: [
@@ -90,7 +92,7 @@ function ambiguousFileError(source: string, current: Reading, earlier: Reading, 
   });
 }
 
-const releasesOf = ({ format }: Reading): string => (format === 'plain-yaml' ? 'zkd 0.1.0' : 'earlier releases');
+const releasesOf = ({ format }: Interpretation): string => (format === 'plain-yaml' ? 'zkd 0.1.0' : 'earlier releases');
 
 const withWarning = (file: ConfigurationFile, warning: string): ConfigurationFile => ({
   ...file,

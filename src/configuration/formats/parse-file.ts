@@ -15,11 +15,11 @@ export interface FileOptions {
 }
 
 /** The keys that a file has in one format. */
-export interface Reading {
+export interface Interpretation {
   readonly format: FileFormat;
   readonly file: ConfigurationFile;
   /** For a `.env` file that is read as YAML, which expands no references: its reading as dotenv. */
-  readonly asDotenv?: Reading | Rejection;
+  readonly asDotenv?: Interpretation | Rejection;
 }
 
 interface Rejection {
@@ -28,12 +28,12 @@ interface Rejection {
 }
 
 /** What a file can mean. The stored keys decide; see `chooseReading`. */
-export interface Readings {
+export interface Interpretations {
   readonly source: string;
   readonly app: string | undefined;
-  readonly current: Reading | Rejection;
+  readonly current: Interpretation | Rejection;
   /** How earlier releases may have read the file, the latest first. Empty if the format is explicit. */
-  readonly earlier: readonly Reading[];
+  readonly earlier: readonly Interpretation[];
 }
 
 interface Input {
@@ -53,69 +53,77 @@ const STARTS_WITH_NESTED_YAML = /^[\w.,-]+: *\n +[^\s:=]+:\s/;
 const YAML_SYNTAX = /^ +[^\s#]|^[^\s#]+: +[[{|>&*!]/m;
 
 /** Rejects with `usage` if no release accepts the file, and lists the problems by line. Errors never contain values. */
-export async function parseFile(bytes: Buffer, source: string, { app, format }: FileOptions): Promise<Readings> {
+export async function parseFile(bytes: Buffer, source: string, { app, format }: FileOptions): Promise<Interpretations> {
   checkApp(app);
   const decoded = decodeText(bytes);
   const text = splitLines(decoded ?? bytes.toString('latin1')).join('\n');
   const input: Input = { bytes, text, isUnicode: decoded !== undefined, source, app };
   const jsonComment = format === undefined || format === 'json' ? findJsonComment(text) : undefined;
   if (jsonComment !== undefined) throw invalidFileError(source, [jsonComment]);
-  const current = rejectCollisions(format === undefined ? await readByName(input) : await read(input, format), source);
-  const earlier: Reading[] = [];
+  const current = rejectCollisions(
+    format === undefined ? await interpretByName(input) : await interpretAs(input, format),
+    source,
+  );
+  const earlier: Interpretation[] = [];
   for (const earlierFormat of format === undefined ? earlierFormatsOf(current, input) : []) {
-    const reading = rejectCollisions(await read(input, earlierFormat), source);
-    if ('file' in reading) earlier.push(reading);
+    const interpretation = rejectCollisions(await interpretAs(input, earlierFormat), source);
+    if ('file' in interpretation) earlier.push(interpretation);
   }
   if ('error' in current && earlier.length === 0) throw current.error;
   return { source, app, current, earlier };
 }
 
-function readByName(input: Input): Promise<Reading | Rejection> {
+function interpretByName(input: Input): Promise<Interpretation | Rejection> {
   const name = basename(input.source);
-  if (/\.properties$/i.test(name)) return readNamedProperties(input);
-  if (/\.env$|^\.env\.(?!.*(ya?ml|json)$)/i.test(name)) return readNamedDotenv(input);
-  if (/\.json$/i.test(name)) return readNamedJson(input);
-  return read(input, 'yaml');
+  if (/\.properties$/i.test(name)) return interpretPropertiesFile(input);
+  if (/\.env$|^\.env\.(?!.*(ya?ml|json)$)/i.test(name)) return interpretDotenvFile(input);
+  if (/\.json$/i.test(name)) return interpretJsonFile(input);
+  return interpretAs(input, 'yaml');
 }
 
 // The first releases read every file as YAML. So a file that clearly is YAML stays YAML, whatever its name is.
 
-async function readNamedProperties(input: Input): Promise<Reading | Rejection> {
+async function interpretPropertiesFile(input: Input): Promise<Interpretation | Rejection> {
   if (!ASSIGNMENT.test(input.text) && NESTED_YAML.test(input.text)) {
-    const yaml = await read(input, 'yaml');
+    const yaml = await interpretAs(input, 'yaml');
     if ('file' in yaml) return withYamlWarning(yaml, 'the file is nested');
   }
-  return read(input, 'properties');
+  return interpretAs(input, 'properties');
 }
 
-async function readNamedDotenv(input: Input): Promise<Reading | Rejection> {
+async function interpretDotenvFile(input: Input): Promise<Interpretation | Rejection> {
   const { text } = input;
   const hasAssignment = ASSIGNMENT.test(text);
   const content = text.slice(text.search(FIRST_CONTENT));
-  if (STARTS_WITH_NESTED_YAML.test(content)) return withYamlWarning(await read(input, 'yaml'), 'the file is nested');
-  const dotenv = await read(input, 'dotenv');
+  if (STARTS_WITH_NESTED_YAML.test(content))
+    return withYamlWarning(await interpretAs(input, 'yaml'), 'the file is nested');
+  const dotenv = await interpretAs(input, 'dotenv');
   if (hasAssignment || ('file' in dotenv && !YAML_SYNTAX.test(text))) return dotenv;
-  const yaml = await read(input, 'yaml');
+  const yaml = await interpretAs(input, 'yaml');
   if ('error' in yaml) return dotenv;
   const reason = 'file' in dotenv ? 'the file has the syntax of YAML' : 'the file is not valid dotenv';
   const consequence = text.includes('$') ? ', and expands no references' : '';
   return withYamlWarning({ ...yaml, asDotenv: rejectCollisions(dotenv, input.source) }, reason, consequence);
 }
 
-async function readNamedJson(input: Input): Promise<Reading | Rejection> {
-  const yaml = await read(input, 'yaml');
+async function interpretJsonFile(input: Input): Promise<Interpretation | Rejection> {
+  const yaml = await interpretAs(input, 'yaml');
   const line = findJsonErrorLine(input.text);
   return line === undefined ? yaml : withYamlWarning(yaml, `line ${line} is not valid JSON`);
 }
 
 /** Adds a warning that the file is not read in the format of its name. */
-function withYamlWarning(reading: Reading | Rejection, reason: string, consequence = ''): Reading | Rejection {
-  if ('error' in reading) return reading;
+function withYamlWarning(
+  interpretation: Interpretation | Rejection,
+  reason: string,
+  consequence = '',
+): Interpretation | Rejection {
+  if ('error' in interpretation) return interpretation;
   const warning = `${reason}, so zkd reads YAML despite the file's name${consequence}; pass --format to choose`;
-  return { ...reading, file: { ...reading.file, warnings: [warning, ...reading.file.warnings] } };
+  return { ...interpretation, file: { ...interpretation.file, warnings: [warning, ...interpretation.file.warnings] } };
 }
 
-function earlierFormatsOf(current: Reading | Rejection, { app, text }: Input): FileFormat[] {
+function earlierFormatsOf(current: Interpretation | Rejection, { app, text }: Input): FileFormat[] {
   if (app === undefined) return current.format === 'yaml' ? [] : ['yaml'];
   const dependsOnSpring = 'error' in current || /profile/i.test(text);
   if (current.format === 'yaml') return dependsOnSpring ? ['plain-yaml'] : [];
@@ -123,12 +131,12 @@ function earlierFormatsOf(current: Reading | Rejection, { app, text }: Input): F
   return wasSpringYaml ? ['yaml', 'plain-yaml'] : ['plain-yaml'];
 }
 
-function rejectCollisions(reading: Reading | Rejection, source: string): Reading | Rejection {
-  if ('error' in reading || reading.file.collisions.length === 0) return reading;
-  return { format: reading.format, error: invalidFileError(source, reading.file.collisions) };
+function rejectCollisions(interpretation: Interpretation | Rejection, source: string): Interpretation | Rejection {
+  if ('error' in interpretation || interpretation.file.collisions.length === 0) return interpretation;
+  return { format: interpretation.format, error: invalidFileError(source, interpretation.file.collisions) };
 }
 
-async function read(input: Input, format: FileFormat): Promise<Reading | Rejection> {
+async function interpretAs(input: Input, format: FileFormat): Promise<Interpretation | Rejection> {
   try {
     return { format, file: await parseAs(input, format) };
   } catch (error) {

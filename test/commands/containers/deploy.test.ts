@@ -103,7 +103,7 @@ it('a new instance is registered when it has its file, or when the delivery has 
   await gate.close(session, view);
   const [served] = [await start('served'), await start('waiting')];
   expect(await registered()).toBe('web/old\n');
-  await gate.pass(session, view, served);
+  await gate.admit(session, view, served);
   expect(await registered()).toBe('web/old\nweb/served\n');
   await session.close();
   expect(await registered()).toContain('web/waiting');

@@ -136,7 +136,7 @@ describe('what a holder says of itself', () => {
 describe('the file from before', () => {
   it('is taken by that commit', () => {
     const before = { path: '/a', mode: 0o600, uid: 7, gid: 8, content: Buffer.from('old') };
-    const { content } = createBackupEntry({ path: '/a', now: before, backup: before, unproven: ['x'] }, 'y');
+    const { content } = createBackupEntry({ path: '/a', current: before, backup: before, unproven: ['x'] }, 'y');
     const file = { ...before, content: before.content.toString('base64') };
     expect(FIRST.kept(content?.toString() ?? '')).toEqual({ unproven: ['x', 'y'], file });
   });

@@ -1,10 +1,10 @@
 /** Each format by its own rules, and Spring's forms as Spring means them. */
 import { expect, it } from 'vitest';
-import { chooseReading, parseFile } from '../../../src/configuration/index.js';
+import { chooseInterpretation, parseFile } from '../../../src/configuration/index.js';
 
 async function read(name: string, content: string | Buffer, app: string | null = 's'): Promise<Record<string, string>> {
   const readings = await parseFile(Buffer.from(content), name, { app: app ?? undefined });
-  const { values } = chooseReading(readings, new Map());
+  const { values } = chooseInterpretation(readings, new Map());
   return Object.fromEntries([...values].map(([key, value]) => [key, String(value)]));
 }
 
