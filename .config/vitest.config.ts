@@ -130,7 +130,10 @@ export default defineConfig({
                 name: 'soak',
                 sequence: { groupOrder: 2 },
                 maxWorkers: 1,
-                include: ['test/soak/**/*.test.ts', ...['long-forms.js', 'kill-everywhere.js'].flatMap(testFilesWith)],
+                include: [
+                  'test/soak/**/*.test.ts',
+                  ...['long-forms.js', 'kill-at-each-step.js'].flatMap(testFilesWith),
+                ],
                 globalSetup: ['test/support/run/engine-setup.ts'],
                 testTimeout: 3_600_000,
                 hookTimeout: 120_000,
