@@ -155,7 +155,7 @@ function readZooSettings(entries: unknown, complain: Complain): Settings['set'] 
 function readValue<T>(path: string[], value: unknown, kind: ValueKind<T>, complain: Complain): T | undefined {
   const field = `"${path.join('.')}"`;
   if (typeof value !== 'string') {
-    complain(path, `${field}: give ${kind.allowed}`);
+    complain(path, `${field}: use ${kind.allowed}`);
     return undefined;
   }
   try {

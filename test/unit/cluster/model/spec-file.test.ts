@@ -146,8 +146,8 @@ describe('a wrong file', () => {
   it('names every wrong field under set, with its line and what is allowed', async () => {
     expect(await problemsOf('set:\n  a: 1\n  dataDir: x\n  b: [1]\n  c:\n  d: "x\\ny"\n  _e: 1\n')).toEqual([
       'line 3: "set.dataDir" cannot be given: zkd sets it itself',
-      'line 4: "set.b": give one value, as in zoo.cfg',
-      'line 5: "set.c": give one value, as in zoo.cfg',
+      'line 4: "set.b": use one value, as in zoo.cfg',
+      'line 5: "set.c": use one value, as in zoo.cfg',
       'line 6: "set.d" is not valid: use key=value on one line, as in zoo.cfg',
       'line 7: "set._e" is not valid: use key=value on one line, as in zoo.cfg',
     ]);
