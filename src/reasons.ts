@@ -63,7 +63,7 @@ export type LossReason =
   | 'removed';
 
 /** Why a server gave no status. */
-export type Silence =
+export type ProbeFailure =
   | 'port-closed'
   | 'closed'
   | 'silent'
@@ -86,4 +86,4 @@ type DataReason = 'newer-format' | 'invalid-export' | 'other-kind' | 'vanished' 
 type DeliveryReason = 'gone' | 'unwell';
 type ModuleReason = EnsembleReason | BalancerReason | RecipeReason | LossReason | DataReason | DeliveryReason;
 
-export type Reason = EngineErrorReason | SessionReason | Silence | ModuleReason;
+export type Reason = EngineErrorReason | SessionReason | ProbeFailure | ModuleReason;

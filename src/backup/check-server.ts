@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { MEMORY_BESIDE_HEAP, ZOOKEEPER_UID, type Settings } from '../cluster/index.js';
+import { NON_HEAP_MEMORY_BYTES, ZOOKEEPER_UID, type Settings } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
@@ -81,7 +81,7 @@ export class CheckServer {
       labels: temporaryLabels(cluster),
       network: 'none',
       tmpfs: { '/logs': 'mode=1777,size=64m' },
-      memoryBytes: settings.memoryBytes ?? settings.heapBytes + MEMORY_BESIDE_HEAP,
+      memoryBytes: settings.memoryBytes ?? settings.heapBytes + NON_HEAP_MEMORY_BYTES,
       dropAllCapabilities: true,
       noNewPrivileges: true,
     });

@@ -1,5 +1,5 @@
 /** The settings without which servers would refuse data, or drop a part of it. Pure. */
-import type { GivenSettings } from '../cluster/index.js';
+import type { ExplicitSettings } from '../cluster/index.js';
 import { formatSize } from '../runtime/text/quantities.js';
 import type { LoggedChange } from './formats/changes.js';
 import type { DataVisitor } from './load-data.js';
@@ -28,14 +28,14 @@ export interface NeededSetting {
   readonly why: string;
 }
 
-export function valueOfSetting({ set, javaOptions }: GivenSettings, key: string): string | undefined {
+export function valueOfSetting({ set, javaOptions }: ExplicitSettings, key: string): string | undefined {
   const isIt = (option: string): boolean => option.replace('-Dzookeeper.', '-D').startsWith(`-D${key}=`);
   return set?.[key] ?? (javaOptions ?? '').split(/\s+/).findLast(isIt)?.split('=')[1];
 }
 
 export function missingSettings(
   { hasTtl = false, largestBytes }: { readonly hasTtl?: boolean; readonly largestBytes: number },
-  settings: GivenSettings,
+  settings: ExplicitSettings,
 ): NeededSetting[] {
   const needed: NeededSetting[] = [];
   if (hasTtl && valueOfSetting(settings, TTL) !== 'true')

@@ -7,8 +7,8 @@ import {
   planRestoredMembers,
   SETTING_KEYS,
   SETTINGS,
-  withGiven,
-  type GivenSettings,
+  mergeSettings,
+  type ExplicitSettings,
   type MembersPlan,
   type RestoreTarget,
   type Settings,
@@ -37,14 +37,14 @@ export interface RestorePlan {
   /** Describes the data, whether or not it comes from a backup. */
   readonly backup: BackupManifest;
   readonly state: LoadedState;
-  readonly explicitSettings: GivenSettings;
+  readonly explicitSettings: ExplicitSettings;
   readonly members: MembersPlan;
 }
 
 /** Returns the request for the `up` that creates the members. Questions are asked before it. */
 export const upRequest = (
   { name, pull, wait, timeoutMs, keepOnFailure }: RestoreRequest & { readonly name: string },
-  { backup, explicitSettings }: { readonly backup: EnsembleFacts; readonly explicitSettings: GivenSettings },
+  { backup, explicitSettings }: { readonly backup: EnsembleFacts; readonly explicitSettings: ExplicitSettings },
 ) => ({
   name,
   pull,
@@ -99,7 +99,7 @@ async function planWithNewest(
   const state = await loadData(source, request, () => new DataNeeds(), context);
   if (!source.wholeUntil && source.files.datalog.size === 0)
     context.observer.warn('without logs, changes since the snapshot was begun are missing, or only partly there');
-  const settings = withGiven(target.settings ?? DEFAULT_SETTINGS, chosen);
+  const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
   const explicitSettings = withNeeded(chosen, state, { settings, typed: request.settings({}) }, context.observer);
   const up = upRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
@@ -126,11 +126,11 @@ async function planWithNewest(
 
 /** Adds the settings that the data needs. Throws `refused` if the user has given other values. */
 function withNeeded(
-  explicitSettings: GivenSettings,
+  explicitSettings: ExplicitSettings,
   { visitor, largestBytes }: LoadedState<DataNeeds>,
-  { settings, typed }: { readonly settings: Settings; readonly typed: GivenSettings },
+  { settings, typed }: { readonly settings: Settings; readonly typed: ExplicitSettings },
   observer: StepObserver,
-): GivenSettings {
+): ExplicitSettings {
   const needs = { hasTtl: visitor.hasTtl, largestBytes: Math.max(largestBytes, visitor.largestBytes) };
   const needed = missingSettings(needs, settings).map(({ key, value, why }) => {
     if (valueOfSetting(typed, key) !== undefined)
@@ -207,7 +207,7 @@ async function tryInServer(
 }
 
 /** Settings that a new ensemble takes from the backup: not those that concern the other ensemble's place. */
-function settingsOf({ settings, cluster }: EnsembleFacts, name: string): GivenSettings {
+function settingsOf({ settings, cluster }: EnsembleFacts, name: string): ExplicitSettings {
   const ofPlace = SETTING_KEYS.filter((key) => !SETTINGS[key].isRestored);
   // Only without a given image can another one take the place of the default.
   const left: readonly string[] = settings.image === DEFAULT_IMAGE ? [...ofPlace, 'image'] : ofPlace;

@@ -1,5 +1,5 @@
 /** What a restore takes and returns. */
-import type { GivenSettings, UpResult } from '../cluster/index.js';
+import type { ExplicitSettings, UpResult } from '../cluster/index.js';
 import type { PullPolicy } from '../images/index.js';
 import type { BackupManifest } from './formats/manifest.js';
 import type { LogPoint } from './log-point.js';
@@ -21,7 +21,7 @@ export interface RestoreRequest {
   /** The folder for that backup. */
   readonly folder: string;
   /** Completes the settings that a new ensemble takes from the backup. */
-  readonly settings: (fromBackup: GivenSettings) => GivenSettings;
+  readonly settings: (fromBackup: ExplicitSettings) => ExplicitSettings;
   readonly pull: PullPolicy;
   readonly wait: boolean;
   readonly timeoutMs: number;

@@ -1,5 +1,5 @@
 /** Completes the options of `lb up` with the networks that the engine knows. */
-import { readInside } from '../cluster/index.js';
+import { readInternalAccess } from '../cluster/index.js';
 import type { Engine } from '../engine/index.js';
 import { fullNetworkName } from '../registry/index.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
@@ -29,7 +29,7 @@ export async function resolveRequest(
 ): Promise<ResolvedRequest> {
   const { cluster } = options.registry;
   const network = settings.network === undefined ? undefined : await fullNetworkName(engine, settings.network);
-  const ensemble = cluster === null ? undefined : await readInside(engine, cluster);
+  const ensemble = cluster === null ? undefined : await readInternalAccess(engine, cluster);
   return {
     ...options,
     given: {

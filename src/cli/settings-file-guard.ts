@@ -21,5 +21,5 @@ async function isSettingsFile(path: string): Promise<boolean> {
   const { readSpecFile } = await import('../cluster/index.js');
   const file = await readSpecFile(path).catch(() => undefined);
   // `{}` and a lone `name` are valid as settings, but more likely to be data.
-  return file !== undefined && Object.keys(file.given).length > 0;
+  return file !== undefined && Object.keys(file.settings).length > 0;
 }

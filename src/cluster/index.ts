@@ -9,7 +9,7 @@ export {
   formatEnvironment,
   readAccess,
   readEnvironment,
-  readInside,
+  readInternalAccess,
   type Environment,
 } from './observe/environment.js';
 export { inspectEnsemble, type ClusterSettings } from './actions/inspect.js';
@@ -19,7 +19,7 @@ export { listClusters, listMemberStates, type ClusterSummary } from './observe/l
 export { listMembers } from './health/status/list-members.js';
 export type { MemberLine } from './logs/log-merge.js';
 export { readLogs, type LogsRequest } from './logs/logs.js';
-export { firstPort, memberIds, nameMembers } from './model/members.js';
+export { firstPort, memberIds, formatMemberIds } from './model/members.js';
 export {
   DEFAULT_CLUSTER,
   InvalidClusterNameError,
@@ -42,16 +42,16 @@ export type { PlanEpoch } from './actions/start-epoch.js';
 export { restartMembers, type RestartResult } from './actions/restart.js';
 export { readLastEpoch } from './observe/files/last-epoch.js';
 export { noSuchEnsemble } from './observe/observe.js';
-export { findMemberByContainer, selectCluster, saidName } from './observe/select.js';
+export { findMemberByContainer, selectCluster, explicitName } from './observe/select.js';
 export { compareVersions, imageVersion } from './model/image-version.js';
 export {
   DEFAULT_SETTINGS,
   formatSetting,
-  MEMORY_BESIDE_HEAP,
+  NON_HEAP_MEMORY_BYTES,
   SETTING_KEYS,
   SETTINGS,
-  withGiven,
-  type GivenSettings,
+  mergeSettings,
+  type ExplicitSettings,
   type Settings,
 } from './model/settings.js';
 export type { ActionResult } from './actions/member-actions.js';
@@ -87,10 +87,10 @@ export { readLearnerCounts, type LearnerCounts } from './observe/servers/learner
 export {
   confirmUnlisted,
   describeNonMembers,
-  STOP_UNLESS_JOINING,
+  STOP_NON_MEMBER_ADVICE,
   type NonMembers,
 } from './health/checks/non-members.js';
-export { checkServers } from './health/external/foreign-status.js';
+export { checkExternalServers } from './health/external/foreign-status.js';
 export { heal, type HealResult } from './actions/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';
 export { hitMembers, type FaultResult } from './faults/hit-members.js';
@@ -102,4 +102,4 @@ export { traceEnsemble, traceFolder, type TraceEvent } from './logs/trace.js';
 export { traceSavedLogs } from './logs/trace-saved.js';
 export { findAddressOwners, type AddressOwner } from './observe/address-owners.js';
 export { suggestRenewal } from './model/renewal.js';
-export { nameSavedLog, readSavedLog } from './logs/saved-log.js';
+export { describeSavedLog, readSavedLog } from './logs/saved-log.js';

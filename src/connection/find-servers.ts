@@ -1,7 +1,7 @@
 /** Finds the distinct servers behind the addresses of a connection string. It only sends `srvr`. */
 import { isIP, isIPv6 } from 'node:net';
 import { ZkdError } from '../errors.js';
-import type { Silence } from '../reasons.js';
+import type { ProbeFailure } from '../reasons.js';
 import { formatServer, parseServerStatus, type Address, type FourLetterProbe } from '../zookeeper/index.js';
 import { canFollow, counterOf, countSwitches, fitOneServer, stateOf, type StatusSample } from './server-counters.js';
 
@@ -146,7 +146,7 @@ async function takeSample(address: Address, timeoutMs: number, { probe, signal }
   } catch (error) {
     signal?.throwIfAborted();
     const reason = error instanceof ZkdError ? error.details.reason : undefined;
-    return { status: null, failure: (reason ?? 'closed') as Silence, startedAt, endedAt: performance.now() };
+    return { status: null, failure: (reason ?? 'closed') as ProbeFailure, startedAt, endedAt: performance.now() };
   }
 }
 

@@ -2,13 +2,13 @@
  * Tells servers apart by their answers to `srvr`, the only four-letter word that every server allows. It has no id, but
  * it has a counter of received packets, which each four-letter word increments. Pure.
  */
-import type { Silence } from '../reasons.js';
+import type { ProbeFailure } from '../reasons.js';
 import type { ServerStatus } from '../zookeeper/index.js';
 
 /** One answer to `srvr`, or the reason why there was none. */
 export interface StatusSample {
   readonly status: ServerStatus | null;
-  readonly failure: Silence | null;
+  readonly failure: ProbeFailure | null;
   /** By `performance.now()`. */
   readonly startedAt: number;
   readonly endedAt: number;

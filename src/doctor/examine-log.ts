@@ -12,12 +12,12 @@ const LINES_READ = 5000;
 export function examineLog(
   container: ContainerDetails,
   { queryEngine, signal }: Pick<InspectorOptions, 'queryEngine'> & { readonly signal: AbortSignal },
-  { status, silence }: MemberView['health'],
+  { status, probeFailure }: MemberView['health'],
 ): Promise<ServerLog | undefined> {
   // If the client port does not answer, the state is read from the log.
   let runningState: LogAnalysis['state'];
   if (status?.mode) runningState = 'serving';
-  else if (status?.isReadOnly || silence === 'not-serving') runningState = 'not-serving';
+  else if (status?.isReadOnly || probeFailure === 'not-serving') runningState = 'not-serving';
   const state = container.state === 'running' || container.state === 'paused' ? runningState : 'stopped';
   return queryEngine(async (engine) => {
     const lines: LogLine[] = [];

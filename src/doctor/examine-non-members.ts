@@ -3,7 +3,7 @@ import {
   confirmUnlisted,
   identifyLearners,
   readLearnerCounts,
-  STOP_UNLESS_JOINING,
+  STOP_NON_MEMBER_ADVICE,
   type LearnerCounts,
   type StatusCheck,
 } from '../cluster/index.js';
@@ -23,9 +23,9 @@ export async function examineNonMembers(
   const [leader, ...otherLeaders] = servers.filter((server) => server.status?.mode === 'leader');
   const listed = view.members.find(({ id }) => id === status.cluster.leader)?.health.servers;
   if (leader?.metrics?.value('synced_followers') === undefined || otherLeaders.length > 0 || !listed) return undefined;
-  const none = { count: 0, cure: STOP_UNLESS_JOINING };
+  const none = { count: 0, cure: STOP_NON_MEMBER_ADVICE };
   // For an ensemble of zkd, only `status` knows which members are joining or leaving.
-  if (view.members.some(({ foreign }) => !foreign)) return none;
+  if (view.members.some(({ external }) => !external)) return none;
 
   // Unlike `status`, this also gets the counts from an AdminServer.
   const readCounts = async ({ name }: ServerFacts): Promise<LearnerCounts | undefined> =>
@@ -36,5 +36,5 @@ export async function examineNonMembers(
   const container = leader.container?.name;
   const search = container === undefined ? undefined : { leader: container, count, memberIds: [...listed.keys()] };
   const learners = search && (await how.queryEngine((engine) => identifyLearners(engine, search)));
-  return { count, learners, cure: STOP_UNLESS_JOINING };
+  return { count, learners, cure: STOP_NON_MEMBER_ADVICE };
 }

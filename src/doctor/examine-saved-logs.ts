@@ -1,5 +1,5 @@
 /** Reads logs that the user has saved, and finds the causes in them. */
-import { analyzeLog, nameSavedLog, readSavedLog, type LogAnalysis, type LogFinding } from '../cluster/index.js';
+import { analyzeLog, describeSavedLog, readSavedLog, type LogAnalysis, type LogFinding } from '../cluster/index.js';
 import { ZkdError } from '../errors.js';
 import type { InputChunks } from '../runtime/streams/open-input.js';
 
@@ -33,7 +33,7 @@ export async function examineSavedLogs(files: readonly string[], stdin: InputChu
         analysis: analyzeLog(lines, {}),
       }))
       .filter(({ isZooKeeper, analysis }) => isZooKeeper || showsFailedStart(analysis));
-    if (found.length === 0) throw new ZkdError('usage', `${nameSavedLog(file)} has no line of a ZooKeeper server`);
+    if (found.length === 0) throw new ZkdError('usage', `${describeSavedLog(file)} has no line of a ZooKeeper server`);
     logs.push(...found);
   }
   return logs;

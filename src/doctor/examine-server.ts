@@ -34,7 +34,7 @@ export async function examineServer(
   how: Examination,
 ): Promise<ServerFacts> {
   const { inspector } = how;
-  const { status, silence, servers } = view.health;
+  const { status, probeFailure, servers } = view.health;
   const hasCommitted = view.roundTrip?.outcome === 'done';
   const found = await inspector.container(address, member.containerId);
   // Another server may have the port of a container that has ended.
@@ -45,16 +45,16 @@ export async function examineServer(
     inspector.inside(address),
     container && examineLog(container, how, view.health),
   ]);
-  const rejectsConnections = silence === 'closed' && showsRejections(answers);
+  const rejectsConnections = probeFailure === 'closed' && showsRejections(answers);
   return {
     name: member.address,
     status: status ?? undefined,
     cause: member.error ?? undefined,
     isVoter: member.role === 'participant',
-    isLooking: silence === 'not-serving',
+    isLooking: probeFailure === 'not-serving',
     hasCommitted,
     hasTimedOut: hasTimedOut(view),
-    isAtLimit: !hasCommitted && (view.evidence?.isAtLimit === true || rejectsConnections),
+    isAtLimit: !hasCommitted && (view.evidence?.isAtConnectionLimit === true || rejectsConnections),
     sameData: member.sameData,
     members: servers ? [...servers.keys()].sort((a, b) => a - b).join(', ') : undefined,
     ...answers,
@@ -72,14 +72,14 @@ type Answers = Activity & Pick<ServerFacts, 'settings' | 'isKeeper' | 'rejectedW
 /** The queries run one after the other, because each counts against the server's limit of connections. */
 async function queryServer(
   address: Address,
-  { health: { status, silence }, roundTrip }: MemberView,
+  { health: { status, probeFailure }, roundTrip }: MemberView,
   isExposed: boolean | undefined,
   how: Examination,
 ): Promise<Answers> {
   const { ownSessions, queryEngine, signal } = how;
   const canWrite = roundTrip?.outcome === 'done';
   const query = async (word: string): Promise<string | undefined> =>
-    status || silence === 'closed' ? askWord(address, word, how) : undefined;
+    status || probeFailure === 'closed' ? askWord(address, word, how) : undefined;
   const srvr = await query('srvr');
   const conf = await query('conf');
   const envi = await query('envi');

@@ -1,6 +1,13 @@
 /** Collects the facts for the checks. It changes no znode, and asks only the servers of the connection. */
 import { X509Certificate } from 'node:crypto';
-import { checkServers, checkStatus, isInRecord, listUsers, type Member, type StatusCheck } from '../cluster/index.js';
+import {
+  checkExternalServers,
+  checkStatus,
+  isInRecord,
+  listUsers,
+  type Member,
+  type StatusCheck,
+} from '../cluster/index.js';
 import { loadServerInspector, type Connection, type InspectorOptions } from '../connection/index.js';
 import type { Engine } from '../engine/index.js';
 import { findPemBlocks } from '../runtime/text/pem.js';
@@ -24,7 +31,7 @@ export interface DoctorRequest extends InspectorOptions {
   readonly signal: AbortSignal;
 }
 
-type Check = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typeof checkServers>>['view']> };
+type Check = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typeof checkExternalServers>>['view']> };
 
 export async function examine(request: DoctorRequest): Promise<Facts> {
   const { connection, own, probe, signal, onTreeProgress } = request;
@@ -33,7 +40,7 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
   const how = { ...request, inspector, ownSessions: new OwnSessions(connection, signal) };
   const check: Check = await (own
     ? checkStatus(own.engine, own.name, probe)
-    : checkServers(connection, { probe, signal }));
+    : checkExternalServers(connection, { probe, signal }));
   const { cluster, suggestions } = check.status;
   const found = check.view.survey?.servers ?? [];
   const addressOf = (name: string): Address =>

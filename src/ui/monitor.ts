@@ -1,6 +1,12 @@
 /** Follows the status for all tabs. ZooKeeper keeps no past figures, so this keeps the last ones. */
 import { EventEmitter, once } from 'node:events';
-import { checkServers, checkStatus, watchStatus, type StatusCheck, type StatusResult } from '../cluster/index.js';
+import {
+  checkExternalServers,
+  checkStatus,
+  watchStatus,
+  type StatusCheck,
+  type StatusResult,
+} from '../cluster/index.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import type { UiContext } from './context.js';
 
@@ -29,7 +35,7 @@ export class StatusMonitor {
     const check = async (after?: StatusCheck['view']): Promise<StatusCheck> => {
       const checked = await (own
         ? checkStatus(own.engine, own.name, probe, after)
-        : checkServers(await connection(), { probe, after, signal }));
+        : checkExternalServers(await connection(), { probe, after, signal }));
       ({ view } = checked);
       return checked;
     };

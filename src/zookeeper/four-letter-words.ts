@@ -6,7 +6,7 @@
 import { addAbortSignal } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { ZkdError } from '../errors.js';
-import type { Silence } from '../reasons.js';
+import type { ProbeFailure } from '../reasons.js';
 import type { TlsOptions } from './port.js';
 import { describeTlsFailure, openSocket } from './server-socket.js';
 
@@ -44,7 +44,7 @@ export type FourLetterProbe = (
 export const askFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, signal, onCertificate }) =>
   new Promise((resolve, reject) => {
     const where = `${address.host}:${address.port}`;
-    const fail = (reason: Silence, message: string, cause?: unknown, tlsProblem?: string): void => {
+    const fail = (reason: ProbeFailure, message: string, cause?: unknown, tlsProblem?: string): void => {
       socket.destroy();
       const details = { reason, address: where, ...(tlsProblem && { tlsProblem }) };
       reject(new ZkdError('zookeeper-unavailable', message, { cause, details }));

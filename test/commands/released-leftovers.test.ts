@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listClusters } from '../../src/cluster/index.js';
 import { DRILL_LABEL } from '../../src/cluster/model/names.js';
-import { describeSelf, isProvenDead } from '../../src/cluster/observe/process-owner.js';
+import { describeCurrentProcess, isCertainlyDead } from '../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
 import { FakeZooKeeper } from '../fakes/fake-session.js';
 import {
@@ -50,7 +50,7 @@ describe('the ensemble of a "cluster run -- COMMAND" of v3', () => {
 it('the owner of a killed drill of v3 counts as ended', async () => {
   const { engine } = createWorld();
   const { labels } = JSON.parse(readSample('v3/drill.json', await ownerWords(engine))) as Labelled;
-  expect(await isProvenDead(labels[DRILL_LABEL] ?? '', await describeSelf(engine), engine)).toBe(true);
+  expect(await isCertainlyDead(labels[DRILL_LABEL] ?? '', await describeCurrentProcess(engine), engine)).toBe(true);
 });
 
 it('cluster status reports a partition that v3 has started', async () => {

@@ -6,7 +6,12 @@ import type { ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { examplesOf, useTyping } from '../support/stories/help-examples.js';
 import { docker, succeed, useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
-import { findings, matching, runPlainServers, type PlainServers } from '../support/stories/plain-servers.js';
+import {
+  readDoctorFindings,
+  objectMatching,
+  runPlainServers,
+  type PlainServers,
+} from '../support/stories/plain-servers.js';
 
 const ensembles = useEnsembles();
 const NO_ENGINE = { env: { DOCKER_HOST: 'tcp://127.0.0.1:1' } };
@@ -23,9 +28,9 @@ beforeAll(async () => {
 });
 
 it('finds the defaults that hurt, through the container and its AdminServer', async () => {
-  const found = await findings([...at, '--deep']);
+  const found = await readDoctorFindings([...at, '--deep']);
   expect(found).toMatchObject(
-    matching({
+    objectMatching({
       quorum: /^warn: with 1 voting member/,
       disk: /never purged.*ZOO_AUTOPURGE_PURGEINTERVAL=1/,
       persistence: /^warn: .*\/datalog is on an anonymous volume/,
@@ -39,8 +44,8 @@ it('finds the defaults that hurt, through the container and its AdminServer', as
 });
 
 it('says what it cannot know from srvr and a session, and takes the AdminServer by its address', async () => {
-  expect(await findings(at, NO_ENGINE)).toMatchObject(
-    matching({
+  expect(await readDoctorFindings(at, NO_ENGINE)).toMatchObject(
+    objectMatching({
       writes: /^pass/,
       disk: /^unknown/,
       watches: /^unknown.*4lw.commands.whitelist/,
@@ -49,8 +54,8 @@ it('says what it cannot know from srvr and a session, and takes the AdminServer 
     }),
   );
   const url = `http://${await docker('port', server.containers.join(), '8080')}`;
-  expect(await findings([...at, '--admin-url', url], NO_ENGINE)).toMatchObject(
-    matching({ watches: /^pass/, 'same-data': /^pass/ }),
+  expect(await readDoctorFindings([...at, '--admin-url', url], NO_ENGINE)).toMatchObject(
+    objectMatching({ watches: /^pass/, 'same-data': /^pass/ }),
   );
 });
 
@@ -120,11 +125,11 @@ it('judges the members of an ensemble by their addresses, all of them or some', 
     exitCode: 10,
     stderr: expect.stringContaining(`zkd doctor --connect ${mixed}`) as string,
   });
-  expect(await findings(['--connect', mixed], NO_ENGINE)).toMatchObject(
-    matching({ 'one-ensemble': /^fail: .* is standalone/ }),
+  expect(await readDoctorFindings(['--connect', mixed], NO_ENGINE)).toMatchObject(
+    objectMatching({ 'one-ensemble': /^fail: .* is standalone/ }),
   );
-  const own = await findings([], { env: { ZKD_CLUSTER: cluster.name, ZKD_CONNECT: cluster.connect } });
-  expect(own).toMatchObject(matching({ quorum: /^pass: 3 of 3/, memory: /^pass/ }));
+  const own = await readDoctorFindings([], { env: { ZKD_CLUSTER: cluster.name, ZKD_CONNECT: cluster.connect } });
+  expect(own).toMatchObject(objectMatching({ quorum: /^pass: 3 of 3/, memory: /^pass/ }));
   // An older image gets a warning whose fix is a command of zkd, and a newer one passes.
   const hasKnownLosses = compareVersions(cluster.members[0]?.version ?? '', '3.9.4') < 0;
   expect(own['release']).toMatch(hasKnownLosses ? /^warn: .*zkd cluster up/ : /^pass/);

@@ -7,7 +7,7 @@
 import { posix } from 'node:path';
 import type { ContainerState, ExecOptions, ExecResult } from '../../src/engine/index.js';
 import { ZkdError } from '../../src/errors.js';
-import type { Silence } from '../../src/reasons.js';
+import type { ProbeFailure } from '../../src/reasons.js';
 import type { Address, FourLetterProbe, ServerProbe } from '../../src/zookeeper/index.js';
 import { dataOf, LOG, putData, SNAPSHOT } from './fake-data.js';
 import type { FakeContainer, FakeEngine } from './fake-engine.js';
@@ -19,7 +19,7 @@ import { countWatches, isSessionWord, tellOfSessions } from './session-words.js'
 /** What a member does instead of serving well. */
 export interface Misbehaviour {
   /** It gives no status, for this reason. */
-  readonly silence?: 'port-closed' | 'closed' | 'silent' | 'not-serving' | 'not-whitelisted';
+  readonly probeFailure?: 'port-closed' | 'closed' | 'silent' | 'not-serving' | 'not-whitelisted';
   /** Words outside its whitelist. */
   readonly forbids?: readonly string[];
   /** It takes itself for another member. */
@@ -116,7 +116,7 @@ export class FakeMembers {
     this.questions.push(`${word} ${address.host}:${address.port}`);
     await Promise.resolve();
     signal?.throwIfAborted();
-    const fail = (reason: Silence, message: string): never => {
+    const fail = (reason: ProbeFailure, message: string): never => {
       throw new ZkdError('zookeeper-unavailable', message, {
         details: { reason, address: `${address.host}:${address.port}` },
       });
@@ -132,8 +132,8 @@ export class FakeMembers {
     const misbehaviour = this.#misbehaviours.get(server.container.name) ?? {};
     const trustStore = misbehaviour.ignoresReload ? server.trustStore : trustStoreOf(server.container);
     if (!acceptsClient(trustStore, address)) return fail('closed', 'it does not trust the certificate');
-    if (misbehaviour.silence)
-      return fail(misbehaviour.silence, `${server.container.name} is told to be ${misbehaviour.silence}`);
+    if (misbehaviour.probeFailure)
+      return fail(misbehaviour.probeFailure, `${server.container.name} is told to be ${misbehaviour.probeFailure}`);
     if (misbehaviour.forbids?.includes(word))
       return fail('not-whitelisted', `${address.host}:${address.port} does not allow the four-letter word "${word}"`);
     if (word === 'conf') return conf(server, misbehaviour, this.#versionOf(server.container));
@@ -149,8 +149,8 @@ export class FakeMembers {
     await Promise.resolve();
     signal?.throwIfAborted();
     const server = this.#serverAt(address);
-    const { silence = 'not-whitelisted' } = this.#misbehaviours.get(server?.container.name ?? '') ?? {};
-    if (!server || silence !== 'not-whitelisted' || !this.#quorumOf(server.cluster)) return { outcome: 'closed' };
+    const { probeFailure = 'not-whitelisted' } = this.#misbehaviours.get(server?.container.name ?? '') ?? {};
+    if (!server || probeFailure !== 'not-whitelisted' || !this.#quorumOf(server.cluster)) return { outcome: 'closed' };
     if (!this.#committing(server.cluster).includes(server)) return { outcome: 'silent' };
     if (!after) this.write(server.cluster);
     return { outcome: 'done', session: { id: 1n, password: Buffer.alloc(16) } };
@@ -363,7 +363,7 @@ export class FakeMembers {
     if (first.standalone) return this.#remember(cluster, first.id);
     const isVoter = (server: Server): boolean =>
       !(first.servers.get(server.id) ?? ':observer').includes(':observer') &&
-      this.#misbehaviours.get(server.container.name)?.silence === undefined;
+      this.#misbehaviours.get(server.container.name)?.probeFailure === undefined;
     const voters = running.filter(isVoter).map(({ id }) => id);
     const all = [...first.servers.values()].filter((line) => !line.includes(':observer')).length;
     if (voters.length * 2 <= all) return undefined;
@@ -395,7 +395,7 @@ export class FakeMembers {
       ({ id, servers, container }) =>
         id !== quorum.leader &&
         !(servers.get(id) ?? ':observer').includes(':observer') &&
-        this.#misbehaviours.get(container.name)?.silence === undefined,
+        this.#misbehaviours.get(container.name)?.probeFailure === undefined,
     );
     return {
       mode,

@@ -8,7 +8,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import { describeSelf } from '../../src/cluster/observe/process-owner.js';
+import { describeCurrentProcess } from '../../src/cluster/observe/process-owner.js';
 import type { Engine, FileEntry, Labels, RestartPolicy } from '../../src/engine/index.js';
 import { joinPath, openSession, parentPath, type AclEntry, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { IMAGE } from '../support/images.js';
@@ -90,7 +90,7 @@ export async function imageWords(engine: Engine): Promise<Words> {
 
 /** Returns the words that make the owner in a sample a process of this machine that has ended. */
 export async function ownerWords(engine: Engine): Promise<Words> {
-  const { host, boot, namespace } = await describeSelf(engine);
+  const { host, boot, namespace } = await describeCurrentProcess(engine);
   return { 'machine.example': host, 'id-of-the-boot': boot, 'id-of-the-namespace': namespace };
 }
 

@@ -6,7 +6,12 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { queryServer, parseConnectString, parseMonitor } from '../../src/zookeeper/index.js';
-import { findings, matching, runPlainServers, type PlainServers } from '../support/stories/plain-servers.js';
+import {
+  readDoctorFindings,
+  objectMatching,
+  runPlainServers,
+  type PlainServers,
+} from '../support/stories/plain-servers.js';
 import { docker, IMAGE, useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
 
@@ -45,15 +50,17 @@ it('a slow disk is reported while it is slow, whatever the averages since the st
   for (let count = 0; count < 600; count += 1) await session.exists('/');
 
   await writeFile(join(folder, 'on'), '');
-  expect(await findings(at)).toMatchObject(
-    matching({ writes: /^warn: a write now takes/, 'slow-disk': /^warn: an fsync now takes/ }),
+  expect(await readDoctorFindings(at)).toMatchObject(
+    objectMatching({ writes: /^warn: a write now takes/, 'slow-disk': /^warn: an fsync now takes/ }),
   );
-  expect(await findings(at, NO_ENGINE)).toMatchObject(matching({ writes: /^warn/, 'slow-disk': /^unknown/ }));
+  expect(await readDoctorFindings(at, NO_ENGINE)).toMatchObject(
+    objectMatching({ writes: /^warn/, 'slow-disk': /^unknown/ }),
+  );
 
   await rm(join(folder, 'on'));
   await expect
-    .poll(() => findings(at), { timeout: 60_000 })
-    .toMatchObject(matching({ writes: /^pass/, 'slow-disk': /^pass/ }));
+    .poll(() => readDoctorFindings(at), { timeout: 60_000 })
+    .toMatchObject(objectMatching({ writes: /^pass/, 'slow-disk': /^pass/ }));
 });
 
 it('a server near its limit of file descriptors gets a warning', async () => {
@@ -67,8 +74,8 @@ it('a server near its limit of file descriptors gets a warning', async () => {
     'ZOO_MAX_CLIENT_CNXNS=0',
   );
   while ((await readMetric(server, 'open_file_descriptor_count')) < 170) await server.open();
-  expect(await findings(['--connect', server.connect])).toMatchObject(
-    matching({ 'file-descriptors': /^warn: 1\d\d of 200 .*--ulimit nofile=/ }),
+  expect(await readDoctorFindings(['--connect', server.connect])).toMatchObject(
+    objectMatching({ 'file-descriptors': /^warn: 1\d\d of 200 .*--ulimit nofile=/ }),
   );
 });
 
@@ -76,8 +83,8 @@ it('the doctor causes no rejection while one connection is free', async () => {
   const server = await runPlainServers(ensembles, 1, ...ALL_WORDS, '--env', 'ZOO_MAX_CLIENT_CNXNS=4');
   for (let count = 0; count < 3; count += 1) await server.open();
   const before = await readMetric(server, 'connection_rejected');
-  expect(await findings(['--connect', server.connect])).toMatchObject(
-    matching({ connections: /^pass/, writes: /^(pass|warn)/ }),
+  expect(await readDoctorFindings(['--connect', server.connect])).toMatchObject(
+    objectMatching({ connections: /^pass/, writes: /^(pass|warn)/ }),
   );
   expect(await readMetric(server, 'connection_rejected')).toBe(before);
 });
@@ -90,7 +97,7 @@ it('the load check names the busiest client', async () => {
   const reading = (async () => {
     while (!over.signal.aborted) await busy.exists('/');
   })();
-  const { load } = await findings(['--connect', server.connect]);
+  const { load } = await readDoctorFindings(['--connect', server.connect]);
   over.abort();
   await reading;
   expect(load).toContain(`(session ${busy.id})`);
@@ -100,8 +107,8 @@ it('with a mounted zoo.cfg, the fixes name its lines instead of variables', asyn
   const file = join(await makeFolder(), 'zoo.cfg');
   await writeFile(file, 'dataDir=/data\nclientPort=2181\n4lw.commands.whitelist=isro, stat\n');
   const server = await runPlainServers(ensembles, 1, '--volume', `${file}:/conf/zoo.cfg`);
-  expect(await findings(['--connect', server.connect])).toMatchObject(
-    matching({ monitoring: /In zoo.cfg: 4lw.commands.whitelist=isro,stat,mntr/, disk: /In zoo.cfg: autopurge/ }),
+  expect(await readDoctorFindings(['--connect', server.connect])).toMatchObject(
+    objectMatching({ monitoring: /In zoo.cfg: 4lw.commands.whitelist=isro,stat,mntr/, disk: /In zoo.cfg: autopurge/ }),
   );
 });
 
@@ -112,8 +119,8 @@ it('a client port on the loopback address of its container fails, although the A
   await docker('run', '--detach', '--name', name, '--publish', '127.0.0.1::2181', '--env', servers, IMAGE);
   const address = await docker('port', name, '2181');
   await expect
-    .poll(() => findings(['--connect', address]), { timeout: 60_000 })
-    .toMatchObject(matching({ quorum: /^fail: .*only on the loopback address/ }));
+    .poll(() => readDoctorFindings(['--connect', address]), { timeout: 60_000 })
+    .toMatchObject(objectMatching({ quorum: /^fail: .*only on the loopback address/ }));
 });
 
 it("promtool objects only to ZooKeeper's own names of metrics", async () => {

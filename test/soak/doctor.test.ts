@@ -8,7 +8,12 @@ import { OPEN_ACL } from '../../src/zookeeper/index.js';
 import type { Ensembles, StatusDocument } from '../support/story.js';
 import { docker, IMAGE, succeed, up, useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
-import { findings, matching, runPlainServers, type PlainServers } from '../support/stories/plain-servers.js';
+import {
+  readDoctorFindings,
+  objectMatching,
+  runPlainServers,
+  type PlainServers,
+} from '../support/stories/plain-servers.js';
 
 const ensembles = useEnsembles();
 const forOneTest: Pick<Ensembles, 'name' | 'later'> = {
@@ -26,8 +31,8 @@ const sees = (
   ...args: string[]
 ) =>
   expect
-    .poll(() => findings(['--connect', connect, ...args]), { timeout: 90_000, interval: 500 })
-    .toMatchObject(matching(patterns));
+    .poll(() => readDoctorFindings(['--connect', connect, ...args]), { timeout: 90_000, interval: 500 })
+    .toMatchObject(objectMatching(patterns));
 
 it('a paused leader, an election, and members that stop', async () => {
   const servers = await runPlainServers(
@@ -125,8 +130,8 @@ it('a certificate near its end, by the name of the ensemble and with the files o
   const folder = await mkdtemp(join(tmpdir(), 'zkd-doctor-'));
   ensembles.later(() => rm(folder, { recursive: true }));
   await succeed(['cluster', 'user', 'add', 'shop', '--valid', '10d', '--out', folder, '--cluster', cluster.name]);
-  expect(await findings(['--cluster', cluster.name])).toMatchObject(
-    matching({ certificates: /^warn: that of user shop expires/ }),
+  expect(await readDoctorFindings(['--cluster', cluster.name])).toMatchObject(
+    objectMatching({ certificates: /^warn: that of user shop expires/ }),
   );
   const files = {
     env: {
@@ -135,8 +140,8 @@ it('a certificate near its end, by the name of the ensemble and with the files o
       DOCKER_HOST: 'tcp://127.0.0.1:1',
     },
   };
-  expect(await findings(['--connect', cluster.connect], files)).toMatchObject(
-    matching({ certificates: /^warn: that of --tls-cert/, 'open-access': /^pass: a client without/ }),
+  expect(await readDoctorFindings(['--connect', cluster.connect], files)).toMatchObject(
+    objectMatching({ certificates: /^warn: that of --tls-cert/, 'open-access': /^pass: a client without/ }),
   );
   expect(await succeed(['cluster', 'status', '--connect', cluster.connect], files)).toMatchObject({ healthy: true });
   expect((await zkd(['cluster', 'status', '--connect', cluster.connect])).exitCode).toBe(10);

@@ -1,7 +1,7 @@
 /** Servers that follow without being members. The short form is test/unit/cluster/health/non-members.test.ts. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { IMAGE_3_8 } from '../support/images.js';
-import { findings, runPlainServers } from '../support/stories/plain-servers.js';
+import { readDoctorFindings, runPlainServers } from '../support/stories/plain-servers.js';
 import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
 
@@ -64,19 +64,21 @@ it.each([IMAGE, IMAGE_3_8])('status and doctor name a former voter and a former 
   const both = /^2 servers that are not members .*\(id 3, [^;]*; id 2, [^;]*\)/;
   await vi.waitFor(async () => expect(await warningsOf(name)).toEqual([expect.stringMatching(both)]), POLLING);
   expect(await warningsOf('--connect', cluster.connect)).toEqual([expect.stringMatching(/^2 servers /)]);
-  expect((await findings(['--connect', cluster.connect]))['non-members']).toMatch(/^warn: 2 servers .*id 3, .*id 2, /);
+  expect((await readDoctorFindings(['--connect', cluster.connect]))['non-members']).toMatch(
+    /^warn: 2 servers .*id 3, .*id 2, /,
+  );
 
-  const finding = (await findings(['--cluster', name]))['non-members'] ?? '';
+  const finding = (await readDoctorFindings(['--cluster', name]))['non-members'] ?? '';
   const suggested = /docker (stop .*)$/.exec(finding)?.[1]?.split(' ') ?? [];
   expect(suggested.toSorted()).toEqual(['stop', voter, observer].toSorted());
   await docker(...suggested);
   expect(await warningsOf(name)).toEqual([]);
-  expect((await findings(['--cluster', name]))['non-members']).toMatch(/^pass/);
+  expect((await readDoctorFindings(['--cluster', name]))['non-members']).toMatch(/^pass/);
 });
 
 it('the doctor finds an unlisted observer of servers that allow only srvr', async () => {
   const { containers, connect } = await runPlainServers(ensembles, 2, '--env', 'ZK_SERVER_HEAP=64');
-  expect((await findings(['--connect', connect]))['non-members']).toMatch(/^pass/);
+  expect((await readDoctorFindings(['--connect', connect]))['non-members']).toMatch(/^pass/);
   const network = containers[0]?.replace(/-1$/, '') ?? '';
   const voters = containers.map((container, index) => `server.${index + 1}=${container}:2888:3888;2181`);
   const servers = [...voters, `server.7=${network}-7:2888:3888:observer;2181`].join(' ');
@@ -84,7 +86,9 @@ it('the doctor finds an unlisted observer of servers that allow only srvr', asyn
   const variables = ['--env', 'ZOO_MY_ID=7', '--env', `ZOO_SERVERS=${servers}`];
   await docker('run', '--detach', '--name', `${network}-7`, '--network', network, ...variables, IMAGE);
   await vi.waitFor(async () => {
-    expect((await findings(['--connect', connect]))['non-members']).toMatch(/^warn: a server .*\(id 7, address .*-7\)/);
+    expect((await readDoctorFindings(['--connect', connect]))['non-members']).toMatch(
+      /^warn: a server .*\(id 7, address .*-7\)/,
+    );
   }, POLLING);
 });
 

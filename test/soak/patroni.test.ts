@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import { freePort } from '../support/free-port.js';
 import { useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
-import { findings, matching, runPlainServers } from '../support/stories/plain-servers.js';
+import { readDoctorFindings, objectMatching, runPlainServers } from '../support/stories/plain-servers.js';
 
 const ensembles = useEnsembles();
 /** PostgreSQL does not run as root. */
@@ -64,8 +64,8 @@ it('shows the primary, its replica and their sessions, the timeout that was cut,
   await says('znode', 'get', '/databases/shop/members/pg2').toContain('"running"');
   await says('leader', 'inspect', '/databases/shop/leader').toMatch(/led by pg1\n.*\n +1 +candidate .*"pg2"/);
   await says('session', 'ls').toMatch(/ 40s +2 /);
-  expect(await findings(['--connect', connect])).toMatchObject(
-    matching({ 'session-timeouts': /^warn: .*maxSessionTimeout/ }),
+  expect(await readDoctorFindings(['--connect', connect])).toMatchObject(
+    objectMatching({ 'session-timeouts': /^warn: .*maxSessionTimeout/ }),
   );
   await stopFirst();
   await says('leader', 'inspect', '/databases/shop/leader').toContain('led by pg2');

@@ -5,10 +5,15 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { checkServers } from '../../src/cluster/index.js';
+import { checkExternalServers } from '../../src/cluster/index.js';
 import { Connection } from '../../src/connection/index.js';
 import { queryServer, openSession } from '../../src/zookeeper/index.js';
-import { findings, matching, runPlainServers, type PlainServers } from '../support/stories/plain-servers.js';
+import {
+  readDoctorFindings,
+  objectMatching,
+  runPlainServers,
+  type PlainServers,
+} from '../support/stories/plain-servers.js';
 import { docker, IMAGE, succeed, up, useEnsembles, type StatusDocument } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
 
@@ -62,8 +67,8 @@ it('does not take one member of each of two ensembles for one ensemble', async (
     healthy: false,
     causes: [{ cause: `it belongs to another ensemble than ${follower?.address}` }],
   });
-  expect(await findings(['--connect', addresses.join()], NO_ENGINE)).toMatchObject(
-    matching({ 'one-ensemble': /^fail: .*2 separate ensembles/, 'same-data': /^unknown/ }),
+  expect(await readDoctorFindings(['--connect', addresses.join()], NO_ENGINE)).toMatchObject(
+    objectMatching({ 'one-ensemble': /^fail: .*2 separate ensembles/, 'same-data': /^unknown/ }),
   );
   expect(await statusOf(await balance(addresses.map(String)))).toMatchObject({
     causes: [{ cause: 'the servers behind this address are not one ensemble' }],
@@ -92,7 +97,9 @@ it('uses only the AdminServer of the same server, and never advises removing a l
   expect(stderr).toContain('it belongs to another server than the client port');
   expect(stdout).not.toContain('znode rm');
   const balanced = await balance([admins[1 - leader] ?? '', admins[leader] ?? '']);
-  expect(await findings([...at, `http://${balanced}`], NO_ENGINE)).toMatchObject(matching({ 'non-members': /^pass/ }));
+  expect(await readDoctorFindings([...at, `http://${balanced}`], NO_ENGINE)).toMatchObject(
+    objectMatching({ 'non-members': /^pass/ }),
+  );
 });
 
 it('checks each server of a name, and verifies that name with TLS', async () => {
@@ -109,7 +116,7 @@ it('checks each server of a name, and verifies that name with TLS', async () => 
   const connectTo = (host: string) =>
     new Connection({ servers: [{ host, port }], tls: { ca, cert, key: cert } }, network);
   const connection = connectTo('localhost');
-  const { status } = await checkServers(connection, { probe: queryServer });
+  const { status } = await checkExternalServers(connection, { probe: queryServer });
   expect(status).toMatchObject({
     healthy: true,
     cluster: { members: [{ address: `localhost:${port}` }] },
@@ -117,7 +124,7 @@ it('checks each server of a name, and verifies that name with TLS', async () => 
   });
   const address = { host: '127.0.0.2', port, name: 'localhost' };
   expect(await connection.visit(address, {}, async ({ state }) => state)).toBe('connected');
-  expect((await checkServers(connectTo('other'), { probe: queryServer })).status.healthy).toBe(false);
+  expect((await checkExternalServers(connectTo('other'), { probe: queryServer })).status.healthy).toBe(false);
 });
 
 it('reports a server that has lost its quorum as read-only', async () => {

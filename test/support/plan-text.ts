@@ -1,11 +1,11 @@
 /** Plans as text: the lines a person reads, and the order they must keep. */
 import { formatPlan, planEnsemble, type Plan, type PlanRequest } from '../../src/cluster/plan/plan.js';
-import type { GivenSettings } from '../../src/cluster/model/settings.js';
+import type { ExplicitSettings } from '../../src/cluster/model/settings.js';
 import { observedEnsemble, type Observation } from './worlds/observed-ensemble.js';
 import { sampleRecord } from './worlds/sample-ensemble.js';
 
 export interface Asked {
-  readonly explicitSettings?: GivenSettings;
+  readonly explicitSettings?: ExplicitSettings;
   readonly mode?: 'up' | 'run';
   readonly acceptDataLoss?: boolean;
 }

@@ -1,5 +1,5 @@
 /** Opens the data that a command names. */
-import { findBackupMembers, firstPort, memberIds, nameMembers, type BackupMember } from '../../cluster/index.js';
+import { findBackupMembers, firstPort, memberIds, formatMemberIds, type BackupMember } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { logsSince, zxidIn, type Folder } from '../formats/data-files.js';
 import type { BackupManifest } from '../formats/manifest.js';
@@ -69,7 +69,7 @@ function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): st
   const unread = memberIds(record).filter((id) => !members.some((member) => member.id === id));
   if (unread.length === 0) return undefined;
   const limit = record.hosts ? 'healthy members on the host of this engine' : 'healthy members';
-  return `zkd reads only ${limit}, and did not read ${nameMembers(unread)}`;
+  return `zkd reads only ${limit}, and did not read ${formatMemberIds(unread)}`;
 }
 
 interface OpenMember {

@@ -1,5 +1,5 @@
 /** The base class of the `cluster` commands: selects the ensemble and shows progress. */
-import { findMemberByContainer, parseContainerName, saidName, selectCluster } from '../../cluster/index.js';
+import { findMemberByContainer, parseContainerName, explicitName, selectCluster } from '../../cluster/index.js';
 import type { UpContext } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ChildOptions } from '../../runtime/process/run-child.js';
@@ -25,14 +25,14 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   /** The ensemble from the argument, the flag or the variable, or else the only one that exists. */
   protected async clusterName(
     { args, flags }: Named,
-    options: { readonly mustBeSaid?: boolean } = {},
+    options: { readonly requiresExplicitName?: boolean } = {},
   ): Promise<string> {
     const name = await selectCluster(() => this.engine(flags), {
       argument: args.name,
       flag: flags.cluster,
-      isFlagTyped: this.isExplicit('cluster'),
+      isFlagExplicit: this.isExplicit('cluster'),
       prompt: this.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
-      mustBeSaid: options.mustBeSaid ?? false,
+      requiresExplicitName: options.requiresExplicitName ?? false,
     });
     this.setTargetName(`ensemble "${name}"`);
     return name;
@@ -40,7 +40,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
 
   /** For commands that do harm: the ensemble is never guessed. */
   protected requireClusterName({ args, flags }: Named): string {
-    const name = saidName({ argument: args.name, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
+    const name = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
     if (name === undefined) {
       throw new ZkdError('usage', 'No ensemble is named: give --cluster or ZKD_CLUSTER', {
         suggestions: ['--cluster NAME'],

@@ -10,8 +10,8 @@ export abstract class ProbeCommand<Result extends object> extends SessionCommand
     if (argument === undefined) return flags;
     if (this.isExplicit('connect'))
       throw new ZkdError('usage', 'Two ensembles are named: use --connect or a name, not both');
-    const { saidName } = await import('../../cluster/index.js');
-    const cluster = saidName({ argument, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
+    const { explicitName } = await import('../../cluster/index.js');
+    const cluster = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
     return { ...flags, cluster, connect: undefined };
   }
 

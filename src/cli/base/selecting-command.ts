@@ -148,9 +148,9 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
       (await selectCluster(() => this.engine(flags), {
         argument: undefined,
         flag: cluster,
-        isFlagTyped: isClusterTyped,
+        isFlagExplicit: isClusterTyped,
         prompt: this.terminal.interactive ? (all) => promptChoice('Which ensemble?', all) : undefined,
-        mustBeSaid: false,
+        requiresExplicitName: false,
       }).catch((error: unknown) => {
         if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
         // None was named and none was found: it may run elsewhere.

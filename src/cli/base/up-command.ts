@@ -5,7 +5,7 @@ import {
   bringUp,
   DEFAULT_CLUSTER,
   readSpecFile,
-  saidName,
+  explicitName,
   type UpRequest,
   type UpResult,
 } from '../../cluster/index.js';
@@ -108,8 +108,8 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     for (const flag of ['replace-host', 'rebuild', 'rotate-keys'] as const)
       if (this.mode === 'run' && flags[flag])
         throw new ZkdError('usage', `--${flag} is for an ensemble that exists: give it to cluster up`);
-    const file = flags.file === undefined ? { given: {} } : await readSpecFile(flags.file);
-    const said = saidName({ argument: args.name, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
+    const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);
+    const said = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
     const typed = args.name ?? (this.isExplicit('cluster') ? flags.cluster : undefined);
     if (typed !== undefined && file.name !== undefined && typed !== file.name) {
       throw new ZkdError('usage', `Two ensembles are named: "${typed}" and "${file.name}" in ${flags.file}`);
@@ -121,7 +121,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       );
     this.setImpliedTarget('cluster', name);
     this.setTargetName(`ensemble "${name}"`);
-    const explicitSettings = mergeExplicitSettings(flags, file.given);
+    const explicitSettings = mergeExplicitSettings(flags, file.settings);
     await this.warnIfContainerName(name, flags);
     return {
       name,

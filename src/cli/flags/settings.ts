@@ -8,7 +8,7 @@ import {
   formatSetting,
   SETTING_KEYS,
   SETTINGS,
-  type GivenSettings,
+  type ExplicitSettings,
   type Settings,
 } from '../../cluster/index.js';
 import { repeatedValues } from './repeated.js';
@@ -41,7 +41,10 @@ export const settingFlags = (...withoutVariable: readonly (keyof Settings)[]): o
   );
 
 /** Merges the settings: flags and variables override the file. `set` is merged key by key. */
-export function mergeExplicitSettings(flags: Readonly<Record<string, unknown>>, file: GivenSettings): GivenSettings {
+export function mergeExplicitSettings(
+  flags: Readonly<Record<string, unknown>>,
+  file: ExplicitSettings,
+): ExplicitSettings {
   const typed = SETTING_KEYS.flatMap((key) => {
     const { flag, parse, isRepeated } = SETTINGS[key];
     const value = flags[flag];
@@ -49,6 +52,6 @@ export function mergeExplicitSettings(flags: Readonly<Record<string, unknown>>, 
       ? []
       : [[key, isRepeated ? parse(repeatedValues(value as string).join('\n')) : value] as const];
   });
-  const given: GivenSettings = Object.fromEntries(typed);
+  const given: ExplicitSettings = Object.fromEntries(typed);
   return { ...file, ...given, ...(given.set && { set: { ...file.set, ...given.set } }) };
 }

@@ -1,6 +1,6 @@
 /** Formats faults, drills and traces. */
 import type { DrillResult, FaultResult, ScenarioResult, TraceEvent } from '../../cluster/index.js';
-import { nameMembers } from '../../cluster/index.js';
+import { formatMemberIds } from '../../cluster/index.js';
 import { escapeCharacter, escapeLine } from '../../runtime/text/encode-text.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
@@ -10,7 +10,7 @@ import { renderTable, type Column } from './list.js';
 export function renderFault({ cluster, fault, members, sessions, until }: FaultResult): string {
   if (fault === 'expire') return `${cluster}: expired session${sessions.length > 1 ? 's' : ''} ${sessions.join(', ')}`;
   const done = { kill: 'killed', pause: 'paused', isolate: 'isolated' }[fault];
-  return `${cluster}: ${done} ${nameMembers(members)}${until === null ? '' : ` until ${until}`}`;
+  return `${cluster}: ${done} ${formatMemberIds(members)}${until === null ? '' : ` until ${until}`}`;
 }
 
 const duration = (ms: number | null): string => (ms === null ? '-' : formatDurationMs(ms));

@@ -1,5 +1,5 @@
 /** Renders the users of a secure ensemble. */
-import { nameMembers, type UserState } from '../../cluster/index.js';
+import { formatMemberIds, type UserState } from '../../cluster/index.js';
 import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 
@@ -23,9 +23,9 @@ function formatState({ state, pendingMembers, unknownMembers }: UserState): stri
     active: 'active',
     expired: 'expired',
     renewing: 'renewing: key not delivered',
-    adding: `adding: not yet on ${nameMembers(pendingMembers)}`,
-    removing: `removing: still on ${nameMembers(pendingMembers)}`,
+    adding: `adding: not yet on ${formatMemberIds(pendingMembers)}`,
+    removing: `removing: still on ${formatMemberIds(pendingMembers)}`,
     unknown: 'removed',
   }[state];
-  return unknownMembers.length > 0 ? `${known}; unknown on ${nameMembers(unknownMembers)}` : known;
+  return unknownMembers.length > 0 ? `${known}; unknown on ${formatMemberIds(unknownMembers)}` : known;
 }

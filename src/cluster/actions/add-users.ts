@@ -5,11 +5,11 @@ import { Lazy } from '../../runtime/async/lazy.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { Identity } from '../model/keys.js';
-import { describeUnfinishedRenewal, newestOf } from '../model/renewal.js';
+import { describeUnfinishedRenewal, newestCertificateOf } from '../model/renewal.js';
 import { withCaGeneration } from '../model/rotation.js';
 import type { UserCertificate } from '../model/security.js';
 import { readEnvironment } from '../observe/environment.js';
-import { demandKeys } from '../observe/security/keys.js';
+import { requireKeys } from '../observe/security/keys.js';
 import { checkFolderOwner, type FolderTarget } from './folder-owner.js';
 import { UserFolder } from './user-folder.js';
 import {
@@ -86,7 +86,7 @@ export async function addUsers(request: AddUsersRequest, context: UpContext): Pr
 
 async function readEnsemble(cluster: string, { engine }: UpContext): Promise<SecureEnsemble> {
   const { observed, security } = await observeSecureEnsemble(engine, cluster);
-  const [keys, { ZKD_CONNECT }] = await Promise.all([demandKeys(engine, observed), readEnvironment(engine, cluster)]);
+  const [keys, { ZKD_CONNECT }] = await Promise.all([requireKeys(engine, observed), readEnvironment(engine, cluster)]);
   const { authority, generation } = keys;
   return { cluster, authority: authority.certificate, generation, connect: ZKD_CONNECT, users: security.users };
 }
@@ -118,7 +118,7 @@ async function planAddition(
   // The user's own key shows whose folder it is, also if `ca.pem` is missing or belongs to keys that were lost.
   const isReused = !own && (await checkFolderOwner(folder, { ...ensemble, otherUsers }, context)) === 'earlier';
   await folder.checkWritable();
-  const newest = newestOf(ensemble.users, name);
+  const newest = newestCertificateOf(ensemble.users, name);
   if (renew && !newest) throw userNotFoundError(cluster, name);
   const unchanged = { folder, identity: undefined, isReused };
   // Only the newest renewal is resumed, because `user rm --old` withdraws the keys of all others.

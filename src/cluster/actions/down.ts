@@ -22,8 +22,8 @@ import { viewAfterElection } from '../health/await-election.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
-import { activeCut } from '../observe/faults.js';
-import { nameCut } from '../model/fault.js';
+import { activePartition } from '../observe/faults.js';
+import { describePartition } from '../model/fault.js';
 import { saveProgress, type ProgressCheck } from '../health/checks/check-progress.js';
 import type { MemberAction } from './member-actions.js';
 import { checkShutdown } from './record-progress.js';
@@ -107,7 +107,7 @@ async function removeAll(
   const all = [...observed.members.values(), ...observed.orphans];
   const withVolumes = request.volumes ? observed : withoutDataVolumes(observed);
   if (!request.volumes) await ensureRecordSaved(engine, observed);
-  await endPartitions(engine, observed.cuts);
+  await endPartitions(engine, observed.partitionContainers);
   const removal = removeMembers(all, observed.networks, context);
   const networksGone = removal.allDetached.then((allDetached) =>
     allDetached && !context.signal.aborted ? removeNetworks(observed, conflicts, context) : NO_NETWORKS,
@@ -126,9 +126,9 @@ function describeNetworkSteps(
   networks: ObservedEnsemble['networks'],
   conflicts: readonly ExternalContainer[],
 ): string[] {
-  const cut = activeCut(observed);
+  const cut = activePartition(observed);
   return [
-    ...(cut ? [`end the ${nameCut(cut)}`] : []),
+    ...(cut ? [`end the ${describePartition(cut)}`] : []),
     ...conflicts.map(({ name }) => `disconnect container ${name}`),
     ...networks.map(({ name }) => `remove network ${name}`),
   ];
@@ -169,7 +169,7 @@ export async function removeContainers(
   const apply = async (): Promise<RemovalResult> => {
     await saveProgress(engine, check);
     if (!request.volumes) await ensureRecordSaved(engine, observed);
-    await endPartitions(engine, observed.cuts);
+    await endPartitions(engine, observed.partitionContainers);
     const members = await removeMembers(chosen, [], context).members;
     const failed = members.some(({ error }) => error !== null);
     const networks = isNetworkUnused && !failed ? await removeNetworks(observed, [], context) : NO_NETWORKS;

@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { zkCliArguments } from '../member/client-settings.js';
 import { internalAddress, membersOf } from '../observe/addresses.js';
-import { checkMembers, runningMember } from '../observe/find-member.js';
+import { checkMembers, requireRunningMember } from '../observe/find-member.js';
 import { readRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
@@ -26,7 +26,7 @@ export interface ExecTarget {
  */
 export async function findExecTarget(engine: Engine, name: string, member: number | undefined): Promise<ExecTarget> {
   const observed = await observe(engine, name);
-  return createTarget(engine, observed, runningMember(observed, member ?? requireSingleMember(observed)));
+  return createTarget(engine, observed, requireRunningMember(observed, member ?? requireSingleMember(observed)));
 }
 
 /** Returns the id of the only member. Otherwise throws `usage`, the released exit code for a missing --member. */

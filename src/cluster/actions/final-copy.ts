@@ -12,14 +12,14 @@ import { withRollback } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { stopImmediately } from '../apply/stop-container.js';
 import type { UpContext } from '../gather/up-context.js';
-import { nameMembers, quorumOf, wantedMembers } from '../model/members.js';
+import { formatMemberIds, quorumOf, desiredMembers } from '../model/members.js';
 import type { RestoreMark, StoppedMembers } from '../model/record.js';
 import { viewAfterElection } from '../health/await-election.js';
 import { awaitReady } from '../health/await-ready.js';
 import { findBackupMembers, type BackupMember, type BackupMemberOptions } from '../health/backup-member.js';
 import { isVoter } from '../health/member-view.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { judge } from '../health/readiness.js';
+import { evaluateReadiness } from '../health/readiness.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { withFilesContainer } from '../placement/files-container.js';
 import { placementOf } from '../placement/placement-of.js';
@@ -49,7 +49,7 @@ export async function findVotingSources(
   options: BackupMemberOptions,
 ): Promise<[BackupMember, ...BackupMember[]]> {
   const isVoting = ({ id, record }: BackupMember): boolean =>
-    wantedMembers(record).some((member) => member.id === id && member.role === 'participant');
+    desiredMembers(record).some((member) => member.id === id && member.role === 'participant');
   const [first, ...others] = (await findBackupMembers(engine, name, options)).filter(isVoting);
   if (!first) throw unavailableError(name, 'No voting member that can be copied is known to have all data');
   return [first, ...others];
@@ -120,19 +120,19 @@ async function chooseQuorum(
     signal,
     observer,
   });
-  const { leader, verdicts } = judge(members);
+  const { leader, evaluations } = evaluateReadiness(members);
   // During a change of size, the leader's list differs from the record.
   const listed = members.find(({ id }) => id === leader)?.health.servers;
   const voters = listed?.size
     ? [...listed].filter(([, line]) => !line.includes(':observer')).map(([id]) => id)
     : members.filter(isVoter).map(({ id }) => id);
-  const inSync = verdicts.filter((verdict) => verdict.inSync && voters.includes(verdict.id)).map(({ id }) => id);
+  const inSync = evaluations.filter((verdict) => verdict.inSync && voters.includes(verdict.id)).map(({ id }) => id);
   const needed = quorumOf(voters.length);
   if (!inSync.includes(source) || inSync.length < needed)
     throw unavailableError(observed.name, `Member ${source} is no longer in sync with a quorum`);
   // A member with other data stops first, so that it is not elected if the members have to start again.
   const withSameData = inSync.filter((id) =>
-    verdicts.some((verdict) => verdict.id === id && verdict.sameData !== false),
+    evaluations.some((verdict) => verdict.id === id && verdict.sameData !== false),
   );
   const ranked = new Set([source, ...withSameData.filter((id) => id === leader), ...withSameData, ...inSync]);
   return [...ranked].slice(0, needed);
@@ -149,7 +149,7 @@ async function stopAndCopy(
   const surplus = members.filter((member) => !quorum.includes(member));
   await stopMembers(name, surplus, context);
   const observed = await observe(engine, name, { details: true });
-  const { ensemble, ended } = await awaitReady(engine, observed, {
+  const { ensemble, outcome } = await awaitReady(engine, observed, {
     timeoutMs,
     signal,
     probe,
@@ -157,7 +157,7 @@ async function stopAndCopy(
     level: 'in-sync',
   });
   const verified = ensemble.members.find((member) => member.id === id);
-  if (ended !== 'ready' || !verified?.observed)
+  if (outcome !== 'ready' || !verified?.observed)
     throw unavailableError(name, `A write through member ${id} does not succeed`);
   const zxid = verified.health.status?.zxid ?? source.zxid;
   const mounts = await placementOf(engine, record.settings).mountsOf(verified.observed.container);
@@ -177,7 +177,7 @@ async function stopMembers(
 ): Promise<void> {
   if (ids.length === 0) return;
   signal.throwIfAborted();
-  const step = `stop ${nameMembers(ids)}`;
+  const step = `stop ${formatMemberIds(ids)}`;
   observer.start(step);
   const { members } = await observe(engine, name);
   const chosen = ids.flatMap((id) => members.get(id) ?? []);
@@ -189,7 +189,7 @@ async function startStopped(name: string, ids: readonly number[], { engine, obse
   const { members } = await observe(engine, name);
   const stopped = ids.flatMap((id) => members.get(id) ?? []).filter(({ container }) => !isUp(container));
   if (stopped.length === 0) return;
-  const step = `start ${nameMembers(stopped.map(({ id }) => id))} again`;
+  const step = `start ${formatMemberIds(stopped.map(({ id }) => id))} again`;
   observer.start(step);
   await settleAll(stopped.map(({ container }) => engine.startContainer(container.id)));
   observer.end(step, 'done');
@@ -206,9 +206,13 @@ async function refuseUnexpectedStart(engine: Engine, name: string, expected: rea
   const { members } = await observe(engine, name);
   const started = [...members.values()].filter(({ id, container }) => isUp(container) && !expected.includes(id));
   if (started.length === 0) return;
-  throw new ZkdError('conflict', `Somebody else has started ${nameMembers(started.map(({ id }) => id))} meanwhile`, {
-    details: { cluster: name },
-  });
+  throw new ZkdError(
+    'conflict',
+    `Somebody else has started ${formatMemberIds(started.map(({ id }) => id))} meanwhile`,
+    {
+      details: { cluster: name },
+    },
+  );
 }
 
 const unavailableError = (name: string, message: string): ZkdError =>

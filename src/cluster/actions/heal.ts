@@ -1,9 +1,9 @@
 /** `heal`: ends every fault of an ensemble, and waits until it is ready. */
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { clearRoutes, endPartitions } from '../apply/partition.js';
-import { nameCut } from '../model/fault.js';
-import { nameMembers } from '../model/members.js';
-import { activeCut, observeForFault } from '../observe/faults.js';
+import { describePartition } from '../model/fault.js';
+import { formatMemberIds } from '../model/members.js';
+import { activePartition, observeForFault } from '../observe/faults.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers } from '../health/view.js';
 import { awaitStarted, checkStart, startMembers } from './start.js';
@@ -30,8 +30,8 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
   const { engine } = context;
   const observed = await observeForFault(engine, name);
   await checkStart(observed, [], context);
-  const cut = activeCut(observed);
-  await endPartitions(engine, observed.cuts);
+  const cut = activePartition(observed);
+  await endPartitions(engine, observed.partitionContainers);
   const started = await startMembers({ name, members: [], wait: false, timeoutMs }, context);
   const restarted = started.members.filter(({ action }) => action === 'started').map(({ id }) => id);
   const cleared = await Promise.all(
@@ -42,8 +42,8 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
       ),
   );
   const steps = [
-    ...(cut ? [`ended the ${nameCut(cut)}`] : []),
-    ...(restarted.length > 0 ? [`let ${nameMembers(restarted)} run again`] : []),
+    ...(cut ? [`ended the ${describePartition(cut)}`] : []),
+    ...(restarted.length > 0 ? [`let ${formatMemberIds(restarted)} run again`] : []),
     ...cleared.flat(),
     ...(await restartLeaderlessMembers(observed, context)),
   ];
@@ -53,8 +53,8 @@ export async function heal({ name, timeoutMs }: HealRequest, context: ActionCont
 
 /** Ends a fault of the network for `up`, which does the rest itself. Also removes the containers of past faults. */
 export async function endNetworkFault(observed: ObservedEnsemble, context: ActionContext): Promise<void> {
-  await endPartitions(context.engine, observed.cuts);
-  if (!activeCut(observed)) return;
+  await endPartitions(context.engine, observed.partitionContainers);
+  if (!activePartition(observed)) return;
   for (const step of await restartLeaderlessMembers(observed, context)) context.observer.warn(step);
 }
 
@@ -66,7 +66,7 @@ async function restartLeaderlessMembers(
   const observed = await observe(engine, before.name);
   const findLeaderless = async () => {
     const { members } = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
-    const leaderless = members.filter(({ health }) => health.silence === 'not-serving');
+    const leaderless = members.filter(({ health }) => health.probeFailure === 'not-serving');
     return leaderless
       .flatMap(({ id }) => before.members.get(id) ?? [])
       .filter((one) => one.container.state === 'running');

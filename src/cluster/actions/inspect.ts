@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { zooCfgSettings } from '../member/zoo-cfg.js';
 import { formatSpecFile } from '../model/format-spec-file.js';
-import { firstPort, membershipOf, nameMembers, wantedMembers } from '../model/members.js';
+import { firstPort, membershipOf, formatMemberIds, desiredMembers } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
@@ -44,10 +44,10 @@ const PLAIN_CLIENTS_WARNING =
 
 function describeUnfinishedChanges(record: EnsembleRecord, observed: ObservedEnsemble): Suggestion[] {
   const { joining, leaving } = membershipOf(record);
-  const outdated = outdatedMembers(record, wantedMembers(record), observed).map(({ member }) => member);
+  const outdated = outdatedMembers(record, desiredMembers(record), observed).map(({ member }) => member);
   const ids = [...outdated, ...joining, ...leaving].map(({ id }) => id);
   if (ids.length === 0) return [];
   return [
-    advice`a change of ${nameMembers(ids)} is not finished. To finish it: ${cmd`zkd cluster up ${record.cluster}`}`,
+    advice`a change of ${formatMemberIds(ids)} is not finished. To finish it: ${cmd`zkd cluster up ${record.cluster}`}`,
   ];
 }

@@ -13,8 +13,8 @@ import type { EnsembleRecord } from '../model/record.js';
 import type { Security } from '../model/security.js';
 import { saveProgress, type ProgressCheck } from '../health/checks/check-progress.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { findOtherUsers, removedIds, unreachableMembers } from '../observe/security/trust.js';
-import { refuseBlind } from '../observe/addresses.js';
+import { findMembersWithOtherUsers, removedIds, unreachableMembers } from '../observe/security/trust.js';
+import { assertReachable } from '../observe/addresses.js';
 import { changedRecord } from '../plan/change.js';
 import { readClusterHealth } from '../gather/cluster-health.js';
 import { changeOptionsOf, type UpContext } from '../gather/up-context.js';
@@ -50,9 +50,9 @@ export async function prepareLockOut(
   { engine, probe, observer, signal }: UpContext,
 ): Promise<PreparedLockOut> {
   refuseUnfinishedRestore(observed);
-  refuseBlind(engine, observed);
+  assertReachable(engine, observed);
   const [outdatedTrust, { health, view }] = await Promise.all([
-    findOtherUsers(engine, observed, security),
+    findMembersWithOtherUsers(engine, observed, security),
     readClusterHealth(engine, observed, { timeoutMs, signal, probe, observer }),
   ]);
   const record = changedRecord(currentRecord, [], {

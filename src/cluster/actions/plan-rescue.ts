@@ -1,14 +1,14 @@
 /** Finds out whether an ensemble can be rescued, and with whose data. Changes nothing. */
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { membershipOf, nameMembers, quorumOf, wantedMembers, type WantedMember } from '../model/members.js';
+import { membershipOf, formatMemberIds, quorumOf, desiredMembers, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { explainTrouble, isUnloadable, lostMembers, lostVoters } from '../health/checks/examine.js';
+import { diagnoseMembers, isUnloadable, findLostMembers, findLostVoters } from '../health/checks/examine.js';
 import { suggestRestore } from '../health/fixes/last-resort.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { isRotationUnfinished } from '../observe/security/rotation.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
-import { refuseBlind } from '../observe/addresses.js';
+import { assertReachable } from '../observe/addresses.js';
 import { requireAvailableHosts } from '../placement/seed-record.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { warnAboutRecordProblem } from '../gather/recover-record.js';
@@ -27,7 +27,7 @@ export interface RescuePlan {
   readonly onlyRotates?: boolean;
   readonly lost: readonly number[];
   /** The members that may have data, voters first. */
-  readonly alive: readonly WantedMember[];
+  readonly alive: readonly DesiredMember[];
   readonly survivors: readonly Survivor[];
   /** The member to continue with; undefined if members have to be started before their data can be compared. */
   readonly best: Survivor | undefined;
@@ -44,12 +44,12 @@ export async function planRescue(
   const { record } = observed;
   if (!record) throw noSuchEnsemble(name);
   refuseUnfinishedRestore(observed);
-  const voters = wantedMembers(record).filter(({ role }) => role === 'participant');
+  const voters = desiredMembers(record).filter(({ role }) => role === 'participant');
   const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const explained = await explainTrouble(engine, view, true);
-  const lost = lostVoters(explained);
-  const withoutData = lostMembers(explained);
-  const observers = wantedMembers(record).filter(({ role }) => role === 'observer');
+  const explained = await diagnoseMembers(engine, view, true);
+  const lost = findLostVoters(explained);
+  const withoutData = findLostMembers(explained);
+  const observers = desiredMembers(record).filter(({ role }) => role === 'observer');
   const alive = [...voters, ...observers].filter(({ id }) => !withoutData.includes(id));
   const serving = view.members.filter(({ health }) => health.status?.mode).map(({ id }) => id);
   // An earlier rescue was interrupted before its member ran again, while new members joined, or in the rotation.
@@ -61,7 +61,7 @@ export async function planRescue(
   if (serving.length === 0) requireAvailableHosts(record, observed.hosts ?? []);
   if (voters.length - lost.length >= quorumOf(voters.length)) throw rescueNotNeededError(name, voters, lost);
   if (alive.length === 0) throw noDataLeftError(explained);
-  refuseBlind(engine, observed);
+  assertReachable(engine, observed);
   await refuseUnsavedRescue(engine, view);
   const survivors = await Promise.all(
     alive.map(async (member): Promise<Survivor> => {
@@ -84,14 +84,14 @@ function chooseSurvivor(survivors: readonly Survivor[]): Survivor | undefined {
 /** Describes what the user has to confirm. */
 export function describeLoss({ alive, best, lost }: RescuePlan): string {
   if (!best) {
-    const started = `that zkd starts ${nameMembers(alive.map(({ id }) => id))}`;
-    const loss = `later changes, which only ${nameMembers(lost)} or a member that does not start had, are lost`;
+    const started = `that zkd starts ${formatMemberIds(alive.map(({ id }) => id))}`;
+    const loss = `later changes, which only ${formatMemberIds(lost)} or a member that does not start had, are lost`;
     return `${started}, and continues with the most recent data among them: ${loss}`;
   }
   const timeSuffix = best.lastChangeAt === null ? '' : ` of ${best.lastChangeAt}`;
   const data = `the data of member ${best.member}, whose last change is ${best.zxid ?? 'unknown'}${timeSuffix}`;
   const damage = best.damaged ? ', and whose tree does not match its digests' : '';
-  return `that it continues with ${data}${damage}: later changes, which only ${nameMembers(lost)} had, are lost`;
+  return `that it continues with ${data}${damage}: later changes, which only ${formatMemberIds(lost)} had, are lost`;
 }
 
 /** Whether a later plan does what the user has confirmed for an earlier one. */
@@ -100,7 +100,7 @@ export const matchesConfirmedPlan = (confirmed: RescuePlan, current: RescuePlan)
   current.lost.join() === confirmed.lost.join() &&
   (confirmed.best === undefined || current.best?.member === confirmed.best.member);
 
-function rescueNotNeededError(name: string, voters: readonly WantedMember[], lost: readonly number[]): ZkdError {
+function rescueNotNeededError(name: string, voters: readonly DesiredMember[], lost: readonly number[]): ZkdError {
   const alive = voters.length - lost.length;
   return new ZkdError(
     'refused',

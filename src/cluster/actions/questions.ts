@@ -1,7 +1,7 @@
 /** The questions with which the user confirms what a change of an ensemble means. */
 import { ZkdError } from '../../errors.js';
 import type { Question } from '../../runtime/consent.js';
-import { differences } from '../model/differences.js';
+import { findDifferences } from '../model/differences.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { UpContext } from '../gather/up-context.js';
 import { formatConsequence, isSameConsequence, type Consequence } from '../plan/consequence.js';
@@ -74,7 +74,7 @@ export function buildResizeQuestions(
   const details = {
     cluster,
     removed: resize.removed.map(({ id }) => id),
-    differences: differences({ size, observers }, record),
+    differences: findDifferences({ size, observers }, record),
     override: '--yes',
   };
   return [

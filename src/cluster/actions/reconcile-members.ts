@@ -39,8 +39,9 @@ export async function reconcileMembers(
     isKept: request.users !== undefined && !plan.isCreation,
   };
   // Without the containers nothing would show a fault in the data, and it could not be cured.
-  const keepIfDataIsFaulty = ({ readiness: { dispute, verdicts } }: AwaitResult): void => {
-    const hasDataProblem = dispute !== undefined || verdicts.some(({ problem }) => problem?.cure.by === 'rebuild');
+  const keepIfDataIsFaulty = ({ readiness: { dispute, evaluations } }: AwaitResult): void => {
+    const hasDataProblem =
+      dispute !== undefined || evaluations.some(({ problem }) => problem?.remedy.action === 'rebuild');
     if (hasDataProblem && !plan.isCreation && !context.data) created.isKept = true;
   };
   const startGate = createStartGate(observed, plan, timeoutMs, context);
@@ -62,8 +63,8 @@ export async function reconcileMembers(
           });
           keepIfDataIsFaulty(result);
           const waiting = plan.members.map(({ id }) => id).filter((id) => !ids.includes(id));
-          if (result.ended !== 'ready' && result.readiness.dispute) throw disputedSyncError(result.ensemble, waiting);
-          if (result.ended !== 'ready') throw noQuorumForRecreationError(name, ids, result);
+          if (result.outcome !== 'ready' && result.readiness.dispute) throw disputedSyncError(result.ensemble, waiting);
+          if (result.outcome !== 'ready') throw noQuorumForRecreationError(name, ids, result);
         },
       },
       rollingSteps,

@@ -2,12 +2,12 @@
 import { ZkdError } from '../../errors.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { nameMembers, quorumOf } from '../model/members.js';
+import { formatMemberIds, quorumOf } from '../model/members.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../health/checks/check-progress.js';
 import { describeCluster } from '../health/status/describe.js';
 import { isVoter } from '../health/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { describeUnsaved, progressCauses } from '../health/problems/progress-problems.js';
+import { describeUnsaved, listProgressCauses } from '../health/problems/progress-problems.js';
 import { compareIfMismatched, withComparison } from '../health/checks/record-comparison.js';
 import { viewMembers, type EnsembleView } from '../health/view.js';
 import type { ActionContext } from '../../action-context.js';
@@ -57,7 +57,7 @@ export async function checkShutdown(
     return check;
   }
   const unsaved = atRisk.map(({ id }) => id);
-  const message = `Ending ${nameMembers(unsaved)} of ensemble "${name}" may lose acknowledged writes`;
+  const message = `Ending ${formatMemberIds(unsaved)} of ensemble "${name}" may lose acknowledged writes`;
   throw new ZkdError('refused', [message, ...causes].join('\n  '), {
     suggestions: [
       'Save the data first:',
@@ -83,6 +83,6 @@ export function warnAboutDataProblems(
   check: ProgressCheck,
   { observer }: Pick<ActionContext, 'observer'>,
 ): void {
-  for (const { member, cause } of progressCauses(check))
+  for (const { member, cause } of listProgressCauses(check))
     observer.warn(advice`member ${member}: ${cause}; see ${cmd`zkd cluster status ${name}`}`);
 }

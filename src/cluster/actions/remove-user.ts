@@ -3,8 +3,8 @@ import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { saveRecord } from '../apply/save-record.js';
 import type { UpContext } from '../gather/up-context.js';
-import { nameMembers, quorumOf } from '../model/members.js';
-import { refuseRemovalOfOld } from '../model/renewal.js';
+import { formatMemberIds, quorumOf } from '../model/members.js';
+import { assertCanRemoveOldCertificates } from '../model/renewal.js';
 import { isRotationDue } from '../model/rotation.js';
 import type { Security, User, UserCertificate } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
@@ -43,7 +43,7 @@ export async function removeUser(request: RemoveUserRequest, context: UpContext)
   const startedAt = performance.now();
   const { cluster, name, onlyOld, dryRun = false } = request;
   const { observed, security } = await observeSecureEnsemble(context.engine, cluster);
-  if (onlyOld) refuseRemovalOfOld(cluster, security.users, name);
+  if (onlyOld) assertCanRemoveOldCertificates(cluster, security.users, name);
   const own = security.users.filter((user) => user.name === name);
   if (own.length === 0 && !(await mayBeUnfinished(observed, security, name, context)))
     throw userNotFoundError(cluster, name);
@@ -137,7 +137,7 @@ async function verifyRemoval(request: RemoveUserRequest, { engine }: UpContext):
   const own = removals.filter((removal) => removal.name === name);
   const pending = [...new Set(own.flatMap(({ pendingMembers }) => pendingMembers))];
   if (pending.length > 0) {
-    throw new ZkdError('partial', `User "${name}" can still get in through ${nameMembers(pending)}`, {
+    throw new ZkdError('partial', `User "${name}" can still get in through ${formatMemberIds(pending)}`, {
       suggestions: [cmd`zkd cluster up ${cluster}`, cmd`zkd cluster user ls --cluster ${cluster}`],
       details: { cluster, user: name, pendingMembers: pending },
     });
@@ -155,14 +155,14 @@ function warnAboutUnavailableMembers({ record, members, unavailable }: LockOutPl
   if (unavailable.length === 0) return;
   const voters = members.filter(({ role }) => role === 'participant');
   const hasQuorum = voters.filter(({ id }) => !unavailable.includes(id)).length >= quorumOf(voters.length);
-  const state = hasQuorum ? `has to do without ${nameMembers(unavailable)}` : 'had no quorum before the removal';
+  const state = hasQuorum ? `has to do without ${formatMemberIds(unavailable)}` : 'had no quorum before the removal';
   const status = cmd`zkd cluster status ${record.cluster}`;
   observer.warn(advice`ensemble "${record.cluster}" ${state}, and this command does not repair that: ${status}`);
 }
 
 function warnAboutLostHosts(ids: readonly number[], { name }: RemoveUserRequest, { observer }: UpContext): void {
   observer.warn(
-    `${nameMembers(ids)} may still let ${name} in: a server on a lost host keeps its users until the swarm reaches that host again and restarts it`,
+    `${formatMemberIds(ids)} may still let ${name} in: a server on a lost host keeps its users until the swarm reaches that host again and restarts it`,
   );
 }
 

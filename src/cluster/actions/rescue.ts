@@ -3,7 +3,7 @@
  * becomes the only one, starts a new epoch, and the ensemble grows again to its former size with new members.
  */
 import { ZkdError } from '../../errors.js';
-import { membershipOf, nameMembers, wantedMembers, type WantedMember } from '../model/members.js';
+import { membershipOf, formatMemberIds, desiredMembers, type DesiredMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
@@ -119,7 +119,7 @@ const unfinishedRescueError = (error: unknown, name: string): ZkdError =>
  */
 async function startSurvivors(
   record: EnsembleRecord,
-  alive: readonly WantedMember[],
+  alive: readonly DesiredMember[],
   observed: ObservedEnsemble,
   { engine, observer, signal }: UpContext,
 ): Promise<void> {
@@ -127,7 +127,7 @@ async function startSurvivors(
   const health = { leader: null, healthy: new Set<number>() };
   const request = { name: record.cluster, record, members: alive, network, observed, outdated: [], health };
   const operations = planOperations({ ...request, acceptDataLoss: false });
-  const plan = { record, members: wantedMembers(record), network, operations };
+  const plan = { record, members: desiredMembers(record), network, operations };
   const running = alive
     .flatMap(({ id }) => observed.members.get(id)?.container ?? [])
     .filter(({ state }) => state === 'running');
@@ -138,7 +138,7 @@ async function startSurvivors(
 }
 
 interface SurvivorChoice extends Pick<RescuePlan, 'record' | 'alive'>, Pick<Survivor, 'lastChangeAt'> {
-  readonly chosen: WantedMember;
+  readonly chosen: DesiredMember;
   readonly timeoutMs: number;
 }
 
@@ -206,14 +206,18 @@ function differentSurvivorError(name: string, confirmed: Survivor, best: Survivo
   });
 }
 
-function noSurvivorError(name: string, alive: readonly WantedMember[]): ZkdError {
+function noSurvivorError(name: string, alive: readonly DesiredMember[]): ZkdError {
   const ids = alive.map(({ id }) => id);
-  return new ZkdError('timeout', `No server of ensemble "${name}" tells how recent its data is: ${nameMembers(ids)}`, {
-    suggestions: [
-      cmd`zkd cluster logs ${name}`,
-      cmd`zkd cluster status ${name}`,
-      advice`If they have no data: ${cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`}`,
-    ],
-    details: { cluster: name, members: ids },
-  });
+  return new ZkdError(
+    'timeout',
+    `No server of ensemble "${name}" tells how recent its data is: ${formatMemberIds(ids)}`,
+    {
+      suggestions: [
+        cmd`zkd cluster logs ${name}`,
+        cmd`zkd cluster status ${name}`,
+        advice`If they have no data: ${cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`}`,
+      ],
+      details: { cluster: name, members: ids },
+    },
+  );
 }

@@ -9,14 +9,14 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { executeChange } from '../../runtime/change.js';
 import { rollBack, type Rollback } from '../../runtime/rollback.js';
 import type { CreatedResources } from '../apply/apply-context.js';
-import { membershipOf, type MemberEntry, type WantedMember } from '../model/members.js';
+import { membershipOf, type MemberEntry, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { gatherEvidence } from '../health/checks/evidence.js';
 import type { MemberView } from '../health/member-view.js';
-import { judge } from '../health/readiness.js';
+import { evaluateReadiness } from '../health/readiness.js';
 import { isServing } from '../observe/servers/probe-member.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { correctMembers } from '../health/served-members.js';
+import { correctMembership } from '../health/served-members.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { addressOf } from '../observe/addresses.js';
 import { formatPlan } from '../plan/plan.js';
@@ -49,7 +49,7 @@ export async function resizeEnsemble(
 ): Promise<readonly Outage[]> {
   const { engine, probe: ask, signal } = context;
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
-  const observed = await correctMembers(engine, await observe(engine, request.name, { details: true }), probe);
+  const observed = await correctMembership(engine, await observe(engine, request.name, { details: true }), probe);
   const { record } = observed;
   if (!record) throw concurrentRemovalError(request.name);
   const plan = await prepareResize(request, observed, record, context);
@@ -175,7 +175,7 @@ function createResizeWaits(
   { name, timeoutMs, observed }: ResizeRequest,
   { engine, probe: ask, signal }: UpContext,
 ): JoinWaits & ServerListWaits {
-  const view = async (additional: readonly WantedMember[]): Promise<EnsembleView> => {
+  const view = async (additional: readonly DesiredMember[]): Promise<EnsembleView> => {
     const current = await observe(engine, name, { details: true });
     const record = withMembers(plan.record, [...plan.members, ...additional]);
     return viewMembers(engine, { ...current, record }, { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal });
@@ -196,8 +196,8 @@ function createResizeWaits(
     },
     async joinTimeoutError(member) {
       const ensemble = await gatherEvidence(engine, await view([member]));
-      const readiness = judge(ensemble.members, { only: [member.id] });
-      return notReadyError(name, timeoutMs, { ensemble, readiness, ended: 'timeout' });
+      const readiness = evaluateReadiness(ensemble.members, { only: [member.id] });
+      return notReadyError(name, timeoutMs, { ensemble, readiness, outcome: 'timeout' });
     },
   };
 }

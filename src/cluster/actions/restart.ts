@@ -22,7 +22,7 @@ import { createStartGate } from '../apply/start-gate.js';
 import { saveProgress } from '../health/checks/check-progress.js';
 import { checkShutdown } from './record-progress.js';
 import { awaitStarted } from './start.js';
-import { membersOf, recordInUse, refuseBlind } from '../observe/addresses.js';
+import { membersOf, recordInUse, assertReachable } from '../observe/addresses.js';
 import { readClusterHealth } from '../gather/cluster-health.js';
 import { refuseEmptiedMembers } from '../apply/unusable-data.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -66,7 +66,7 @@ export async function restartMembers(request: RestartRequest, context: ActionCon
   const missing = members.length > 0 ? [] : membersOf(observed).filter(({ id }) => !observed.members.has(id));
   if (missing.length > 0) throw missingContainersError(name, missing, 'conflict');
   const chosen = existing.map(({ id }) => id);
-  if (!force && existing.some(({ container }) => isUp(container))) refuseBlind(engine, observed);
+  if (!force && existing.some(({ container }) => isUp(container))) assertReachable(engine, observed);
   await refuseEmptiedMembers(observed, context);
   const { health: memberHealth, view } = await readClusterHealth(engine, observed, {
     timeoutMs,

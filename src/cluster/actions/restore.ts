@@ -10,7 +10,7 @@ import { ZkdError } from '../../errors.js';
 import { ensureRecordSaved, saveRecord } from '../apply/save-record.js';
 import { firstPort } from '../model/members.js';
 import type { EnsembleRecord, RestoreMark } from '../model/record.js';
-import type { GivenSettings, Settings } from '../model/settings.js';
+import type { ExplicitSettings, Settings } from '../model/settings.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
 import { observe, type ObservedEnsemble, type ObservedRestore } from '../observe/observe.js';
 import { placementOf } from '../placement/placement-of.js';
@@ -27,7 +27,7 @@ import { removeRestoreMark, setRestoreMark } from './restore-mark.js';
 import { bringUp, type UpResult } from './up.js';
 import { unfinishedError } from './unfinished-error.js';
 import { resolveImage } from '../gather/image.js';
-import { refuseBlind } from '../observe/addresses.js';
+import { assertReachable } from '../observe/addresses.js';
 import type { Question } from '../../runtime/consent.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { rollBack } from '../../runtime/rollback.js';
@@ -45,14 +45,14 @@ export interface RestoreTarget {
    * What `up` has to be given so that the ensemble keeps its settings; undefined for a new one. An ephemeral ensemble
    * loses its record with its containers.
    */
-  readonly kept: GivenSettings | undefined;
+  readonly kept: ExplicitSettings | undefined;
   /** Whether there are members or data that a restore would replace. */
   readonly exists: boolean;
   /** An earlier restore that has not come to its end; `isFilled` if only its last steps are missing. */
   readonly earlier: ObservedRestore | undefined;
 }
 
-const settingsToKeep = (record: EnsembleRecord): GivenSettings =>
+const settingsToKeep = (record: EnsembleRecord): ExplicitSettings =>
   record.settings.ephemeral
     ? { ...record.settings, image: record.image.used, clientPort: firstPort(record) ?? 'auto' }
     : {};
@@ -113,7 +113,7 @@ export async function planRestoredMembers(request: RestoreUpRequest, context: Up
   };
   const { lines, warnings } = await planUp(up, emptied, context);
   for (const warning of warnings) context.observer.warn(warning);
-  if (observed.record && request.wait) refuseBlind(context.engine, observed);
+  if (observed.record && request.wait) assertReachable(context.engine, observed);
   return { lines, questions: buildMemberQuestions(name, seed?.questions ?? []) };
 }
 

@@ -4,13 +4,13 @@ import { createContainer, concurrentChangeError } from '../apply/name-reservatio
 import { releaseReservation } from '../apply/roll.js';
 import { refuseOutdated, saveRecord } from '../apply/save-record.js';
 import type { UpContext } from '../gather/up-context.js';
-import { membershipOf, wantedMembers } from '../model/members.js';
-import { networkName, rollName } from '../model/names.js';
+import { membershipOf, desiredMembers } from '../model/members.js';
+import { networkName, rollContainerName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { caGenerationsInUse, keyStateOf, nextKeyState } from '../model/rotation.js';
-import { demandKeys } from '../observe/security/keys.js';
+import { requireKeys } from '../observe/security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
-import { findOtherKeys } from '../observe/security/rotation.js';
+import { findMembersWithOldKeys } from '../observe/security/rotation.js';
 import { placementOf } from '../placement/placement-of.js';
 
 /** Requires that all members have taken the previous step. Does nothing if another zkd has finished the rotation. */
@@ -22,7 +22,7 @@ export async function advanceRotation(name: string, isRequested: boolean, contex
   const state = keyStateOf(record.security);
   const keys = nextKeyState(state, isRequested);
   if (!keys) return;
-  if (!isSettled(record, observed) || (await findOtherKeys(engine, observed)).length > 0)
+  if (!isSettled(record, observed) || (await findMembersWithOldKeys(engine, observed)).length > 0)
     throw concurrentChangeError(name);
   signal.throwIfAborted();
   const next = { ...record, security: { ...record.security, keys }, revision: record.revision + 1 };
@@ -59,17 +59,17 @@ async function startGeneration(
   { engine }: UpContext,
 ): Promise<void> {
   const placement = placementOf(engine, record.settings);
-  const members = wantedMembers(record);
+  const members = desiredMembers(record);
   const [first] = members;
   if (!first) throw noSuchEnsemble(record.cluster);
   const containers = members.flatMap(({ id }) => observed.members.get(id)?.container.id ?? []);
   const { issueNextKeys } = await import('../member/certificates.js');
-  const keys = await issueNextKeys(await demandKeys(engine, observed), inUse);
+  const keys = await issueNextKeys(await requireKeys(engine, observed), inUse);
   const network = record.settings.network ?? networkName(record.cluster);
   const secrets = placement.secrets(record, () => containers);
   const spec = await placement.spec(first, { record, members, network, observed, secrets });
   const reservation = await createContainer(
-    { ...spec, name: rollName(record.cluster) },
+    { ...spec, name: rollContainerName(record.cluster) },
     { engine, record, created: [] },
   );
   const store = async (): Promise<void> => {

@@ -6,7 +6,7 @@ import type { Engine } from '../../engine/index.js';
 import { UserFolder } from './user-folder.js';
 import type { Identity } from '../model/keys.js';
 import { DAY_MS, type UserCertificate } from '../model/security.js';
-import { demandKeys } from '../observe/security/keys.js';
+import { requireKeys } from '../observe/security/keys.js';
 import { observe } from '../observe/observe.js';
 
 const RUN_USER_NAME = 'zkd-run';
@@ -36,7 +36,7 @@ export async function withRunFiles<T>(
   work: (variables: Readonly<Record<string, string>>) => Promise<T>,
 ): Promise<T> {
   const observed = await observe(engine, name);
-  const { authority } = await demandKeys(engine, observed);
+  const { authority } = await requireKeys(engine, observed);
   const ensemble = observed.record?.ensemble ?? name;
   const folder = new UserFolder(folderOf(ensemble));
   await folder.checkWritable();

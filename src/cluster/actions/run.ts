@@ -10,7 +10,7 @@ import { LABEL } from '../model/names.js';
 import { DEFAULT_SETTINGS } from '../model/settings.js';
 import { readEnvironment, type Environment } from '../observe/environment.js';
 import { observe } from '../observe/observe.js';
-import { describeSelf, isProvenDead, type ProcessOwner } from '../observe/process-owner.js';
+import { describeCurrentProcess, isCertainlyDead, type ProcessOwner } from '../observe/process-owner.js';
 import { findImage } from '../gather/image.js';
 import type { UpContext } from '../gather/up-context.js';
 import type { UpRequest } from '../plan/up-request.js';
@@ -31,7 +31,7 @@ export async function withEnsemble(
   const { name } = request;
   const explicitSettings = { clientPort: 'auto', ...request.explicitSettings } as const;
   if (logs !== undefined) await ExportFolder.check(logs);
-  const self = await describeSelf(engine);
+  const self = await describeCurrentProcess(engine);
   const abandoned = await findAbandoned(self, context);
   if (request.dryRun) return preview({ ...request, explicitSettings }, abandoned, context);
   const plannedImage =
@@ -97,7 +97,7 @@ async function findAbandoned(self: ProcessOwner, context: UpContext): Promise<st
   const found = await Promise.all(
     Array.from(names, async (name) => {
       const owner = await findOwner(name, context);
-      return owner !== undefined && (await isProvenDead(owner, self, engine)) ? [name] : [];
+      return owner !== undefined && (await isCertainlyDead(owner, self, engine)) ? [name] : [];
     }),
   );
   return found.flat();

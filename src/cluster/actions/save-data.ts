@@ -2,7 +2,12 @@
 import { hasCode } from '../../errors.js';
 import { forceSnapshots } from '../apply/force-snapshots.js';
 import type { UpContext } from '../gather/up-context.js';
-import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../health/checks/check-progress.js';
+import {
+  checkProgress,
+  saveProgress,
+  type ProgressCheck,
+  type UnsavedMember,
+} from '../health/checks/check-progress.js';
 import type { Cluster, Member } from '../health/status/describe.js';
 import { observe } from '../observe/observe.js';
 import { withComparison } from '../health/checks/record-comparison.js';
@@ -19,11 +24,11 @@ export interface SaveContext extends UpContext {
  * others. So members are rebuilt one at a time, the leader last.
  */
 export async function saveUnsavedData(
-  unsaved: readonly Unsaved[],
+  unsaved: readonly UnsavedMember[],
   request: UpRequest,
   context: SaveContext,
 ): Promise<void> {
-  const ordered = unsaved.toSorted((a, b) => Number(a.leads) - Number(b.leads));
+  const ordered = unsaved.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
   for (const [index, { id }] of ordered.entries()) {
     try {
       await context.rebuild(id);
@@ -53,7 +58,9 @@ async function checkAndRecord(
   const { engine } = context;
   const observed = await observe(engine, request.name).catch(() => undefined);
   if (!observed) return undefined;
-  const check = await checkProgress(engine, await viewQuickly(observed, context), { forgets: request.acceptDataLoss });
+  const check = await checkProgress(engine, await viewQuickly(observed, context), {
+    acceptsLoss: request.acceptDataLoss,
+  });
   await saveProgress(engine, withComparison(check, compared));
   return check;
 }

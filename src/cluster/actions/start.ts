@@ -3,7 +3,7 @@ import { applyPlan, concurrentRemovalError } from '../apply/apply.js';
 import { awaitReady } from '../health/await-ready.js';
 import { actOnMembers, type ActionResult } from './member-actions.js';
 import { recordProgress } from './record-progress.js';
-import { quorumOf, type WantedMember } from '../model/members.js';
+import { quorumOf, type DesiredMember } from '../model/members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
 import { planStart, type StartPlan } from '../plan/start-plan.js';
@@ -70,7 +70,7 @@ export async function awaitStarted(
   const { name, timeoutMs } = request;
   const only = [...new Set(request.members)];
   const voters = membersOf(before).filter(({ role }) => role === 'participant');
-  const willRun = ({ id }: WantedMember): boolean => {
+  const willRun = ({ id }: DesiredMember): boolean => {
     const existing = before.members.get(id);
     return only.length === 0 || only.includes(id) || existing?.container.state === 'running';
   };
@@ -91,9 +91,9 @@ export async function awaitStarted(
     onWait: ({ causes }) =>
       observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
   });
-  observer.end(step, result.ended === 'ready' ? 'done' : 'failed');
-  if (result.ended === 'gone') throw concurrentRemovalError(name);
-  if (result.ended !== 'ready') throw notReadyError(name, timeoutMs, result);
+  observer.end(step, result.outcome === 'ready' ? 'done' : 'failed');
+  if (result.outcome === 'gone') throw concurrentRemovalError(name);
+  if (result.outcome !== 'ready') throw notReadyError(name, timeoutMs, result);
   await recordProgress(result.ensemble, context);
 }
 

@@ -13,7 +13,7 @@ import { noSuchEnsemble, observe, type ObservedMember } from '../observe/observe
 import { findQuorumLoss } from '../plan/quorum-guard.js';
 import { stopContainer } from '../apply/stop-container.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
-import { refuseBlind } from '../observe/addresses.js';
+import { assertReachable } from '../observe/addresses.js';
 import type { ActionContext } from '../../action-context.js';
 
 export interface StopRequest {
@@ -37,7 +37,7 @@ export async function stopMembers(request: StopRequest, context: ActionContext):
   if (!observed.record) throw noSuchEnsemble(name);
   const chosen = chooseMembers(observed, request.members);
   if (request.members.length > 0 && !force && chosen.some(({ container }) => isUp(container))) {
-    refuseBlind(engine, observed);
+    assertReachable(engine, observed);
     const { members } = await viewAfterElection(engine, observed, {
       probe,
       timeoutMs: PROBE_TIMEOUT_MS,

@@ -6,10 +6,10 @@ import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { SessionAccess } from '../../zookeeper/index.js';
 import { networkName } from '../model/names.js';
-import { speaksTls } from '../model/security.js';
-import { demandKeys } from '../observe/security/keys.js';
+import { usesTls } from '../model/security.js';
+import { requireKeys } from '../observe/security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
-import { addressOf, membersOf, refuseBlind } from '../observe/addresses.js';
+import { addressOf, membersOf, assertReachable } from '../observe/addresses.js';
 import { placementOf } from '../placement/placement-of.js';
 import type { CredentialCache } from '../placement/placement.js';
 
@@ -33,7 +33,7 @@ async function readCurrentAccess(
 ): Promise<SessionAccess> {
   const { name, record } = observed;
   if (!record) throw noSuchEnsemble(name);
-  refuseBlind(engine, observed);
+  assertReachable(engine, observed);
   const network = record.settings.network ?? networkName(name);
   const running = membersOf(observed).flatMap((member) => {
     const found = observed.members.get(member.id);
@@ -50,7 +50,7 @@ async function readCurrentAccess(
   return {
     servers: addresses.flatMap((address) => (address ? [{ host: address.host, port: address.port }] : [])),
     auth: credentials.map((credential) => ({ scheme: 'digest', credential })),
-    ...(speaksTls(record) && { tls: (await demandKeys(engine, observed)).tls }),
+    ...(usesTls(record) && { tls: (await requireKeys(engine, observed)).tls }),
   };
 }
 

@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { hasReason } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 
 export interface Survivor {
   readonly member: number;
@@ -57,7 +57,7 @@ async function readLoggedState(engine: Engine, container: string): Promise<Logge
  */
 export async function readSurvivor(
   engine: Engine,
-  { id, container: name }: WantedMember,
+  { id, container: name }: DesiredMember,
   { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): Promise<Survivor> {
   const container = (await engine.findContainer(name))?.id ?? name;

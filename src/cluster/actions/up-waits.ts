@@ -4,10 +4,10 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import { concurrentRemovalError } from '../apply/apply.js';
 import { notReadyError } from '../apply/up-failure.js';
 import type { UpContext } from '../gather/up-context.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { describeCluster, type Cluster } from '../health/status/describe.js';
-import { isAnswering } from '../observe/servers/probe-member.js';
+import { isResponding } from '../observe/servers/probe-member.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers } from '../health/view.js';
 import { addressOf } from '../observe/addresses.js';
@@ -28,7 +28,7 @@ export async function awaitMembers(
     onWait: ({ causes }) =>
       observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
   });
-  observer.end(step, result.ended === 'ready' ? 'done' : 'failed');
+  observer.end(step, result.outcome === 'ready' ? 'done' : 'failed');
   return result;
 }
 
@@ -36,13 +36,13 @@ const POLL_INTERVAL_MS = 100;
 
 /** Also resolves after a timeout; the wait for readiness that follows reports the failure. */
 export async function awaitResponse(
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   observed: ObservedEnsemble,
   timeoutMs: number,
   { engine, probe, signal }: UpContext,
 ): Promise<void> {
-  const responds = async (member: WantedMember): Promise<boolean> =>
-    isAnswering(await addressOf(engine, observed, member), { probe, timeoutMs: 1000, signal });
+  const responds = async (member: DesiredMember): Promise<boolean> =>
+    isResponding(await addressOf(engine, observed, member), { probe, timeoutMs: 1000, signal });
   const look = async (): Promise<true | undefined> =>
     (await Promise.all(members.map(responds))).every(Boolean) ? true : undefined;
   await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
@@ -58,7 +58,7 @@ export async function describeCurrentCluster(name: string, { engine, probe, sign
 }
 
 export async function requireReadyCluster(request: UpRequest, result: AwaitResult, engine: Engine): Promise<Cluster> {
-  if (result.ended === 'ready') return describeCluster(result.ensemble, engine.endpoint, []);
-  if (result.ended === 'gone') throw concurrentRemovalError(request.name);
+  if (result.outcome === 'ready') return describeCluster(result.ensemble, engine.endpoint, []);
+  if (result.outcome === 'gone') throw concurrentRemovalError(request.name);
   throw notReadyError(request.name, request.timeoutMs, result);
 }

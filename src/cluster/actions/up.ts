@@ -12,7 +12,7 @@ import { setAsideUnusableData } from '../apply/unusable-data.js';
 import { refreshProgress, saveProgress } from '../health/checks/check-progress.js';
 import { type Cluster } from '../health/status/describe.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { correctMembers } from '../health/served-members.js';
+import { correctMembership } from '../health/served-members.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { planPreparation } from '../gather/preparation.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';
@@ -130,7 +130,7 @@ async function observeEnsemble(
     : observeOnce());
   if (!data) refuseUnfinishedRestore(found);
   const recovered = await recoverRecord(found, request, context, observeOnce);
-  return correctMembers(engine, recovered, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
+  return correctMembership(engine, recovered, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
 }
 
 /** Plans the stages after the preparation, prints the warnings, and rejects a plan that zkd could not verify. */

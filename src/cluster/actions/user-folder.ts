@@ -8,7 +8,7 @@ import type { Engine, FileEntry } from '../../engine/index.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { replaceFile } from '../../runtime/replace-file.js';
 import { parseConnectString, type ServerAddress, type TlsOptions } from '../../zookeeper/index.js';
-import { clientSettings, VARIABLES_FILE, zkdVariables, type ClientFiles } from '../member/client-settings.js';
+import { clientSettingsFiles, VARIABLES_FILE, zkdVariables, type ClientFiles } from '../member/client-settings.js';
 import { formatIdentity, type Identity } from '../model/keys.js';
 import type { UserCertificate } from '../model/security.js';
 import { checkCreatable } from '../../runtime/check-writable.js';
@@ -18,7 +18,7 @@ const CA_FILE = 'ca.pem';
 /** A renewed key until all members trust it: Java clients read theirs again for each connection. */
 const NEXT_KEY_FILE = 'user.next.pem';
 
-const filesIn = (folder: string): ClientFiles => ({ own: join(folder, KEY_FILE), authority: join(folder, CA_FILE) });
+const filesIn = (folder: string): ClientFiles => ({ identity: join(folder, KEY_FILE), ca: join(folder, CA_FILE) });
 
 const readCertificate = (file: string): Promise<X509Certificate | undefined> =>
   readFile(file)
@@ -54,7 +54,7 @@ export class UserFolder {
   }
 
   async readTls(): Promise<TlsOptions> {
-    const { own, authority } = filesIn(this.path);
+    const { identity: own, ca: authority } = filesIn(this.path);
     const { readTlsFiles } = await loadTlsFiles();
     return readTlsFiles({ ca: authority, cert: own, key: own, passphrases: [], prefix: 'tls' });
   }
@@ -92,7 +92,7 @@ export class UserFolder {
     await mkdir(this.path, { recursive: true }).catch((error: unknown) => Promise.reject(this.#writeError(error)));
     for (const [name, text] of Object.entries({
       [CA_FILE]: authority,
-      ...clientSettings(filesIn(this.path), connect),
+      ...clientSettingsFiles(filesIn(this.path), connect),
     }))
       await this.#write(name, text, 0o644);
   }
@@ -134,7 +134,7 @@ export async function readUserFolder(
   const texts = {
     [CA_FILE]: String(ca),
     [KEY_FILE]: `${String(key)}${String(cert)}`,
-    ...clientSettings(filesIn(CONTAINER_FOLDER), connect),
+    ...clientSettingsFiles(filesIn(CONTAINER_FOLDER), connect),
   };
   return {
     files: toContainerEntries(Object.entries(texts).map(([name, content]) => [`${CONTAINER_FOLDER}/${name}`, content])),

@@ -3,7 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
-import { rollName } from '../model/names.js';
+import { rollContainerName } from '../model/names.js';
 import { volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import { membersOf } from '../observe/addresses.js';
 
@@ -23,7 +23,7 @@ export interface IdleWaitOptions {
 const containersOf = ({ members, orphans }: ObservedEnsemble): ObservedMember[] => [...members.values(), ...orphans];
 
 const requiredIdleMs = (observed: ObservedEnsemble): number =>
-  containersOf(observed).some(({ container }) => container.name === rollName(observed.name))
+  containersOf(observed).some(({ container }) => container.name === rollContainerName(observed.name))
     ? IDLE_DURING_ROLL_MS
     : IDLE_MS;
 

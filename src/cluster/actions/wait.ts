@@ -6,7 +6,7 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatServer } from '../../zookeeper/index.js';
 import { awaitReady } from '../health/await-ready.js';
-import { checkServers } from '../health/external/foreign-status.js';
+import { checkExternalServers } from '../health/external/foreign-status.js';
 import type { MemberCause } from '../health/readiness.js';
 import type { StatusResult } from '../health/status/status.js';
 import { recordProgress } from './record-progress.js';
@@ -73,8 +73,8 @@ async function awaitReadiness(
     onWait: ({ causes }) =>
       observer.update(step, causes.map(({ member, cause }) => `member ${member}: ${cause}`).join('; ')),
   });
-  if (result.ended === 'ready') return recordProgress(result.ensemble, context);
-  if (result.ended === 'gone') throw noSuchEnsemble(name);
+  if (result.outcome === 'ready') return recordProgress(result.ensemble, context);
+  if (result.outcome === 'gone') throw noSuchEnsemble(name);
   throw notReadyError(name, timeoutMs, result, suggestStart(result.ensemble.observed));
 }
 
@@ -143,7 +143,7 @@ export async function waitForServers(
   let causes: readonly MemberCause[] = [];
   const lines = (): string[] => causes.map(({ member, cause }) => `member ${member}: ${cause}`);
   const poll = async (): Promise<StatusResult | undefined> => {
-    const { status } = await checkServers(connection, { probe, signal });
+    const { status } = await checkExternalServers(connection, { probe, signal });
     ({ causes } = status);
     observer.update(step, lines().join('; '));
     return status.healthy ? status : undefined;

@@ -4,7 +4,7 @@ import type { StepObserver } from '../../runtime/step-observer.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import type { MemberData } from '../gather/up-context.js';
 import type { Secrets } from '../member/secrets.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Placement } from '../placement/placement.js';
 import type { OperationPlan } from '../plan/operations.js';
@@ -49,7 +49,7 @@ export interface DataWaits {
   /** Waits until these members are in sync; rejects with `refused` if that does not happen. */
   awaitQuorum(ids: readonly number[]): Promise<void>;
   /** Waits until these members answer on their client ports, with or without a quorum. Resolves after a timeout too. */
-  awaitResponse(members: readonly WantedMember[]): Promise<void>;
+  awaitResponse(members: readonly DesiredMember[]): Promise<void>;
 }
 
 export interface ApplyContext extends ApplyRequest {

@@ -9,8 +9,13 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { UpContext } from '../gather/up-context.js';
 import { LOG_FOLDER, SNAPSHOT_FOLDER } from '../model/data-names.js';
-import { nameMembers } from '../model/members.js';
-import { checkProgress, saveProgress, type ProgressCheck, type Unsaved } from '../health/checks/check-progress.js';
+import { formatMemberIds } from '../model/members.js';
+import {
+  checkProgress,
+  saveProgress,
+  type ProgressCheck,
+  type UnsavedMember,
+} from '../health/checks/check-progress.js';
 import { observe } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
@@ -22,7 +27,7 @@ const BATCH_TIMEOUT_MS = 30_000;
 
 /** Safe to repeat: the servers keep counting. Rejects with `timeout` if files are still missing. */
 export async function forceSnapshots(
-  unsaved: readonly Unsaved[],
+  unsaved: readonly UnsavedMember[],
   { name, timeoutMs }: Pick<UpRequest, 'name' | 'timeoutMs'>,
   context: UpContext,
 ): Promise<void> {
@@ -40,11 +45,11 @@ export async function forceSnapshots(
   const attempt = async (): Promise<ProgressCheck | undefined> => {
     const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
     const check = await checkProgress(engine, view);
-    const isListed = ({ id }: Unsaved): boolean =>
+    const isListed = ({ id }: UnsavedMember): boolean =>
       check.containers.includes(observed.members.get(id)?.container.id ?? '');
     remaining = [...check.unsaved, ...unsaved.filter((member) => !isListed(member))];
     if (remaining.length === 0) return check;
-    observer.update(step, `waiting for a snapshot of ${nameMembers(remaining.map(({ id }) => id))}`);
+    observer.update(step, `waiting for a snapshot of ${formatMemberIds(remaining.map(({ id }) => id))}`);
     await sendEmptyWrites(view, context);
     return undefined;
   };
@@ -67,9 +72,9 @@ async function sendEmptyWrites(
   if (address) await probe.roundTrip(address, options);
 }
 
-function dataNotSavedError(name: string, remaining: readonly Unsaved[], timeoutMs: number): ZkdError {
+function dataNotSavedError(name: string, remaining: readonly UnsavedMember[], timeoutMs: number): ZkdError {
   const ids = remaining.map(({ id }) => id);
-  const message = `The data of ${nameMembers(ids)} of ensemble "${name}" is still not on disk`;
+  const message = `The data of ${formatMemberIds(ids)} of ensemble "${name}" is still not on disk`;
   return new ZkdError('timeout', `${message} after ${formatDurationMs(timeoutMs)}`, {
     suggestions: ['Keep the servers running. This continues the work:', cmd`zkd cluster up ${name} --timeout 10m`],
     details: { cluster: name, unsaved: ids },

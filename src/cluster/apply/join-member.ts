@@ -7,15 +7,15 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { Engine } from '../../engine/index.js';
 import type { ZkdError } from '../../errors.js';
 import type { Secrets } from '../member/secrets.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { placementOf } from '../placement/placement-of.js';
 
 export interface JoinRequest {
   readonly containerId: string;
-  readonly member: WantedMember;
+  readonly member: DesiredMember;
   /** The members in the servers' configuration. */
-  readonly members: readonly WantedMember[];
+  readonly members: readonly DesiredMember[];
   readonly record: EnsembleRecord;
   readonly secrets: Secrets;
   start(containerId: string): Promise<void>;
@@ -24,9 +24,9 @@ export interface JoinRequest {
 export interface JoinWaits {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  serves(member: WantedMember): Promise<boolean>;
+  serves(member: DesiredMember): Promise<boolean>;
   /** Creates the error for a member that does not get the data in time. */
-  joinTimeoutError(member: WantedMember): Promise<ZkdError>;
+  joinTimeoutError(member: DesiredMember): Promise<ZkdError>;
 }
 
 const POLL_INTERVAL_MS = 100;

@@ -2,7 +2,7 @@
 import type { ContainerSummary, Engine, Labels } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
-import { cutName } from '../model/names.js';
+import { partitionContainerName } from '../model/names.js';
 import SCRIPT from './partition.pl';
 
 export const PERL_PATH = '/usr/bin/perl';
@@ -20,7 +20,7 @@ export async function startPartition(
   { addresses, forMs, labels }: PartitionRequest,
 ): Promise<string> {
   const id = await engine.createContainer({
-    name: cutName(container.name),
+    name: partitionContainerName(container.name),
     image: container.imageId,
     entrypoint: [PERL_PATH],
     command: ['-e', SCRIPT, String(Math.ceil(forMs / 1000)), ...addresses],

@@ -1,5 +1,5 @@
 /** Runs ZooKeeper's `reconfig`, which changes the list of servers that all members share. */
-import { serverLines, withoutClientPart, type WantedMember } from '../model/members.js';
+import { serverLines, withoutClientPart, type DesiredMember } from '../model/members.js';
 import type { AdminCommand, Placement } from '../placement/placement.js';
 
 export type ReconfigureRequest = Omit<AdminCommand, 'line'> & { readonly change: ServerChange };
@@ -7,7 +7,7 @@ export type ReconfigureRequest = Omit<AdminCommand, 'line'> & { readonly change:
 export interface ServerChange {
   /** `add` also gives a member another address. */
   readonly action: 'add' | 'remove';
-  readonly members: readonly WantedMember[];
+  readonly members: readonly DesiredMember[];
   /** The version of the list, in hex. The servers refuse if it has changed since. */
   readonly version?: string | null;
   /**

@@ -6,8 +6,8 @@ import { ZkdError } from '../../errors.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { replaceTrustStore } from '../member/trust-store.js';
 import { TLS_FILE, type Identity } from '../model/keys.js';
-import type { WantedMember } from '../model/members.js';
-import { OWN_USER } from '../model/security.js';
+import type { DesiredMember } from '../model/members.js';
+import { ZKD_USER } from '../model/security.js';
 import { addToTrustStore } from '../model/trust-store.js';
 import { isServing } from '../observe/servers/probe-member.js';
 import { addressOf } from '../observe/addresses.js';
@@ -30,7 +30,7 @@ export async function reloadUsers(
   const { engine, plan, observer } = context;
   const { cluster, security } = plan.record;
   const { issueUser } = await import('../member/certificates.js');
-  const probe = await issueUser(OWN_USER, PROBE_CERTIFICATE_VALIDITY_MS);
+  const probe = await issueUser(ZKD_USER, PROBE_CERTIFICATE_VALIDITY_MS);
   const { unverified, verified, ignored } = addToTrustStore(trustStore, security?.users ?? [], probe.user.issuer);
   const replace = (from: string, to: string): Promise<boolean> =>
     replaceTrustStore(engine, member.container, { from, to });
@@ -50,7 +50,7 @@ export async function reloadUsers(
 
 /** Returns whether the server accepts the identity in time. Gives up if its trust store is no longer `written`. */
 async function waitUntilAccepted(
-  member: WantedMember,
+  member: DesiredMember,
   { key, certificate }: Identity,
   written: string,
   { engine, observed, probe, signal }: ApplyContext,

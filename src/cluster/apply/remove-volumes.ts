@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { messageOf } from '../../errors.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { removeAfterAccess } from '../observe/files/volume-access.js';
+import { removeVolumeAfterAccess } from '../observe/files/volume-access.js';
 import { placementOf } from '../placement/placement-of.js';
 
 export function chooseVolumes(observed: ObservedEnsemble, ids: readonly number[] | undefined) {
@@ -31,7 +31,7 @@ export async function removeVolumes(
   if (record && isLast) await placementOf(engine, record.settings).removeKeys?.(record);
   const outcomes = await Promise.all(
     volumeNames.map((name) =>
-      removeAfterAccess(engine, observed.name, name).then(
+      removeVolumeAfterAccess(engine, observed.name, name).then(
         () => ({ name, error: null }),
         (error: unknown) => ({ name, error: messageOf(error) }),
       ),

@@ -12,7 +12,7 @@ import type { AwaitResult } from '../health/await-ready.js';
 import type { EnsembleView } from '../health/view.js';
 import type { Placement } from '../placement/placement.js';
 import { concurrentChangeError, createContainer } from './name-reservation.js';
-import { rollName } from '../model/names.js';
+import { rollContainerName } from '../model/names.js';
 import type { ObservedMember } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { stopImmediately } from './stop-container.js';
@@ -147,7 +147,7 @@ export const releaseReservation = (
   reservationId: string,
   { engine, record }: Pick<RollContext, 'engine' | 'record'>,
 ): Rollback => ({
-  description: `remove container ${rollName(record.cluster)}`,
+  description: `remove container ${rollContainerName(record.cluster)}`,
   suggestions: [cmd`zkd cluster up ${record.cluster}`],
   run: () => engine.removeContainer(reservationId, { anonymousVolumes: true }),
 });
@@ -165,7 +165,7 @@ async function reserveStep(request: RollRequest, context: RollContext): Promise<
   const { id, old, spec } = request;
   let mustAwaitSync = request.isHealthy;
   const reservationId = await createContainer(
-    { ...spec, name: rollName(record.cluster) },
+    { ...spec, name: rollContainerName(record.cluster) },
     { engine, record, created: [] },
   );
   await withRollback(async () => {
@@ -215,6 +215,6 @@ async function startAndWait(
 
 async function requireAllInSync(when: 'before' | 'after', member: number, context: RollContext): Promise<EnsembleView> {
   const result = await context.awaitAll();
-  if (result.ended !== 'ready') throw context.notReadyError(when, member, result);
+  if (result.outcome !== 'ready') throw context.notReadyError(when, member, result);
   return result.ensemble;
 }

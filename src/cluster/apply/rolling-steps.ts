@@ -5,8 +5,8 @@ import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestio
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { quorumOf } from '../model/members.js';
 import { isVoter } from '../health/member-view.js';
-import { proveMembers } from '../health/checks/prove.js';
-import { judge } from '../health/readiness.js';
+import { verifyMembers } from '../health/checks/prove.js';
+import { evaluateReadiness } from '../health/readiness.js';
 import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
 import { mayCopyDisputedData } from '../plan/dispute-guard.js';
 import { concurrentRemovalError } from './apply.js';
@@ -46,7 +46,7 @@ export function createRollingSteps(
   const observeEnsemble = () => observe(engine, name, { details: true });
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   const examine = async (): Promise<EnsembleView> =>
-    proveMembers(engine, await viewMembers(engine, await observeEnsemble(), probe), probe);
+    verifyMembers(engine, await viewMembers(engine, await observeEnsemble(), probe), probe);
   return {
     outages: [],
     async awaitAll() {
@@ -59,19 +59,19 @@ export function createRollingSteps(
       if (isForced) return;
       const ensemble = knownView ?? (await examine());
       if (!mayCopyDisputedData(ensemble.members, [id])) return;
-      const readiness = judge(ensemble.members, { level: 'same-data' });
-      throw rollStoppedError(request, 'before', id, { ensemble, readiness, ended: 'hopeless' });
+      const readiness = evaluateReadiness(ensemble.members, { level: 'same-data' });
+      throw rollStoppedError(request, 'before', id, { ensemble, readiness, outcome: 'hopeless' });
     },
     async serves(id) {
       if (isForced) return false;
       const { members } = await examine();
       if (members.every((member) => skipped.includes(member.id))) return false;
-      const { verdicts } = judge(members);
-      const others = verdicts.filter(({ id: other, inSync }) => other !== id && inSync);
+      const { evaluations } = evaluateReadiness(members);
+      const others = evaluations.filter(({ id: other, inSync }) => other !== id && inSync);
       const voters = members.filter(isVoter);
       const isNeeded =
         others.filter((one) => voters.some((voter) => voter.id === one.id)).length < quorumOf(voters.length);
-      const own = verdicts.find((one) => one.id === id);
+      const own = evaluations.find((one) => one.id === id);
       // Where no write succeeds there is no quorum to protect, and waiting for one would block the repair.
       return own?.inSync === true || (own?.serves !== false && others.length > 0 && isNeeded);
     },
@@ -91,7 +91,7 @@ function rollStoppedError(
   result: AwaitResult,
 ): ZkdError {
   const { name, timeoutMs, verb, recoveryCommands } = request;
-  if (result.ended === 'gone') return concurrentRemovalError(name);
+  if (result.outcome === 'gone') return concurrentRemovalError(name);
   const { message, details, suggestions } = notReadyError(name, timeoutMs, result);
   const headline =
     when === 'before' ? `Member ${member} was not ${verb}` : `Member ${member} is not in sync after it was ${verb}`;

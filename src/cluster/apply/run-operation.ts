@@ -4,9 +4,9 @@ import { hasReason } from '../../errors.js';
 import type { Secrets } from '../member/secrets.js';
 import { writeUsers } from '../member/trust-store.js';
 import { omitsClientParts } from '../model/alias.js';
-import { internalPortOf, networkNames, type WantedMember } from '../model/members.js';
+import { internalPortOf, networkNames, type DesiredMember } from '../model/members.js';
 import { LABEL } from '../model/names.js';
-import { furtherLabels, readRecord } from '../model/record.js';
+import { unknownMemberLabels, readRecord } from '../model/record.js';
 import { isNeverStarted, type ObservedMember } from '../observe/observe.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyContext, DataWaits, SharedState } from './apply-context.js';
@@ -149,7 +149,7 @@ function requireResizeWaits({ resizeWaits }: ApplyContext): JoinWaits & ServerLi
   return resizeWaits;
 }
 
-const join = (member: WantedMember, containerId: string, context: ApplyContext, secrets: Secrets): Promise<void> => {
+const join = (member: DesiredMember, containerId: string, context: ApplyContext, secrets: Secrets): Promise<void> => {
   const { engine, plan } = context;
   const start = (id: string): Promise<void> => startMember(id, member, context);
   const request = { containerId, member, members: plan.members, record: plan.record, secrets, start };
@@ -160,7 +160,7 @@ function createServerListContext(context: ApplyContext, { containers, secrets }:
   const { engine, plan, rollingSteps } = context;
   if (!rollingSteps) throw new Error('A plan that changes the list of servers needs to know how to wait for them');
   const { members } = plan;
-  const reconfigureMember = (id: string, member: WantedMember): Promise<void> =>
+  const reconfigureMember = (id: string, member: DesiredMember): Promise<void> =>
     configure(id, member, false, context, secrets);
   return {
     engine,
@@ -223,7 +223,7 @@ async function roll(operation: RollingOperation, context: ApplyContext, shared: 
   return rolled.containerId;
 }
 
-const buildSpec = (member: WantedMember, { placement, plan, observed }: ApplyContext, secrets: Secrets) =>
+const buildSpec = (member: DesiredMember, { placement, plan, observed }: ApplyContext, secrets: Secrets) =>
   placement.spec(member, { ...plan, observed, secrets });
 
 /** The container that replaces another one. It keeps labels that only a newer zkd knows. */
@@ -232,7 +232,7 @@ async function buildReplacementSpec(
   ...specArguments: Parameters<typeof buildSpec>
 ): Promise<ContainerSpec> {
   const spec = await buildSpec(...specArguments);
-  return { ...spec, labels: { ...furtherLabels(old.container.labels), ...spec.labels } };
+  return { ...spec, labels: { ...unknownMemberLabels(old.container.labels), ...spec.labels } };
 }
 
 const reservationOf = ({ engine, plan, created }: ApplyContext): ReservationContext => ({
@@ -243,7 +243,7 @@ const reservationOf = ({ engine, plan, created }: ApplyContext): ReservationCont
 
 async function configure(
   containerId: string,
-  member: WantedMember,
+  member: DesiredMember,
   isNew: boolean,
   { placement, plan, observed, observer }: ApplyContext,
   secrets: Secrets,

@@ -5,7 +5,7 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import { zkCliArguments } from '../member/client-settings.js';
 import type { Secrets } from '../member/secrets.js';
 import { omitsClientParts } from '../model/alias.js';
-import { internalPortOf, nameMembers, serverName, type WantedMember } from '../model/members.js';
+import { internalPortOf, formatMemberIds, serverName, type DesiredMember } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { findLeader } from '../health/leader.js';
 import type { ObservedMember } from '../observe/observe.js';
@@ -20,13 +20,13 @@ export interface ServerListContext {
   readonly placement: Placement;
   readonly record: EnsembleRecord;
   /** Members that are in the list and stay there; one of them is asked. */
-  readonly members: readonly WantedMember[];
+  readonly members: readonly DesiredMember[];
   /** Container ids by member id. */
   readonly containers: ReadonlyMap<number, string>;
   readonly secrets: Secrets;
   readonly rollingSteps: RollingSteps;
   /** Writes a member's configuration again. */
-  readonly configure: (containerId: string, member: WantedMember) => Promise<void>;
+  readonly configure: (containerId: string, member: DesiredMember) => Promise<void>;
 }
 
 /**
@@ -34,7 +34,7 @@ export interface ServerListContext {
  * for the answer early.
  */
 async function reconfigureThrough(
-  other: WantedMember,
+  other: DesiredMember,
   change: ServerChange,
   { engine, placement, record, containers, secrets, rollingSteps, configure }: ServerListContext,
   settle = (response: Promise<ReconfigFailure | undefined>): Promise<ReconfigFailure | undefined> => response,
@@ -52,13 +52,13 @@ async function reconfigureThrough(
   await configure(container, other);
   await engine.restartContainer(container, { timeoutMs: 10_000 });
   const result = await rollingSteps.awaitAll();
-  if (result.ended !== 'ready') throw rollingSteps.notReadyError('before', change.members[0]?.id ?? other.id, result);
+  if (result.outcome !== 'ready') throw rollingSteps.notReadyError('before', change.members[0]?.id ?? other.id, result);
   return ask();
 }
 
 /** Tells all members a member's new port, if it changes. The member itself still runs at its old one. */
 export async function announcePort(
-  member: WantedMember,
+  member: DesiredMember,
   old: ObservedMember,
   context: ServerListContext,
 ): Promise<void> {
@@ -76,7 +76,7 @@ export async function announcePort(
  * servers keep their ports. After that a member's port is in its own configuration alone.
  */
 export async function dropClientParts(
-  member: WantedMember,
+  member: DesiredMember,
   old: ObservedMember,
   context: ServerListContext,
 ): Promise<void> {
@@ -106,7 +106,7 @@ export interface ServerListWaits {
   /** Refuses if another zkd has planned another change meanwhile. */
   refuseOutdated(): Promise<void>;
   /** Asks these members, and those that stay, for their state. */
-  view(additional: readonly WantedMember[]): Promise<readonly MemberView[]>;
+  view(additional: readonly DesiredMember[]): Promise<readonly MemberView[]>;
 }
 
 /**
@@ -124,7 +124,7 @@ export async function changeServers(
 ): Promise<void> {
   const views = await waits.view(change.members);
   const leader = findLeader(views)?.id;
-  const isLast = ({ id }: WantedMember): boolean => change.action === 'remove' && id === leader;
+  const isLast = ({ id }: DesiredMember): boolean => change.action === 'remove' && id === leader;
   const others = change.members.filter((member) => !isLast(member));
   const last = change.members.filter(isLast);
   const { action, isOverriding } = change;
@@ -214,7 +214,7 @@ function ignoreStoppedMember(error: unknown): ReconfigFailure {
 
 function changeTimeoutError({ action, members }: ServerChange, failure: ReconfigFailure | undefined): ZkdError {
   const ids = members.map(({ id }) => id);
-  const what = nameMembers(ids);
+  const what = formatMemberIds(ids);
   const why = failure?.reason ?? 'they do not use the change';
   return new ZkdError(
     'timeout',

@@ -1,12 +1,12 @@
 /** Holds late starters back until a quorum of the other members has shown that its leader can be trusted. */
 import { Lazy } from '../../runtime/async/lazy.js';
 import type { UpContext } from '../gather/up-context.js';
-import { nameMembers } from '../model/members.js';
+import { formatMemberIds } from '../model/members.js';
 import { awaitReady, type AwaitResult } from '../health/await-ready.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { judge } from '../health/readiness.js';
-import { membersOf, reachFrom } from '../observe/addresses.js';
+import { evaluateReadiness } from '../health/readiness.js';
+import { membersOf, ensembleReachability } from '../observe/addresses.js';
 import { mayCopyDisputedData, syncingMembers } from '../plan/dispute-guard.js';
 import type { OperationPlan } from '../plan/operations.js';
 import type { StartGate } from './apply-context.js';
@@ -28,7 +28,7 @@ export function createStartGate(
       starting.includes(id) || observed.members.get(id)?.container.state === 'running';
     const voters = membersOf(observed).filter(({ role }) => role === 'participant');
     const only = voters.map(({ id }) => id).filter((id) => willRun(id) && !late.includes(id));
-    const step = `compare ${nameMembers(only)}, before the start of ${nameMembers(late)}`;
+    const step = `compare ${formatMemberIds(only)}, before the start of ${formatMemberIds(late)}`;
     observer.start(step);
     const current = await observe(engine, name, { details: true });
     const options = { timeoutMs: timeoutMs / 2, signal, probe, only, untilStarted: true };
@@ -38,13 +38,13 @@ export function createStartGate(
   }
 
   return async (member) => {
-    if (reachFrom(engine, observed).kind === 'none') return;
+    if (ensembleReachability(engine, observed).kind === 'none') return;
     const late = await lateStarters.get(() => findLateStarters(engine, observed, starting));
     if (!late.includes(member)) return;
     // If the others form no quorum, they need this member.
     const { ensemble } = await quorum.get(() => awaitOthers(late));
     if (!mayCopyDisputedData(ensemble.members, [member])) return;
-    const readiness = judge(ensemble.members, { level: 'same-data' });
-    throw notReadyError(name, timeoutMs, { ensemble, readiness, ended: 'hopeless' });
+    const readiness = evaluateReadiness(ensemble.members, { level: 'same-data' });
+    throw notReadyError(name, timeoutMs, { ensemble, readiness, outcome: 'hopeless' });
   };
 }

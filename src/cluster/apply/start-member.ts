@@ -1,14 +1,14 @@
 /** Starts a member's container. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason } from '../../errors.js';
-import { networkNames, type WantedMember } from '../model/members.js';
+import { networkNames, type DesiredMember } from '../model/members.js';
 import type { ApplyContext } from './apply-context.js';
 
 const MAX_AMBIGUOUS_NETWORK_RETRIES = 10;
 
 export async function startMember(
   id: string,
-  member: WantedMember,
+  member: DesiredMember,
   { engine, plan, observed, placement, signal, startGate }: ApplyContext,
 ): Promise<void> {
   await startGate?.(member.id);

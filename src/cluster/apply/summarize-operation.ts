@@ -1,6 +1,6 @@
 /** Shortens the operations of a plan for the summary of the progress. Pure. */
 import type { StepSummary } from '../../runtime/step-observer.js';
-import { nameMembers } from '../model/members.js';
+import { formatMemberIds } from '../model/members.js';
 import type { Operation } from '../plan/operations.js';
 import type { ApplyRequest } from './apply-context.js';
 
@@ -10,7 +10,7 @@ export function summarizeOperation(
   { plan, observed }: Pick<ApplyRequest, 'plan' | 'observed'>,
 ): StepSummary {
   const isNew = observed.record === undefined || Boolean(observed.restore);
-  const members = nameMembers(plan.members.map(({ id }) => id));
+  const members = formatMemberIds(plan.members.map(({ id }) => id));
   switch (operation.kind) {
     case 'create-member': {
       const title = `create member ${operation.member.id}`;

@@ -3,8 +3,8 @@ import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, suggestsCommand, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
-import { tellingLog } from '../health/problems/container-problems.js';
-import { curesFor } from '../health/fixes/cures.js';
+import { selectRelevantLog } from '../health/problems/container-problems.js';
+import { suggestFixes } from '../health/fixes/cures.js';
 import type { AwaitResult } from '../health/await-ready.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';
@@ -26,20 +26,20 @@ const NOISE_LINE = /^\s*(?:$|at \S+\(|\.\.\. \d+ |ZooKeeper JMX enabled by defau
 export function notReadyError(
   name: string,
   timeoutMs: number,
-  { readiness, ensemble, ended }: AwaitResult,
+  { readiness, ensemble, outcome }: AwaitResult,
   first: readonly Suggestion[] = [],
 ): ZkdError {
-  const problem = ended === 'hopeless' ? 'cannot become ready' : `is not ready within ${formatDurationMs(timeoutMs)}`;
+  const problem = outcome === 'hopeless' ? 'cannot become ready' : `is not ready within ${formatDurationMs(timeoutMs)}`;
   const members = readiness.causes.map(({ member, cause }) => {
     const view = ensemble.members.find(({ id }) => id === member);
-    const tail = view ? tellingLog(view) : [];
+    const tail = view ? selectRelevantLog(view) : [];
     return { member, cause, log: tail.filter((line) => !NOISE_LINE.test(line)).slice(-MAX_LOG_LINES) };
   });
   const memberLines = members.map(({ member, cause, log }) =>
     [`  member ${member}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
   return new ZkdError('timeout', [`Ensemble "${name}" ${problem}`, ...memberLines].join('\n'), {
-    suggestions: uniqueSuggestions([...first, ...curesFor(ensemble, readiness)]),
+    suggestions: uniqueSuggestions([...first, ...suggestFixes(ensemble, readiness)]),
     details: { cluster: name, causes: members },
   });
 }

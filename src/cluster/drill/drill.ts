@@ -6,11 +6,11 @@ import type { Address, OpenSession } from '../../zookeeper/index.js';
 import { heal } from '../actions/heal.js';
 import { demandPerl } from '../faults/cut-members.js';
 import type { FaultContext } from '../faults/targets.js';
-import { DRILL_LABEL, drillName, LABEL } from '../model/names.js';
+import { DRILL_LABEL, drillVolumeName, LABEL } from '../model/names.js';
 import { readEnvironment } from '../observe/environment.js';
 import { observeForFault, type LocalEnsemble } from '../observe/faults.js';
-import { describeSelf, isProvenDead } from '../observe/process-owner.js';
-import { addressOf, membersOf, refuseBlind } from '../observe/addresses.js';
+import { describeCurrentProcess, isCertainlyDead } from '../observe/process-owner.js';
+import { addressOf, membersOf, assertReachable } from '../observe/addresses.js';
 import { runScenario, type Ground } from './run-scenario.js';
 import { hasHadFault, notRun, needsSeveralVoters, type Scenario, type ScenarioResult } from './scenarios.js';
 import { Writers } from './writers.js';
@@ -53,7 +53,7 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
   const { name } = request;
   const { engine } = context;
   const observed = await observeForFault(engine, name);
-  refuseBlind(engine, observed);
+  assertReachable(engine, observed);
   await refuseOtherDrill(engine, name);
   await checkStart(observed, [], context);
   const harm = `A drill takes members of ensemble "${name}" away, and its clients may lose their sessions`;
@@ -87,7 +87,7 @@ async function runAll(request: DrillRequest, context: DrillContext, defer: Defer
   const { engine, observer } = context;
   const warn = (error: unknown): void => observer.warn(messageOf(error));
   await claim(engine, request.name);
-  defer(() => engine.removeVolume(drillName(request.name)).catch(warn));
+  defer(() => engine.removeVolume(drillVolumeName(request.name)).catch(warn));
   await heal(request, context);
   const ground = await prepare(request, context);
   await ground.writers.clear();
@@ -174,10 +174,10 @@ async function tryScenario(
 
 /** Two drills would heal each other's faults. A volume that exists keeps its labels, so one of them gets it. */
 async function claim(engine: Engine, name: string): Promise<void> {
-  const self = JSON.stringify(await describeSelf(engine));
+  const self = JSON.stringify(await describeCurrentProcess(engine));
   const isAbandoned = await refuseOtherDrill(engine, name);
-  if (isAbandoned) await engine.removeVolume(drillName(name));
-  await engine.createVolume(drillName(name), { [LABEL.cluster]: name, [DRILL_LABEL]: self });
+  if (isAbandoned) await engine.removeVolume(drillVolumeName(name));
+  await engine.createVolume(drillVolumeName(name), { [LABEL.cluster]: name, [DRILL_LABEL]: self });
   if ((await readOwner(engine, name)) !== self) throw otherDrill(name);
 }
 
@@ -185,15 +185,15 @@ async function claim(engine: Engine, name: string): Promise<void> {
 async function refuseOtherDrill(engine: Engine, name: string): Promise<boolean> {
   const owner = await readOwner(engine, name);
   if (owner === undefined) return false;
-  if (await isProvenDead(owner, await describeSelf(engine), engine)) return true;
+  if (await isCertainlyDead(owner, await describeCurrentProcess(engine), engine)) return true;
   throw otherDrill(name);
 }
 
 const readOwner = async (engine: Engine, name: string): Promise<string | undefined> =>
-  (await engine.listVolumes({ names: [drillName(name)] }))[0]?.labels[DRILL_LABEL];
+  (await engine.listVolumes({ names: [drillVolumeName(name)] }))[0]?.labels[DRILL_LABEL];
 
 const otherDrill = (name: string): ZkdError =>
   new ZkdError('conflict', `Another drill of ensemble "${name}" may be running`, {
-    suggestions: [advice`If it has ended: ${cmd`docker volume rm ${drillName(name)}`}`],
+    suggestions: [advice`If it has ended: ${cmd`docker volume rm ${drillVolumeName(name)}`}`],
     details: { cluster: name, reason: 'claimed' },
   });

@@ -2,8 +2,8 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { endPartitions, PERL_PATH, startPartition } from '../apply/partition.js';
-import { cutLabels, nameCut, type Cut } from '../model/fault.js';
-import { cutName } from '../model/names.js';
+import { partitionLabels, describePartition, type Partition } from '../model/fault.js';
+import { partitionContainerName } from '../model/names.js';
 import type { LocalEnsemble } from '../observe/faults.js';
 import type { ObservedMember } from '../observe/observe.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -29,8 +29,8 @@ export async function demandPerl(engine: Engine, observed: LocalEnsemble): Promi
       );
 }
 
-export const cutInForce = ({ name }: LocalEnsemble, cut: Cut): ZkdError =>
-  new ZkdError('refused', `Ensemble "${name}" has the ${nameCut(cut)} until ${cut.until}: end that first`, {
+export const cutInForce = ({ name }: LocalEnsemble, cut: Partition): ZkdError =>
+  new ZkdError('refused', `Ensemble "${name}" has the ${describePartition(cut)} until ${cut.until}: end that first`, {
     suggestions: [cmd`zkd cluster heal ${name}`],
     details: { cluster: name },
   });
@@ -39,19 +39,22 @@ export const cutInForce = ({ name }: LocalEnsemble, cut: Cut): ZkdError =>
 export async function cutMembers(
   engine: Engine,
   observed: LocalEnsemble,
-  cut: Cut,
+  cut: Partition,
   from: (member: ObservedMember) => readonly string[],
 ): Promise<{ readonly id: string }[]> {
-  const { cuts = [] } = observed;
+  const { partitionContainers = [] } = observed;
   await endPartitions(
     engine,
-    cuts.filter(({ state }) => state !== 'running'),
+    partitionContainers.filter(({ state }) => state !== 'running'),
   );
-  const running = cuts.filter(({ state }) => state === 'running').map(({ name }) => name);
-  const how = { forMs: Math.max(Date.parse(cut.until) - Date.now(), 1000), labels: cutLabels(observed.name, cut) };
+  const running = partitionContainers.filter(({ state }) => state === 'running').map(({ name }) => name);
+  const how = {
+    forMs: Math.max(Date.parse(cut.until) - Date.now(), 1000),
+    labels: partitionLabels(observed.name, cut),
+  };
   const outcomes = await Promise.allSettled(
     livingMembers(observed)
-      .filter(({ container }) => !running.includes(cutName(container.name)))
+      .filter(({ container }) => !running.includes(partitionContainerName(container.name)))
       .map((member) => startPartition(engine, member.container, { ...how, addresses: from(member) })),
   );
   const started = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [{ id: outcome.value }] : []));
@@ -60,10 +63,14 @@ export async function cutMembers(
   throw await rollBack(failed.reason, [endOfCuts(engine, observed.name, started)]);
 }
 
-export const endOfCuts = (engine: Engine, name: string, cuts: readonly { readonly id: string }[]): Rollback => ({
+export const endOfCuts = (
+  engine: Engine,
+  name: string,
+  partitionContainers: readonly { readonly id: string }[],
+): Rollback => ({
   description: 'end the fault',
   suggestions: [cmd`zkd cluster heal ${name}`],
-  run: () => endPartitions(engine, cuts),
+  run: () => endPartitions(engine, partitionContainers),
 });
 
 export const timeIn = (ms: number): string => new Date(Date.now() + ms).toISOString();

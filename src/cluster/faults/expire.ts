@@ -5,7 +5,7 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { hostOf } from '../../sessions/index.js';
 import { endPartitions } from '../apply/partition.js';
-import { activeCut, observeForFault, type LocalEnsemble } from '../observe/faults.js';
+import { activePartition, observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { addressesOf, cutInForce, cutMembers, demandPerl, endOfCuts, livingMembers, timeIn } from './cut-members.js';
 import { askMembers, readClients, type Client } from './clients.js';
 import type { FaultResult } from './hit-members.js';
@@ -23,10 +23,10 @@ interface ExpireRequest {
 export async function expireSessions({ name, container }: ExpireRequest, context: FaultContext): Promise<FaultResult> {
   const { engine, observer, signal } = context;
   const before = await observeForFault(engine, name);
-  const earlier = activeCut(before);
+  const earlier = activePartition(before);
   if (earlier?.kind === 'isolate') throw cutInForce(before, earlier);
   await demandPerl(engine, before);
-  const observed = { ...before, cuts: [] };
+  const observed = { ...before, partitionContainers: [] };
   // Only a leader lets sessions expire.
   await chooseTargets(observed, 'leader', context);
   const [clients, nowMs] = await Promise.all([chooseClients(observed, container, context), engine.readClock()]);
@@ -37,7 +37,7 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   const members = livingMembers(observed).map(({ id }) => id);
   const step = `cut off the clients until their sessions have expired, at most ${formatDurationMs(timeoutMs)}`;
   observer.start(step);
-  await endPartitions(engine, before.cuts);
+  await endPartitions(engine, before.partitionContainers);
   const cut = { kind: 'expire', target: container ?? '', members, until: timeIn(timeoutMs) } as const;
   const started = await cutMembers(engine, observed, cut, () => [
     ...new Set(clients.map((one) => hostOf(one.address))),

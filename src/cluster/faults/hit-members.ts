@@ -2,8 +2,8 @@
 import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { FaultTarget, MemberFault } from '../model/fault.js';
-import { activeCut, observeForFault, type LocalEnsemble } from '../observe/faults.js';
-import { runningMember } from '../observe/find-member.js';
+import { activePartition, observeForFault, type LocalEnsemble } from '../observe/faults.js';
+import { requireRunningMember } from '../observe/find-member.js';
 import { addressesOf, cutInForce, cutMembers, demandPerl, livingMembers, timeIn } from './cut-members.js';
 import { chooseTargets, type FaultContext } from './targets.js';
 
@@ -31,14 +31,14 @@ export async function hitMembers(request: FaultRequest, context: FaultContext): 
   const observed = await observeForFault(engine, name);
   const about = { cluster: name, fault: kind, sessions: [] };
   if (kind === 'isolate') return { ...about, ...(await isolate(observed, request, context)) };
-  const cut = activeCut(observed);
+  const cut = activePartition(observed);
   // A member that starts again has lost its routes, and may have the address of another one.
   if (cut && kind === 'kill') throw cutInForce(observed, cut);
   const members = await chooseTargets(observed, target, context);
   await context.beforeFault?.();
   signal.throwIfAborted();
   const chosen = members.flatMap((id) => observed.members.get(id) ?? []).filter(({ container }) => isUp(container));
-  if (kind === 'pause' && typeof target === 'number' && chosen.length === 0) runningMember(observed, target);
+  if (kind === 'pause' && typeof target === 'number' && chosen.length === 0) requireRunningMember(observed, target);
   await Promise.all(
     chosen.map(async ({ container: { id, state } }) => {
       if (kind === 'pause') return engine.pauseContainer(id);
@@ -55,10 +55,10 @@ async function isolate(
   context: FaultContext,
 ): Promise<Pick<FaultResult, 'members' | 'until'>> {
   const { engine, signal } = context;
-  const earlier = activeCut(observed);
+  const earlier = activePartition(observed);
   const living = livingMembers(observed);
   if (earlier && (earlier.kind !== 'isolate' || earlier.target !== String(target))) throw cutInForce(observed, earlier);
-  if (typeof target === 'number' && living.every(({ id }) => id !== target)) runningMember(observed, target);
+  if (typeof target === 'number' && living.every(({ id }) => id !== target)) requireRunningMember(observed, target);
   if (living.length < 2)
     throw new ZkdError('refused', `Ensemble "${name}" has no two members to isolate from each other`, {
       details: { cluster: name, reason: 'unsupported' },

@@ -8,7 +8,7 @@ import { findLeader } from '../health/leader.js';
 import { hasRoundTrip, isVoter } from '../health/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
-import { refuseBlind } from '../observe/addresses.js';
+import { assertReachable } from '../observe/addresses.js';
 import { readClients } from './clients.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { ActionContext } from '../../action-context.js';
@@ -30,7 +30,7 @@ export async function chooseTargets(
     return [target];
   }
   const { engine, probe, observer, signal, ownSessions } = context;
-  refuseBlind(engine, observed);
+  assertReachable(engine, observed);
   const { members } = await viewAfterElection(engine, observed, {
     probe,
     observer,

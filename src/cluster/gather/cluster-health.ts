@@ -4,7 +4,7 @@ import type { Engine } from '../../engine/index.js';
 import { findLateStarters } from '../health/checks/late-starters.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { ClusterHealth } from '../plan/plan-roll.js';
-import { judge, type ReadinessResult } from '../health/readiness.js';
+import { evaluateReadiness, type ReadinessResult } from '../health/readiness.js';
 import { isElecting, viewAfterElection } from '../health/await-election.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
@@ -29,7 +29,7 @@ export async function readClusterHealth(
     : firstView;
   const ids = ensemble.members.map(({ id }) => id);
   const late = await findLateStarters(engine, observed, ids);
-  return { view: ensemble, health: { ...healthOf(judge(ensemble.members)), late } };
+  return { view: ensemble, health: { ...healthOf(evaluateReadiness(ensemble.members)), late } };
 }
 
 /** Predicts the health after a fault of the network has been ended: every member that runs will be in sync again. */
@@ -40,11 +40,14 @@ export async function predictHealthAfterFault(
 ): Promise<{ readonly health: ClusterHealth; readonly view: EnsembleView }> {
   const view = await viewMembers(engine, observed, { probe, signal, timeoutMs: PROBE_TIMEOUT_MS });
   const running = [...observed.members.values()].filter(({ container }) => container.state === 'running');
-  return { view, health: { leader: judge(view.members).leader, healthy: new Set(running.map(({ id }) => id)) } };
+  return {
+    view,
+    health: { leader: evaluateReadiness(view.members).leader, healthy: new Set(running.map(({ id }) => id)) },
+  };
 }
 
 /** One that says that it serves, but is not in sync, is replaced early. A rolling step still protects it. */
-function healthOf({ leader, verdicts }: ReadinessResult): ClusterHealth {
-  const healthyMembers = verdicts.filter(({ inSync, problem }) => inSync === true || !problem);
+function healthOf({ leader, evaluations }: ReadinessResult): ClusterHealth {
+  const healthyMembers = evaluations.filter(({ inSync, problem }) => inSync === true || !problem);
   return { leader, healthy: new Set(healthyMembers.map(({ id }) => id)) };
 }

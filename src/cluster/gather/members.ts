@@ -5,12 +5,12 @@ import { randomBytes } from 'node:crypto';
 import { placementOf } from '../placement/placement-of.js';
 import { compareVersions, imageVersion, upgradeQuestions } from '../model/image-version.js';
 import { type ObservedEnsemble } from '../observe/observe.js';
-import { activeCut } from '../observe/faults.js';
+import { activePartition } from '../observe/faults.js';
 import { resolveImage, findImage } from './image.js';
 import { needsHealth, planEnsemble, type Plan, type PlanRequest } from '../plan/plan.js';
 import { type EnsembleRecord } from '../model/record.js';
-import { DEFAULT_SETTINGS, checkSettings, withGiven } from '../model/settings.js';
-import { settingWarning } from '../model/server-settings.js';
+import { DEFAULT_SETTINGS, checkSettings, mergeSettings } from '../model/settings.js';
+import { findSettingWarning } from '../model/server-settings.js';
 import type { UpRequest } from '../plan/up-request.js';
 import { type EnsembleView } from '../health/view.js';
 import { refuseUnreachableCreation } from '../plan/reachability-guards.js';
@@ -42,7 +42,7 @@ export async function makePlan(
   };
   await warnAboutSettings(planInput, context);
   if (!needsHealth(planInput, observed)) return planEnsemble(planInput, observed);
-  const readHealth = activeCut(observed) ? predictHealthAfterFault : readClusterHealth;
+  const readHealth = activePartition(observed) ? predictHealthAfterFault : readClusterHealth;
   const [{ health, view }, images] = await Promise.all([
     readHealth(engine, observed, { timeoutMs: request.timeoutMs, signal, probe, observer }),
     Promise.all([observed.record?.image.id ?? '', planInput.creation.image.id].map((id) => engine.findImage(id))),
@@ -64,7 +64,7 @@ async function warnAboutSettings(
   if (keys.length === 0) return;
   const version = imageVersion(await engine.findImage(creation.image.id || creation.image.used));
   for (const key of keys) {
-    const warning = settingWarning(key, version);
+    const warning = findSettingWarning(key, version);
     if (warning !== undefined) observer.warn(warning);
   }
 }
@@ -89,18 +89,18 @@ async function gatherPlanRequest(
 ): Promise<PlanRequest> {
   const { engine, observer, refusedPorts } = context;
   const { name, mode, acceptDataLoss, preferredPort } = request;
-  const { record, ownContainer, foreignNetwork } = observed;
+  const { record, ownContainer, externalNetwork } = observed;
   const placement = placementOf(engine, record?.settings ?? request.explicitSettings);
   const explicitSettings = placement.settings(request.explicitSettings);
   const base = { name, mode, explicitSettings, acceptDataLoss };
-  if (foreignNetwork) placement.checkNetwork?.(foreignNetwork);
+  if (externalNetwork) placement.checkNetwork?.(externalNetwork);
   if (record) {
     const ports = await placement.portsAfter(observed, record, explicitSettings, refusedPorts);
     const image =
       context.plannedImage ?? (await placement.image(await resolveImage(record, observed, context, request)));
     return { ...base, creation: { ensemble: record.ensemble, ports, image } };
   }
-  const settings = withGiven(DEFAULT_SETTINGS, explicitSettings);
+  const settings = mergeSettings(DEFAULT_SETTINGS, explicitSettings);
   checkSettings(settings);
   const reachWarnings = refuseUnreachableCreation(request, settings, { endpoint: engine.endpoint, ownContainer });
   for (const warning of reachWarnings) observer.warn(warning);

@@ -1,5 +1,5 @@
 /** Checks the members' data for the stages of `up` that come before all others. */
-import { activeCut } from '../observe/faults.js';
+import { activePartition } from '../observe/faults.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { buildPreparation, type Preparation } from '../plan/preparation.js';
 import type { UpRequest } from '../plan/up-request.js';
@@ -16,7 +16,7 @@ export async function planPreparation(
   if (request.mode === 'run') return { removals: [] };
   const { dryRun, acceptDataLoss } = request;
   const rebuild = await planRebuild(request, observed, context);
-  const cut = activeCut(observed);
+  const cut = activePartition(observed);
   if (!observed.record) return { cut, removals: [] };
   const data = await checkMemberData(observed, context, { acceptDataLoss, mayCreate: !dryRun });
   return buildPreparation(request, observed, { cut, rebuild, data });

@@ -1,12 +1,12 @@
 /** Reads the state of the members that pass their data on to those that the user wants to rebuild. */
 import type { Engine } from '../../engine/index.js';
 import { viewAfterElection } from '../health/await-election.js';
-import { explainTrouble } from '../health/checks/examine.js';
+import { diagnoseMembers } from '../health/checks/examine.js';
 import { isVoter } from '../health/member-view.js';
-import { judge } from '../health/readiness.js';
+import { evaluateReadiness } from '../health/readiness.js';
 import { PROBE_TIMEOUT_MS, type EnsembleView } from '../health/view.js';
 import { quorumOf } from '../model/members.js';
-import { membersOf, refuseBlind } from '../observe/addresses.js';
+import { membersOf, assertReachable } from '../observe/addresses.js';
 import { noSuchMember } from '../observe/choose-members.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { disputedSyncError, mayCopyDisputedData } from '../plan/dispute-guard.js';
@@ -23,10 +23,10 @@ export async function planRebuild(
   if (ids.length === 0) return undefined;
   if (!observed.record) throw noSuchEnsemble(observed.name);
   for (const id of ids) if (membersOf(observed).every((member) => member.id !== id)) throw noSuchMember(observed, id);
-  refuseBlind(engine, observed);
+  assertReachable(engine, observed);
   const detailed = await observe(engine, observed.name, { details: true });
   const view = await viewAfterElection(engine, detailed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal, observer });
-  if (acceptDataLoss && isValidChoice(await explainTrouble(engine, view), ids)) return { ids, sources: undefined };
+  if (acceptDataLoss && isValidChoice(await diagnoseMembers(engine, view), ids)) return { ids, sources: undefined };
   const sources = await requireSources(engine, view, ids);
   if (mayCopyDisputedData(view.members, ids)) throw disputedSyncError(view, ids);
   return { ids, sources };
@@ -35,9 +35,9 @@ export async function planRebuild(
 /** Returns the other voting members that have the same data. Throws `refused` if they are no quorum. */
 export async function requireSources(engine: Engine, view: EnsembleView, ids: readonly number[]): Promise<number[]> {
   const voters = view.members.filter(isVoter).map(({ id }) => id);
-  const sources = judge(view.members).verdicts.filter(
+  const sources = evaluateReadiness(view.members).evaluations.filter(
     ({ id, sameData }) => sameData && voters.includes(id) && !ids.includes(id),
   );
   if (sources.length >= quorumOf(voters.length)) return sources.map(({ id }) => id);
-  throw noSourcesError(await explainTrouble(engine, view), ids);
+  throw noSourcesError(await diagnoseMembers(engine, view), ids);
 }

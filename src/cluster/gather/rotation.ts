@@ -3,7 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { caGenerationsInUse } from '../model/rotation.js';
 import { noSuchEnsemble, type ObservedEnsemble } from '../observe/observe.js';
-import { keysOf } from '../observe/security/keys.js';
+import { loadKeys } from '../observe/security/keys.js';
 import { isRotationUnfinished } from '../observe/security/rotation.js';
 import { planRotation } from '../plan/plan-rotation.js';
 import type { UpPlan } from '../plan/stages.js';
@@ -43,7 +43,7 @@ export async function withRotation(
 /** Warns of the clients that cannot follow a link from the present CA (docs/adr/0032). */
 async function findPathLengthWarnings(observed: ObservedEnsemble, { engine }: UpContext): Promise<string[]> {
   const security = observed.record?.security;
-  const keys = await keysOf(engine, observed);
+  const keys = await loadKeys(engine, observed);
   if (!security || !keys || !caGenerationsInUse(security).has(keys.generation)) return [];
   const { limitsPathLength } = await import('../member/certificates.js');
   if (!limitsPathLength(keys.authority)) return [];

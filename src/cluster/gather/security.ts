@@ -4,8 +4,8 @@ import { PROBE_TIMEOUT_MS, viewMembers, type ViewOptions } from '../health/view.
 import { imageVersion } from '../model/image-version.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { findOtherKeys } from '../observe/security/rotation.js';
-import { findOtherUsers } from '../observe/security/trust.js';
+import { findMembersWithOldKeys } from '../observe/security/rotation.js';
+import { findMembersWithOtherUsers } from '../observe/security/trust.js';
 import type { Consequence } from '../plan/consequence.js';
 import { findEngineName } from '../plan/engine-name.js';
 import {
@@ -34,10 +34,10 @@ export async function planSecurity(
   const isClosing = security.goal === 'only' && record.security?.goal !== 'only';
   const [{ members }, outdatedTrust, questions] = await Promise.all([
     viewMembers(engine, observed, probe),
-    record.security ? findOtherUsers(engine, observed, security) : [],
+    record.security ? findMembersWithOtherUsers(engine, observed, security) : [],
     isClosing ? buildClosingQuestions(engine, observed, probe) : [],
   ]);
-  const withOldKeys = record.settings.ephemeral ? await findOtherKeys(engine, observed) : [];
+  const withOldKeys = record.settings.ephemeral ? await findMembersWithOldKeys(engine, observed) : [];
   return buildSecurityPlan(record, observed, security, { members, outdatedTrust, withOldKeys, questions });
 }
 

@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { checkProgress } from '../health/checks/check-progress.js';
-import { findEmptied } from '../health/checks/member-files.js';
+import { findEmptiedMembers } from '../health/checks/member-files.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { evaluateData, type DataCheck } from '../plan/unusable-data.js';
@@ -16,7 +16,10 @@ export async function checkMemberData(
   { acceptDataLoss = false, mayCreate = false } = {},
 ): Promise<DataCheck> {
   const view = await viewMembers(engine, observed, { probe, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const [running, emptied] = await Promise.all([checkProgress(engine, view), findEmptied(engine, view, mayCreate)]);
+  const [running, emptied] = await Promise.all([
+    checkProgress(engine, view),
+    findEmptiedMembers(engine, view, mayCreate),
+  ]);
   return evaluateData(observed, { view, running, emptied }, acceptDataLoss);
 }
 

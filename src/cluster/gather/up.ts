@@ -5,7 +5,7 @@ import { withJmxWarning } from '../plan/jmx-warning.js';
 import type { UpPlan } from '../plan/stages.js';
 import { withConversion, withoutMembers, buildStages } from '../plan/up-plan.js';
 import type { UpRequest } from '../plan/up-request.js';
-import { lostHosts } from '../topology/lost-hosts.js';
+import { findLostHosts } from '../topology/lost-hosts.js';
 import { checkAliasConflicts } from './aliases.js';
 import { checkDisputedSync } from './disputes.js';
 import { makePlan } from './members.js';
@@ -26,7 +26,7 @@ export async function planUp(
 async function planMembers(request: UpRequest, observed: ObservedEnsemble, context: UpContext): Promise<UpPlan> {
   const { record } = observed;
   if (request.replaceHost && !record) throw noSuchEnsemble(request.name);
-  const unreachable = lostHosts(observed).map(({ member }) => member.id);
+  const unreachable = findLostHosts(observed).map(({ member }) => member.id);
   const plan = withoutMembers(unreachable, await makePlan(request, observed, context));
   await checkAliasConflicts(plan, observed, context);
   const resize = record && (await prepareResize(request, observed, plan.record, context));

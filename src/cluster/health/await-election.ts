@@ -4,14 +4,14 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { quorumOf } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { proveMembers } from './checks/prove.js';
+import { verifyMembers } from './checks/prove.js';
 import type { MemberView } from './member-view.js';
 import { viewMembers, type EnsembleView, type ViewOptions } from './view.js';
 
 /** Longer than an election in a healthy ensemble takes. */
-const PATIENCE_MS = 10_000;
-const INTERVAL_MS = 100;
-const STEP = 'wait until the election is over';
+const ELECTION_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 100;
+const STEP_NAME = 'wait until the election is over';
 
 /**
  * Returns the members' proven state as soon as no election is running, but after ten seconds at the latest. During an
@@ -23,8 +23,8 @@ export async function viewAfterElection(
   { observer, ...probe }: ViewOptions & { readonly observer: StepObserver },
 ): Promise<EnsembleView> {
   const first = await viewMembers(engine, observed, probe);
-  if (!isElecting(first.members)) return proveMembers(engine, first, probe);
-  observer.start(STEP);
+  if (!isElecting(first.members)) return verifyMembers(engine, first, probe);
+  observer.start(STEP_NAME);
   let last = first;
   const look = async (): Promise<true | undefined> => {
     last = await viewMembers(engine, observed, probe);
@@ -32,18 +32,20 @@ export async function viewAfterElection(
   };
   const { signal } = probe;
   const isOver = await retryUntil(look, {
-    timeoutMs: PATIENCE_MS,
-    intervalMs: INTERVAL_MS,
+    timeoutMs: ELECTION_TIMEOUT_MS,
+    intervalMs: POLL_INTERVAL_MS,
     ...(signal ? { signal } : {}),
   });
-  observer.end(STEP, isOver ? 'done' : 'failed');
-  return proveMembers(engine, last, probe);
+  observer.end(STEP_NAME, isOver ? 'done' : 'failed');
+  return verifyMembers(engine, last, probe);
 }
 
 /** Whether enough voting members answer for a quorum, but have not formed one yet. */
 export function isElecting(members: readonly MemberView[]): boolean {
   const voters = members.filter(({ health }) => health.role === 'participant');
-  const answering = voters.filter(({ health }) => health.silence === null || health.silence === 'not-serving');
+  const answering = voters.filter(
+    ({ health }) => health.probeFailure === null || health.probeFailure === 'not-serving',
+  );
   const serving = answering.filter(({ health }) => health.status?.mode);
   const needed = quorumOf(voters.length);
   return serving.length < needed && answering.length >= needed;

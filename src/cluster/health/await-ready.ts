@@ -2,22 +2,22 @@
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { Engine } from '../../engine/index.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
-import { speaksTls } from '../model/security.js';
-import { hasCrashedLately } from './problems/container-problems.js';
-import { gatherEvidence, mayBeAtLimit } from './checks/evidence.js';
-import { explainTrouble } from './checks/examine.js';
+import { usesTls } from '../model/security.js';
+import { hasCrashedRecently } from './problems/container-problems.js';
+import { gatherEvidence, mayBeAtConnectionLimit } from './checks/evidence.js';
+import { diagnoseMembers } from './checks/examine.js';
 import { isServing } from '../observe/servers/probe-member.js';
-import { isHostGone, lostHosts } from '../topology/lost-hosts.js';
+import { isHostGone, findLostHosts } from '../topology/lost-hosts.js';
 import type { MemberView } from './member-view.js';
-import { proveMembers } from './checks/prove.js';
+import { verifyMembers } from './checks/prove.js';
 import { type EnsembleView, PROBE_TIMEOUT_MS, viewMembers } from './view.js';
 import { addressOf, membersOf } from '../observe/addresses.js';
 import { watchCrashes } from './crash-watch.js';
-import { judge, type Demand, type MemberCause, type ReadinessResult } from './readiness.js';
+import { evaluateReadiness, type ReadinessCriteria, type MemberCause, type ReadinessResult } from './readiness.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
 
 /** By default, past crashes do not count. */
-export interface AwaitOptions extends Demand {
+export interface AwaitOptions extends ReadinessCriteria {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   readonly probe: ServerProbe;
@@ -31,7 +31,7 @@ export interface AwaitResult {
   readonly ensemble: EnsembleView;
   readonly readiness: ReadinessResult;
   /** Why the wait ended. */
-  readonly ended: 'ready' | 'timeout' | 'hopeless' | 'gone';
+  readonly outcome: 'ready' | 'timeout' | 'hopeless' | 'gone';
 }
 
 /**
@@ -42,8 +42,8 @@ const intervalMs = (waitedMs: number): number => (waitedMs < 5000 ? 40 : 250);
 /** A question over TLS costs a starting server 25 times as much. */
 const TLS_INTERVAL_MS = 200;
 /** How often to ask the engine whether the containers still run. */
-const OBSERVE_EVERY_MS = 1000;
-const QUICK_PROOFS = 5;
+const OBSERVE_INTERVAL_MS = 1000;
+const MAX_QUICK_VERIFICATIONS = 5;
 /**
  * Waits until all is ready, a member is in a crash loop (and crashes once more during the wait), containers have exited
  * or disappeared, or the time is up. None of these throws an error. Starting servers need the CPU, so zkd queries as
@@ -59,10 +59,10 @@ export async function awaitReady(engine: Engine, first: ObservedEnsemble, option
     const said = await viewMembers(engine, observed, probe);
     const mayBeReady = said.members
       .filter(isMeant)
-      .every((one) => Boolean(one.health.status?.mode) || mayBeAtLimit(observed, one));
+      .every((one) => Boolean(one.health.status?.mode) || mayBeAtConnectionLimit(observed, one));
     if (!mayBeReady) return said;
-    const proven = await proveMembers(engine, said, probe);
-    return demand.level === 'stable' ? gatherEvidence(engine, proven, hasCrashedLately) : proven;
+    const proven = await verifyMembers(engine, said, probe);
+    return demand.level === 'stable' ? gatherEvidence(engine, proven, hasCrashedRecently) : proven;
   };
   const isLost = (seen: ObservedEnsemble): boolean => (untilStarted ? seen.record === undefined : isGone(seen, only));
   const serving = new Set<number>();
@@ -72,79 +72,79 @@ export async function awaitReady(engine: Engine, first: ObservedEnsemble, option
   let unanswered: EnsembleView | undefined;
   let lookedAt = performance.now();
   const look = async (): Promise<AwaitResult | undefined> => {
-    const isDue = performance.now() - lookedAt > OBSERVE_EVERY_MS || isLost(observed);
+    const isDue = performance.now() - lookedAt > OBSERVE_INTERVAL_MS || isLost(observed);
     // A proof that keeps failing is repeated only once a second, because it writes.
-    if (!isDue && failedProofs > QUICK_PROOFS) return undefined;
-    if (!isDue && !(await allServe(engine, observed, serving, options))) return undefined;
+    if (!isDue && failedProofs > MAX_QUICK_VERIFICATIONS) return undefined;
+    if (!isDue && !(await areAllServing(engine, observed, serving, options))) return undefined;
     // The engine's last answer may be older than the start of members that serve now.
     if (isDue || untilStarted) {
       observed = await observe(engine, first.name, { details: true });
       lookedAt = performance.now();
     }
     const ensemble = await view(observed);
-    const readiness = judge(ensemble.members, demand);
-    if (readiness.ready) return { ensemble, readiness, ended: 'ready' };
-    if (isLost(observed)) return { ensemble, readiness, ended: 'gone' };
+    const readiness = evaluateReadiness(ensemble.members, demand);
+    if (readiness.ready) return { ensemble, readiness, outcome: 'ready' };
+    if (isLost(observed)) return { ensemble, readiness, outcome: 'gone' };
     serving.clear();
     unanswered = ensemble.members.some(({ roundTrip }) => roundTrip?.outcome === 'silent') ? ensemble : undefined;
     failedProofs = ensemble.members.some(({ roundTrip }) => roundTrip) ? failedProofs + 1 : 0;
     const isUntried = ({ member }: MemberCause): boolean =>
-      readiness.verdicts.some(({ id, serves, inSync }) => id === member && serves && inSync === null);
+      readiness.evaluations.some(({ id, serves, inSync }) => id === member && serves && inSync === null);
     options.onWait?.({ ...readiness, causes: readiness.causes.filter((cause) => !isUntried(cause)) });
     // Data does not become the same by waiting.
-    if (!untilStarted && judge(ensemble.members, { level: 'in-sync', only }).ready)
-      return { ensemble, readiness, ended: 'hopeless' };
+    if (!untilStarted && evaluateReadiness(ensemble.members, { level: 'in-sync', only }).ready)
+      return { ensemble, readiness, outcome: 'hopeless' };
     // `isCrashing` must see all members each time, because it compares restart counts.
     const hopeless = [
       ...ensemble.members.filter(isCrashing),
       ...ensemble.members.filter(({ id }) => isHostGone(ensemble.observed, id)),
       ...(untilStarted
         ? []
-        : ensemble.members.filter((one) => hasEnded(one) || one.health.silence === 'certificate-expired')),
+        : ensemble.members.filter((one) => hasExited(one) || one.health.probeFailure === 'certificate-expired')),
     ];
-    return hopeless.some(isMeant) ? { ensemble, readiness, ended: 'hopeless' } : undefined;
+    return hopeless.some(isMeant) ? { ensemble, readiness, outcome: 'hopeless' } : undefined;
   };
   const result = await retryUntil(look, {
     timeoutMs,
-    intervalMs: speaksTls(first.record) ? TLS_INTERVAL_MS : intervalMs,
+    intervalMs: usesTls(first.record) ? TLS_INTERVAL_MS : intervalMs,
     signal,
   });
-  if (result?.ended === 'ready') return result;
+  if (result?.outcome === 'ready') return result;
   const now = await observe(engine, first.name, { details: true });
   // Writes that have just had no answer would take their whole time again.
-  const last = unanswered ?? (await proveMembers(engine, await viewMembers(engine, now, probe), probe));
-  const ensemble = await explainTrouble(engine, last);
-  const readiness = judge(ensemble.members, demand);
+  const last = unanswered ?? (await verifyMembers(engine, await viewMembers(engine, now, probe), probe));
+  const ensemble = await diagnoseMembers(engine, last);
+  const readiness = evaluateReadiness(ensemble.members, demand);
   // The members may have become ready just before this last check.
-  return { ensemble, readiness, ended: readiness.ready ? 'ready' : (result?.ended ?? 'timeout') };
+  return { ensemble, readiness, outcome: readiness.ready ? 'ready' : (result?.outcome ?? 'timeout') };
 }
 
 /** Queries the members that did not serve before, and remembers those that do now. */
-async function allServe(
+async function areAllServing(
   engine: Engine,
   observed: ObservedEnsemble,
   serving: Set<number>,
   { probe: ask, signal, only }: AwaitOptions,
 ): Promise<boolean> {
   // A slower member is left to the full check, which is due by then.
-  const probe = { probe: ask, timeoutMs: OBSERVE_EVERY_MS, signal };
-  const waited = membersOf(observed).filter(({ id }) => !serving.has(id) && (!only || only.includes(id)));
+  const probe = { probe: ask, timeoutMs: OBSERVE_INTERVAL_MS, signal };
+  const pending = membersOf(observed).filter(({ id }) => !serving.has(id) && (!only || only.includes(id)));
   await Promise.all(
-    waited.map(async (member) => {
+    pending.map(async (member) => {
       if (await isServing(await addressOf(engine, observed, member), probe)) serving.add(member.id);
     }),
   );
-  return waited.every(({ id }) => serving.has(id));
+  return pending.every(({ id }) => serving.has(id));
 }
 
 /** Whether containers are being removed by someone else. Waiting longer would not help. */
 function isGone(observed: ObservedEnsemble, only: readonly number[] | undefined): boolean {
-  const wanted = only ?? membersOf(observed).map(({ id }) => id);
-  const away = lostHosts(observed).map(({ member }) => member.id);
-  const isThere = (id: number): boolean =>
-    away.includes(id) || (observed.members.get(id)?.container.state ?? 'removing') !== 'removing';
-  return wanted.length === 0 || !wanted.every(isThere);
+  const expectedIds = only ?? membersOf(observed).map(({ id }) => id);
+  const onLostHosts = findLostHosts(observed).map(({ member }) => member.id);
+  const exists = (id: number): boolean =>
+    onLostHosts.includes(id) || (observed.members.get(id)?.container.state ?? 'removing') !== 'removing';
+  return expectedIds.length === 0 || !expectedIds.every(exists);
 }
 
-const hasEnded = ({ observed }: MemberView): boolean =>
+const hasExited = ({ observed }: MemberView): boolean =>
   observed?.container.state === 'exited' || observed?.container.state === 'dead';

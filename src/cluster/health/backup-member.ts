@@ -8,9 +8,9 @@ import type { EnsembleRecord } from '../model/record.js';
 import { viewAfterElection } from './await-election.js';
 import { hasTimedOut } from './member-view.js';
 import { noSuchEnsemble, observe } from '../observe/observe.js';
-import { judge, type MemberCause } from './readiness.js';
+import { evaluateReadiness, type MemberCause } from './readiness.js';
 import { PROBE_TIMEOUT_MS } from './view.js';
-import { refuseBlind } from '../observe/addresses.js';
+import { assertReachable } from '../observe/addresses.js';
 import { topologyOf } from '../topology/topology-of.js';
 
 export interface BackupMember {
@@ -43,43 +43,52 @@ export async function findBackupMembers(
   const observed = await observe(engine, name);
   const { record } = observed;
   if (!record) throw noSuchEnsemble(name);
-  refuseBlind(engine, observed);
+  assertReachable(engine, observed);
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, signal };
   // The files of a member can be copied only on its own host.
   const isLocal = await topologyOf(record.settings).findLocalMembers(engine, record);
   const { members } = await viewAfterElection(engine, observed, { ...probe, observer });
-  const { verdicts, leader, causes, dispute } = judge(members, { level: 'same-data' });
-  const inSync = verdicts.filter((verdict) => verdict.inSync);
-  const fit = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
+  const { evaluations, leader, causes, dispute } = evaluateReadiness(members, { level: 'same-data' });
+  const inSync = evaluations.filter((evaluation) => evaluation.inSync);
+  const completeIds = inSync.filter(({ sameData }) => sameData ?? !dispute).map(({ id }) => id);
   const [first, ...others] = members
-    .filter((member) => fit.includes(member.id) && isLocal(member))
-    .flatMap(({ id, observed: there, health: { status, mismatches } }): BackupMember[] => {
-      if (!there || status?.zxid == null) return [];
+    .filter((member) => completeIds.includes(member.id) && isLocal(member))
+    .flatMap(({ id, observed: observedMember, health: { status, mismatches } }): BackupMember[] => {
+      if (!observedMember || status?.zxid == null) return [];
       const { version, zxid } = status;
-      return [{ id, containerId: there.container.id, record, version, zxid, hasDisputedDigests: Boolean(mismatches) }];
+      return [
+        {
+          id,
+          containerId: observedMember.container.id,
+          record,
+          version,
+          zxid,
+          hasDisputedDigests: Boolean(mismatches),
+        },
+      ];
     })
     .sort((a, b) => Number(a.id === leader) - Number(b.id === leader));
-  if (!first && inSync.length === 0 && members.some(hasTimedOut)) throw timedOut(name, causes);
-  if (!first) throw noneIsFit(name, inSync.length > 0, causes);
+  if (!first && inSync.length === 0 && members.some(hasTimedOut)) throw timeoutError(name, causes);
+  if (!first) throw noSuitableMemberError(name, inSync.length > 0, causes);
   return [first, ...others];
 }
 
-function noneIsFit(name: string, hasQuorum: boolean, causes: readonly MemberCause[]): ZkdError {
-  const what = hasQuorum
+function noSuitableMemberError(name: string, hasQuorum: boolean, causes: readonly MemberCause[]): ZkdError {
+  const summary = hasQuorum
     ? `No member of ensemble "${name}" that can be copied is known to have all data`
     : `Ensemble "${name}" has no quorum, so no member is known to have all data`;
-  return unavailable(name, what, causes);
+  return unavailableError(name, summary, causes);
 }
 
-function timedOut(name: string, causes: readonly MemberCause[]): ZkdError {
-  const what = `Ensemble "${name}" does not answer in time, so no member is known to have all data`;
-  const error = unavailable(name, what, causes);
+function timeoutError(name: string, causes: readonly MemberCause[]): ZkdError {
+  const summary = `Ensemble "${name}" does not answer in time, so no member is known to have all data`;
+  const error = unavailableError(name, summary, causes);
   return error.suggesting(['If the members are only busy, raise --timeout, up to 20s', ...error.suggestions]);
 }
 
-function unavailable(name: string, what: string, causes: readonly MemberCause[]): ZkdError {
+function unavailableError(name: string, summary: string, causes: readonly MemberCause[]): ZkdError {
   const lines = causes.map(({ member, cause }) => `  member ${member}: ${cause}`);
-  return new ZkdError('zookeeper-unavailable', [what, ...lines].join('\n'), {
+  return new ZkdError('zookeeper-unavailable', [summary, ...lines].join('\n'), {
     suggestions: [cmd`zkd cluster status ${name}`],
     details: { cluster: name },
   });

@@ -15,9 +15,9 @@ export interface Evidence {
   /** Content of /data/myid. */
   readonly myid: string | null;
   /** The server has just turned a connection away, because it has too many. */
-  readonly isAtLimit?: boolean;
+  readonly isAtConnectionLimit?: boolean;
   /** Its data volumes have room again. */
-  readonly hasRoom?: boolean;
+  readonly hasFreeSpace?: boolean;
   /** The files of its data are gone. */
   readonly isEmptied?: boolean;
 }
@@ -37,7 +37,7 @@ export interface MemberView {
   readonly isAttached: boolean;
   readonly otherNetworks?: readonly string[];
   /** Why zkd cannot reach it; null if it can. */
-  readonly outOfReach: string | null;
+  readonly unreachableReason: string | null;
   /** Set while a change of the ensemble's size is not finished. The member may lead, but the others do not need it. */
   readonly change?: 'joining' | 'leaving';
   /** Undefined if none was tried. */
@@ -53,8 +53,8 @@ export interface MemberView {
   /** Where the round trip has reached it, as `host:port`. */
   readonly address?: string;
   readonly evidence?: Evidence;
-  /** Set if it is known by its address only. `unnamed`: how many members of its ensemble were not asked. */
-  readonly foreign?: { readonly unnamed: number };
+  /** Set if it is known by its address only. `uncheckedCount`: how many members of its ensemble were not asked. */
+  readonly external?: { readonly uncheckedCount: number };
 }
 
 export const isVoter = ({ health }: MemberView): boolean => health.role === 'participant';
@@ -63,8 +63,8 @@ export const hasRoundTrip = ({ roundTrip }: MemberView): boolean => roundTrip?.o
 
 /** Whether a probe got no answer in time. That says nothing about the quorum: the member may only be busy. */
 export const hasTimedOut = ({ health, roundTrip }: MemberView): boolean =>
-  health.silence === 'silent' || roundTrip?.outcome === 'silent';
+  health.probeFailure === 'silent' || roundTrip?.outcome === 'silent';
 
 /** Whether it could not be checked because it takes no further connection. That is no fault. */
-export const isAtLimit = ({ evidence, health, roundTrip }: MemberView): boolean =>
-  evidence?.isAtLimit === true && (health.silence === 'closed' || roundTrip?.outcome === 'closed');
+export const isAtConnectionLimit = ({ evidence, health, roundTrip }: MemberView): boolean =>
+  evidence?.isAtConnectionLimit === true && (health.probeFailure === 'closed' || roundTrip?.outcome === 'closed');

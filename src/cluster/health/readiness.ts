@@ -1,11 +1,11 @@
 /** The one judgement of an ensemble's health, from which all commands and guards take their answers. Pure. */
-import { crashProblem } from './problems/container-problems.js';
+import { findCrashProblem } from './problems/container-problems.js';
 import { compareData, type Dispute } from './problems/data-agreement.js';
-import { epochUnder, hasBadCertificate } from '../observe/servers/probe-member.js';
+import { effectiveEpoch, hasBadCertificate } from '../observe/servers/probe-member.js';
 import { findLeader } from './leader.js';
-import { hasRoundTrip, isAtLimit, isVoter, type MemberView } from './member-view.js';
+import { hasRoundTrip, isAtConnectionLimit, isVoter, type MemberView } from './member-view.js';
 import type { Problem } from './problems/problem.js';
-import { syncProblem } from './problems/server-problems.js';
+import { findSyncProblem } from './problems/server-problems.js';
 
 export interface MemberCause {
   readonly member: number;
@@ -13,7 +13,7 @@ export interface MemberCause {
 }
 
 /** Null stands for "zkd cannot know". */
-export interface MemberVerdict {
+export interface MemberEvaluation {
   readonly id: number;
   /** It takes clients. */
   readonly serves: boolean | null;
@@ -29,33 +29,42 @@ export interface ReadinessResult {
   readonly causes: readonly MemberCause[];
   readonly leader: number | null;
   readonly dispute: Dispute | undefined;
-  readonly verdicts: readonly MemberVerdict[];
+  readonly evaluations: readonly MemberEvaluation[];
 }
 
-export interface Demand {
+export interface ReadinessCriteria {
   /** What the members have to be; each includes the ones before. Repairs ask for less, so that they are not blocked. */
   readonly level?: 'in-sync' | 'same-data' | 'stable';
   /** Only these members count for `ready` and `causes`; all if absent. */
   readonly only?: readonly number[] | undefined;
 }
 
-export function judge(members: readonly MemberView[], { level = 'stable', only }: Demand = {}): ReadinessResult {
+export function evaluateReadiness(
+  members: readonly MemberView[],
+  { level = 'stable', only }: ReadinessCriteria = {},
+): ReadinessResult {
   const leader = findLeader(members);
   const inSync = members.filter((member) => isInSync(member, leader, members));
   const voters = members.filter((member) => isVoter(member) && !member.change).length;
   const comparison = leader && compareData(leader, inSync, voters);
-  const verdicts = members.map((member): MemberVerdict => {
-    const isProven = inSync.includes(member);
+  const evaluations = members.map((member): MemberEvaluation => {
+    const isVerified = inSync.includes(member);
     const data = comparison?.agreements.get(member) ?? { sameData: null };
     const serves = servesClients(member);
-    const isUnknown = serves !== false && (!member.roundTrip || isAtLimit(member));
+    const isUnknown = serves !== false && (!member.roundTrip || isAtConnectionLimit(member));
     const problem =
-      syncProblem(member, members) ??
+      findSyncProblem(member, members) ??
       (level === 'in-sync' ? undefined : data.problem) ??
-      (level === 'stable' ? crashProblem(member) : undefined);
-    return { id: member.id, serves, inSync: isProven || (isUnknown ? null : false), sameData: data.sameData, problem };
+      (level === 'stable' ? findCrashProblem(member) : undefined);
+    return {
+      id: member.id,
+      serves,
+      inSync: isVerified || (isUnknown ? null : false),
+      sameData: data.sameData,
+      problem,
+    };
   });
-  const causes = verdicts.flatMap(({ id, problem }) =>
+  const causes = evaluations.flatMap(({ id, problem }) =>
     problem && (only?.includes(id) ?? true) ? [{ member: id, cause: problem.cause }] : [],
   );
   return {
@@ -63,7 +72,7 @@ export function judge(members: readonly MemberView[], { level = 'stable', only }
     causes,
     leader: leader?.id ?? null,
     dispute: comparison?.dispute,
-    verdicts,
+    evaluations,
   };
 }
 
@@ -73,17 +82,19 @@ function isInSync(member: MemberView, leader: MemberView | undefined, all: reado
   if (member === leader) return true;
   if (health.status?.mode === 'leader' || (health.status?.mode === 'standalone' && all.length > 1)) return false;
   // The write proves that there is a leader, also if that one or this member hides its status.
-  return !leader || health.epoch === null || epochUnder(leader.health, health) === leader.health.epoch;
+  return !leader || health.epoch === null || effectiveEpoch(leader.health, health) === leader.health.epoch;
 }
 
 /** A running server that zkd cannot ask may serve others. */
 function servesClients(member: MemberView): boolean | null {
-  const { health, observed, isAttached, outOfReach, otherNetworks = [] } = member;
+  const { health, observed, isAttached, unreachableReason, otherNetworks = [] } = member;
   if (health.status) return health.status.mode !== null;
-  if (member.foreign) return health.silence === 'not-serving' ? false : null;
-  if (observed?.container.state !== 'running' || !isAttached || health.silence === 'not-serving') return false;
+  if (member.external) return health.probeFailure === 'not-serving' ? false : null;
+  if (observed?.container.state !== 'running' || !isAttached || health.probeFailure === 'not-serving') return false;
   if (hasBadCertificate(health)) return false;
   if (hasRoundTrip(member)) return true;
-  const isClosed = health.silence === 'closed' || health.silence === 'port-closed';
-  return !isClosed || isAtLimit(member) || outOfReach !== null || otherNetworks.length > 0 ? null : false;
+  const isClosed = health.probeFailure === 'closed' || health.probeFailure === 'port-closed';
+  return !isClosed || isAtConnectionLimit(member) || unreachableReason !== null || otherNetworks.length > 0
+    ? null
+    : false;
 }

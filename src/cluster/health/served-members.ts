@@ -4,7 +4,7 @@
  * `reconfig` by hand.
  */
 import type { Engine } from '../../engine/index.js';
-import { membershipOf, wantedMember, type MemberEntry } from '../model/members.js';
+import { membershipOf, desiredMember, type MemberEntry } from '../model/members.js';
 import { findLeader } from './leader.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { viewMembers, type ViewOptions } from './view.js';
@@ -14,7 +14,7 @@ import { topologyOf } from '../topology/topology-of.js';
  * Members without a container that the servers do not list have left. Servers that are listed, and that the record does
  * not know, have to leave. Without a leader nothing is corrected.
  */
-export async function correctMembers(
+export async function correctMembership(
   engine: Engine,
   observed: ObservedEnsemble,
   probe: ViewOptions,
@@ -28,19 +28,19 @@ export async function correctMembers(
   const listed = findLeader(view.members)?.health.servers;
   if (!listed) return observed;
   const known = new Set([...members, ...joining, ...leaving].map(({ id }) => id));
-  const strays = [...listed]
+  const unrecorded = [...listed]
     .map(([id, line]) => ({ entry: entryOf(id, line), host: line.split(':')[0] }))
-    .filter(({ entry, host }) => !known.has(entry.id) && host === wantedMember(record, entry).container)
+    .filter(({ entry, host }) => !known.has(entry.id) && host === desiredMember(record, entry).container)
     .map(({ entry }) => entry);
-  const left = members.filter((member) => isGone(member) && !listed.has(member.id));
-  if (strays.length + left.length === 0) return observed;
-  const staying = members.filter((member) => !left.includes(member));
+  const departed = members.filter((member) => isGone(member) && !listed.has(member.id));
+  if (unrecorded.length + departed.length === 0) return observed;
+  const staying = members.filter((member) => !departed.includes(member));
   const count = (role: MemberEntry['role']): number => staying.filter((member) => member.role === role).length;
   const membership = {
     members: staying,
     joining,
-    leaving: [...leaving, ...left, ...strays],
-    nextId: Math.max(nextId, ...strays.map(({ id }) => id + 1)),
+    leaving: [...leaving, ...departed, ...unrecorded],
+    nextId: Math.max(nextId, ...unrecorded.map(({ id }) => id + 1)),
   };
   const settings = { ...record.settings, size: count('participant'), observers: count('observer') };
   return { ...observed, record: { ...record, settings, membership } };

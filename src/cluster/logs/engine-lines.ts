@@ -1,7 +1,7 @@
 /** What the engine has seen happen to the members, as lines beside those of their logs. */
 import type { Engine, EngineEvent } from '../../engine/index.js';
-import { readCut } from '../model/fault.js';
-import { containerName, cutName, LABEL } from '../model/names.js';
+import { readPartition } from '../model/fault.js';
+import { containerName, partitionContainerName, LABEL } from '../model/names.js';
 
 export interface EngineLine {
   readonly time: string;
@@ -11,7 +11,7 @@ export interface EngineLine {
   readonly text: string;
 }
 
-const SIGNALS: Readonly<Record<string, string>> = { 9: 'killed', 15: 'asked to stop' };
+const SIGNAL_TEXTS: Readonly<Record<string, string>> = { 9: 'killed', 15: 'asked to stop' };
 
 /** Without `until` it goes on until the signal aborts. An engine remembers only its last events. */
 export async function* readEngineLines(
@@ -21,30 +21,33 @@ export async function* readEngineLines(
 ): AsyncGenerator<EngineLine, void, undefined> {
   const since = options.since ?? new Date(1000).toISOString();
   for await (const event of engine.events({ ...options, since, labels: { [LABEL.cluster]: name } })) {
-    const said = event.type === 'container' ? (ofCut(event, name) ?? ofMember(event)) : undefined;
-    if (said) yield { time: event.time, ...said };
+    const description =
+      event.type === 'container' ? (describePartitionEvent(event, name) ?? describeMemberEvent(event)) : undefined;
+    if (description) yield { time: event.time, ...description };
   }
 }
 
 /** The engine's time, in the form of its logs. */
-export const engineTime = async (engine: Engine): Promise<string> =>
+export const readEngineTime = async (engine: Engine): Promise<string> =>
   new Date(await engine.readClock()).toISOString().replace('Z', '000000Z');
 
-type Said = Omit<EngineLine, 'time'> | undefined;
+type EventDescription = Omit<EngineLine, 'time'> | undefined;
 
-function ofCut({ action, attributes }: EngineEvent, name: string): Said {
-  const cut = readCut(attributes);
-  const member = cut?.members.find((id) => attributes['name'] === cutName(containerName(name, id)));
+function describePartitionEvent({ action, attributes }: EngineEvent, name: string): EventDescription {
+  const partition = readPartition(attributes);
+  const member = partition?.members.find(
+    (id) => attributes['name'] === partitionContainerName(containerName(name, id)),
+  );
   if (member === undefined) return undefined;
-  const text = cut?.kind === 'isolate' ? 'isolated' : 'cut off from clients';
+  const text = partition?.kind === 'isolate' ? 'isolated' : 'cut off from clients';
   if (action === 'start') return { member, kind: 'fault', text };
   const hasHealed = action === 'die' && attributes['exitCode'] === '0';
   return hasHealed ? { member, kind: 'container', text: `no longer ${text}` } : undefined;
 }
 
-function ofMember({ action, attributes }: EngineEvent): Said {
+function describeMemberEvent({ action, attributes }: EngineEvent): EventDescription {
   const member = Number(attributes[LABEL.member]);
-  const fault = { kill: SIGNALS[attributes['signal'] ?? ''], pause: 'paused', oom: 'out of memory' }[action];
+  const fault = { kill: SIGNAL_TEXTS[attributes['signal'] ?? ''], pause: 'paused', oom: 'out of memory' }[action];
   const other = { start: 'started', unpause: 'no longer paused', die: 'has ended' }[action];
   const text = fault ?? other;
   return member && text ? { member, kind: fault ? 'fault' : 'container', text } : undefined;

@@ -12,16 +12,16 @@ import { checkCreatable } from '../../runtime/check-writable.js';
 export const INDEX_FILE = 'export.json';
 const INDEX_KEY = 'zkdExport';
 /** All file names that an export may use. */
-const OWN_FILES =
+const EXPORT_FILE =
   /^(?:(?:export|status|engine)\.json|events\.txt|member-\d+\/(?:log\.txt|inspect\.json|configuration\.json|(?:srvr|mntr|conf|cons|dump)\.txt))$/;
-const OWN_FOLDER = /^member-\d+\/$/;
+const EXPORT_SUBFOLDER = /^member-\d+\/$/;
 
 export class ExportFolder {
   readonly path: string;
   /** Names of the written files, relative to the folder. */
   readonly files: string[] = [];
   /** Folders that were created for the export, innermost first. */
-  readonly #made: string[] = [];
+  readonly #createdFolders: string[] = [];
 
   private constructor(path: string) {
     this.path = path;
@@ -32,7 +32,7 @@ export class ExportFolder {
    * not a folder or contains anything other than an earlier export.
    */
   static async check(path: string): Promise<void> {
-    const foreign = await foreignEntry(path);
+    const foreign = await findObstacle(path);
     if (foreign === undefined) return;
     throw new ZkdError('conflict', `${path} ${foreign}`, {
       suggestions: ['Name a folder that does not exist yet'],
@@ -55,9 +55,9 @@ export class ExportFolder {
     await ExportFolder.check(path);
     const folder = new ExportFolder(resolve(path));
     await folder.#attempt('', async () => {
-      const first = await makeFolders(folder.path);
-      for (let made = folder.path; first !== undefined && made.startsWith(first); made = dirname(made))
-        folder.#made.push(made);
+      const first = await createFolders(folder.path);
+      for (let created = folder.path; first !== undefined && created.startsWith(first); created = dirname(created))
+        folder.#createdFolders.push(created);
       for (const entry of await readdir(folder.path)) await rm(join(folder.path, entry), { recursive: true });
     });
     return folder;
@@ -69,7 +69,7 @@ export class ExportFolder {
    */
   async write(name: string, content: string | AsyncIterable<string>): Promise<void> {
     const path = join(this.path, name);
-    await this.#attempt(name, () => makeFolders(dirname(path)));
+    await this.#attempt(name, () => createFolders(dirname(path)));
     const file = await this.#attempt(name, () => open(path, 'wx', 0o600));
     try {
       this.files.push(name);
@@ -93,7 +93,7 @@ export class ExportFolder {
     const entries = (await isFolder(this.path)) ? await readdir(this.path) : [];
     for (const entry of entries) await rm(join(this.path, entry), { recursive: true, force: true });
     // Others may have put files into a parent by now.
-    for (const made of this.#made) await rmdir(made).catch(() => undefined);
+    for (const created of this.#createdFolders) await rmdir(created).catch(() => undefined);
   }
 
   async #attempt<T>(name: string, work: () => Promise<T>): Promise<T> {
@@ -109,7 +109,7 @@ export class ExportFolder {
 }
 
 /** Returns the reason why no export may be written there, or undefined if it may. */
-async function foreignEntry(path: string): Promise<string | undefined> {
+async function findObstacle(path: string): Promise<string | undefined> {
   let entries: string[];
   try {
     // Mark folders with a trailing slash.
@@ -123,7 +123,7 @@ async function foreignEntry(path: string): Promise<string | undefined> {
     return code === 'ENOTDIR' ? 'is not a folder' : `cannot be read: ${messageOf(error)}`;
   }
   if (entries.length === 0) return undefined;
-  const foreign = entries.find((entry) => !OWN_FILES.test(entry) && !OWN_FOLDER.test(entry));
+  const foreign = entries.find((entry) => !EXPORT_FILE.test(entry) && !EXPORT_SUBFOLDER.test(entry));
   if (foreign !== undefined) return `is not empty: it contains ${foreign}, which does not belong to an export`;
   const index = await readFile(join(path, INDEX_FILE), 'utf8').catch(() => '');
   return index.includes(`"${INDEX_KEY}"`) ? undefined : 'is not empty';
@@ -133,7 +133,7 @@ async function foreignEntry(path: string): Promise<string | undefined> {
  * Creates a folder and its missing parents, and returns the topmost one it created. Node's `recursive` option loops
  * forever if an existing parent rejects new folders with ENOENT, as /proc does.
  */
-async function makeFolders(path: string): Promise<string | undefined> {
+async function createFolders(path: string): Promise<string | undefined> {
   try {
     await mkdir(path, { mode: 0o700 });
     return path;
@@ -142,8 +142,8 @@ async function makeFolders(path: string): Promise<string | undefined> {
     if (code === 'EEXIST' && (await isFolder(path))) return undefined;
     const parent = dirname(path);
     if (code !== 'ENOENT' || parent === path || (await isFolder(parent))) throw error;
-    const first = await makeFolders(parent);
-    return (await makeFolders(path)) === undefined ? first : (first ?? path);
+    const first = await createFolders(parent);
+    return (await createFolders(path)) === undefined ? first : (first ?? path);
   }
 }
 

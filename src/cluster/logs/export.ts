@@ -8,7 +8,7 @@ import { messageOf, ZkdError } from '../../errors.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { ZOO_CFG } from '../member/files.js';
 import { CREDENTIAL_FILE } from '../member/secrets.js';
-import { engineTime, readEngineLines } from './engine-lines.js';
+import { readEngineTime, readEngineLines } from './engine-lines.js';
 import { ExportFolder } from './export-folder.js';
 import { checkMembers } from '../observe/find-member.js';
 import { inBatches } from './log-merge.js';
@@ -16,10 +16,10 @@ import { observe, type ObservedEnsemble, type ObservedMember } from '../observe/
 import { EVENTS_FILE, formatEngineLine } from './read-export.js';
 import { Redactor } from '../model/redact.js';
 import { readStatus } from '../health/status/status.js';
-import { outOfReach } from '../observe/reach.js';
+import { describeUnreachable } from '../observe/reach.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
-import { addressOf, membersOf, reachFrom } from '../observe/addresses.js';
-import { parseProperties, CHEAP_WORDS } from '../member/zoo-cfg.js';
+import { addressOf, membersOf, ensembleReachability } from '../observe/addresses.js';
+import { parseProperties, BASIC_FOUR_LETTER_WORDS } from '../member/zoo-cfg.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
 import { rollBack } from '../../runtime/rollback.js';
 import { compare } from '../../runtime/compare.js';
@@ -55,10 +55,10 @@ export interface ExportResult {
   readonly dryRun: boolean;
 }
 
-const BATCH = 64 * 1024;
+const BATCH_CHARS = 64 * 1024;
 const SUPER_DIGEST = 'DigestAuthenticationProvider.superDigest';
 /** Files in which ZooKeeper stores its dynamic configuration. */
-const DYNAMIC = /^\/conf\/zoo\.cfg\.dynamic(?:\.[0-9a-f]+)?$/;
+const DYNAMIC_CONFIG_FILE = /^\/conf\/zoo\.cfg\.dynamic(?:\.[0-9a-f]+)?$/;
 
 /**
  * Writes the export. Rejects with `not-found` if the ensemble or a member does not exist, with `conflict` if the folder
@@ -110,17 +110,20 @@ class Exporter {
 
   async write(): Promise<readonly ExportGap[]> {
     const { engine, probe, signal } = this.#context;
-    const { name, members: asked } = this.#request;
+    const { name, members: requestedIds } = this.#request;
     const known = new Set([...membersOf(this.#observed).map(({ id }) => id), ...this.#observed.members.keys()]);
-    const ids = [...known].filter((id) => asked.length === 0 || asked.includes(id));
-    const configurations = await Promise.all(ids.map((id) => this.#configuration(id)));
+    const ids = [...known].filter((id) => requestedIds.length === 0 || requestedIds.includes(id));
+    const configurations = await Promise.all(ids.map((id) => this.#readConfiguration(id)));
     // Use one redactor for all members, because a secret of one member may appear in the files of another.
-    const redactor = new Redactor(configurations.flatMap((files) => secretsIn(files)));
-    await allOf([
-      this.#json('engine.json', redactor, async () => ({ ...(await engine.info()), endpoint: engine.endpoint.url })),
-      this.#json('status.json', redactor, () => readStatus(engine, name, probe)),
-      this.#noting(EVENTS_FILE, () => this.#folder.write(EVENTS_FILE, this.#events())),
-      ...ids.map((id, index) => this.#member(id, configurations[index], redactor)),
+    const redactor = new Redactor(configurations.flatMap((files) => findSecrets(files)));
+    await awaitAll([
+      this.#exportJson('engine.json', redactor, async () => ({
+        ...(await engine.info()),
+        endpoint: engine.endpoint.url,
+      })),
+      this.#exportJson('status.json', redactor, () => readStatus(engine, name, probe)),
+      this.#tryExport(EVENTS_FILE, () => this.#folder.write(EVENTS_FILE, this.#readEvents())),
+      ...ids.map((id, index) => this.#exportMember(id, configurations[index], redactor)),
     ]);
     signal.throwIfAborted();
     this.#missing.sort((one, other) => compare(one.file, other.file));
@@ -128,40 +131,42 @@ class Exporter {
     return this.#missing;
   }
 
-  async *#events(): AsyncGenerator<string, void, undefined> {
+  async *#readEvents(): AsyncGenerator<string, void, undefined> {
     const { engine, signal } = this.#context;
     const { name, since } = this.#request;
-    for await (const line of readEngineLines(engine, name, { since, until: await engineTime(engine), signal }))
+    for await (const line of readEngineLines(engine, name, { since, until: await readEngineTime(engine), signal }))
       yield formatEngineLine(line);
   }
 
-  async #member(id: number, files: ConfigurationFiles | undefined, redactor: Redactor): Promise<void> {
+  async #exportMember(id: number, files: ConfigurationFiles | undefined, redactor: Redactor): Promise<void> {
     const member = this.#observed.members.get(id);
     const folder = `member-${id}`;
     if (!member) {
-      this.#lacks(folder, new Error('its container is gone'));
+      this.#recordMissing(folder, new Error('its container is gone'));
       return;
     }
-    await allOf([
-      this.#log(`${folder}/log.txt`, member, redactor),
-      this.#json(`${folder}/inspect.json`, redactor, async () => member.details ?? member.container),
-      ...(files ? [this.#json(`${folder}/configuration.json`, redactor, async () => parsedFiles(files))] : []),
-      ...CHEAP_WORDS.map((word) => this.#answer(`${folder}/${word}.txt`, member, word, redactor)),
+    await awaitAll([
+      this.#exportLog(`${folder}/log.txt`, member, redactor),
+      this.#exportJson(`${folder}/inspect.json`, redactor, async () => member.details ?? member.container),
+      ...(files
+        ? [this.#exportJson(`${folder}/configuration.json`, redactor, async () => parseConfiguration(files))]
+        : []),
+      ...BASIC_FOUR_LETTER_WORDS.map((word) => this.#exportResponse(`${folder}/${word}.txt`, member, word, redactor)),
     ]);
   }
 
-  async #configuration(id: number): Promise<ConfigurationFiles | undefined> {
+  async #readConfiguration(id: number): Promise<ConfigurationFiles | undefined> {
     const member = this.#observed.members.get(id);
     if (!member) return undefined;
     try {
       return await this.#context.engine.readFiles(member.container.id, '/conf');
     } catch (error) {
-      this.#lacks(`member-${id}/configuration.json`, error);
+      this.#recordMissing(`member-${id}/configuration.json`, error);
       return undefined;
     }
   }
 
-  async #log(file: string, { container }: ObservedMember, redactor: Redactor): Promise<void> {
+  async #exportLog(file: string, { container }: ObservedMember, redactor: Redactor): Promise<void> {
     const { engine, signal } = this.#context;
     const { tail, since } = this.#request;
     const lines = engine.logs(container.id, {
@@ -170,46 +175,54 @@ class Exporter {
       ...(since !== undefined && { since }),
     });
     const pieces = async function* () {
-      for await (const batch of inBatches(lines, BATCH)) {
+      for await (const batch of inBatches(lines, BATCH_CHARS)) {
         signal.throwIfAborted();
         yield batch.map(({ time, stream, line }) => `${time} ${stream} ${redactor.text(line)}\n`).join('');
       }
     };
-    await this.#noting(file, () => this.#folder.write(file, pieces()));
+    await this.#tryExport(file, () => this.#folder.write(file, pieces()));
   }
 
-  async #answer(file: string, { id, container }: ObservedMember, word: string, redactor: Redactor): Promise<void> {
+  async #exportResponse(
+    file: string,
+    { id, container }: ObservedMember,
+    word: string,
+    redactor: Redactor,
+  ): Promise<void> {
     const { engine, probe, signal } = this.#context;
     const member = membersOf(this.#observed).find((other) => other.id === id);
-    await this.#noting(file, async () => {
+    await this.#tryExport(file, async () => {
       if (container.state !== 'running') throw new Error(`not asked: its container is ${container.state}`);
       if (!member) throw new Error('not asked: the ensemble has no such member');
       const address = await addressOf(engine, this.#observed, member);
-      if (!address) throw new Error(outOfReach(reachFrom(engine, this.#observed)) ?? 'cannot be reached from here');
+      if (!address)
+        throw new Error(
+          describeUnreachable(ensembleReachability(engine, this.#observed)) ?? 'cannot be reached from here',
+        );
       const text = await probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal });
       await this.#folder.write(file, redactor.text(text));
     });
   }
 
-  async #json(file: string, redactor: Redactor, read: () => Promise<object>): Promise<void> {
-    await this.#noting(file, async () => {
+  async #exportJson(file: string, redactor: Redactor, read: () => Promise<object>): Promise<void> {
+    await this.#tryExport(file, async () => {
       const document = redactor.document(await read());
       await this.#folder.write(file, `${JSON.stringify(document, null, 2)}\n`);
     });
   }
 
   /** Runs `work` and records data that cannot be read as missing. A write error or an abort ends the export. */
-  async #noting(file: string, work: () => Promise<void>): Promise<void> {
+  async #tryExport(file: string, work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
       this.#context.signal.throwIfAborted();
       if (error instanceof ZkdError && error.details['dir'] !== undefined) throw error;
-      this.#lacks(file, error);
+      this.#recordMissing(file, error);
     }
   }
 
-  #lacks(file: string, error: unknown): void {
+  #recordMissing(file: string, error: unknown): void {
     this.#missing.push({ file, error: messageOf(error) });
   }
 }
@@ -218,7 +231,7 @@ class Exporter {
  * Rejects with the first error in the list, but only after all work has ended: nothing may still write to a folder that
  * is being emptied.
  */
-async function allOf(work: readonly Promise<void>[]): Promise<void> {
+async function awaitAll(work: readonly Promise<void>[]): Promise<void> {
   const failed = (await Promise.allSettled(work)).find((result) => result.status === 'rejected');
   if (failed) throw failed.reason;
 }
@@ -226,18 +239,18 @@ async function allOf(work: readonly Promise<void>[]): Promise<void> {
 type ConfigurationFiles = ReadonlyMap<string, Buffer>;
 
 /** The credential in plain text, and its digest. */
-function secretsIn(files: ConfigurationFiles | undefined): string[] {
+function findSecrets(files: ConfigurationFiles | undefined): string[] {
   const credential = files?.get(CREDENTIAL_FILE)?.toString('utf8');
   const digest = parseProperties(files?.get(ZOO_CFG)?.toString('utf8') ?? '').get(SUPER_DIGEST);
   return [credential, digest].filter((secret) => secret !== undefined);
 }
 
 /** Parses zoo.cfg and the files of the dynamic configuration, by path. The credential file is not included. */
-function parsedFiles(files: ConfigurationFiles): Record<string, Record<string, string>> {
-  const wanted = [...files]
-    .filter(([path]) => path === ZOO_CFG || DYNAMIC.test(path))
+function parseConfiguration(files: ConfigurationFiles): Record<string, Record<string, string>> {
+  const selected = [...files]
+    .filter(([path]) => path === ZOO_CFG || DYNAMIC_CONFIG_FILE.test(path))
     .sort(([one], [other]) => compare(one, other));
   return Object.fromEntries(
-    wanted.map(([path, content]) => [path, Object.fromEntries(parseProperties(content.toString('utf8')))]),
+    selected.map(([path, content]) => [path, Object.fromEntries(parseProperties(content.toString('utf8')))]),
   );
 }

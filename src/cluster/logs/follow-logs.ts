@@ -13,30 +13,30 @@ import { LABEL } from '../model/names.js';
 export interface FollowOptions {
   readonly engine: Engine;
   readonly name: string;
-  readonly isMeant: (member: number) => boolean;
+  readonly isSelected: (member: number) => boolean;
   readonly since: string | undefined;
   /** How far each log was read, by container id. New containers are read from the beginning. */
   readonly positions: Map<string, LogPosition>;
   readonly queue: LogQueue;
   readonly clock: Clock;
-  readonly onEngine: (isThere: boolean) => void;
+  readonly onEngineAvailability: (isAvailable: boolean) => void;
 }
 
 /** Minimum time between two checks, so that a container that exits at once is not read in a tight loop. */
-const PAUSE_MS = 100;
+const MIN_POLL_INTERVAL_MS = 100;
 /** Maximum time between two checks. */
-const LOOK_MS = 5000;
+const MAX_POLL_INTERVAL_MS = 5000;
 /** Time between two attempts to reach an unavailable engine. */
-const AWAY_MS = 1000;
+const RECONNECT_INTERVAL_MS = 1000;
 /**
  * The ensemble counts as removed after this time without any container, so that following continues through a `down`
  * with an `up` right after it.
  */
-const GONE_MS = 5000;
+const REMOVED_AFTER_MS = 5000;
 /** Reading a log may fail while its container is removed. This many failures in a row are reported as an error. */
 const MAX_FAILURES = 10;
 
-const CHANGES = /^(?:create|start|die|destroy|rename)$/;
+const LIFECYCLE_ACTIONS = /^(?:create|start|die|destroy|rename)$/;
 
 export class LogFollower {
   readonly #options: FollowOptions;
@@ -46,9 +46,9 @@ export class LogFollower {
   readonly #unread = new Set<string>();
   readonly #failures = new Map<string, number>();
   #failure: Error | undefined;
-  #wake: () => void = () => undefined;
+  #interruptWait: () => void = () => undefined;
   #isWoken = false;
-  #isThere = true;
+  #isEngineAvailable = true;
   #running: Promise<void> | undefined;
 
   constructor(options: FollowOptions) {
@@ -70,25 +70,31 @@ export class LogFollower {
   async stop(): Promise<void> {
     this.#stop.abort();
     this.#options.queue.close();
-    this.#rouse();
+    this.#wake();
     await this.#running?.catch(() => undefined);
   }
 
   async #run(): Promise<void> {
     const { queue, clock, positions } = this.#options;
     for (const id of positions.keys()) this.#unread.add(id);
-    const watching = this.#watch();
+    const watching = this.#watchEvents();
     let goneAt: number | undefined;
     try {
       while (!this.#stop.signal.aborted) {
-        const containers = await this.#look();
-        if (containers) this.#forget(containers);
-        for (const container of containers ?? []) this.#open(container);
+        const containers = await this.#listContainers();
+        if (containers) this.#forgetRemoved(containers);
+        for (const container of containers ?? []) this.#openReader(container);
         if (this.#failure !== undefined) throw this.#failure;
         goneAt = containers?.length === 0 ? (goneAt ?? clock.now()) : undefined;
         const goneForMs = goneAt === undefined ? 0 : clock.now() - goneAt;
-        if (goneForMs >= GONE_MS) break;
-        await this.#rest(goneAt !== undefined ? GONE_MS - goneForMs : containers ? LOOK_MS : AWAY_MS);
+        if (goneForMs >= REMOVED_AFTER_MS) break;
+        await this.#waitForChange(
+          goneAt !== undefined
+            ? REMOVED_AFTER_MS - goneForMs
+            : containers
+              ? MAX_POLL_INTERVAL_MS
+              : RECONNECT_INTERVAL_MS,
+        );
       }
       // The ensemble was removed. Let the readers finish first.
       await Promise.all(this.#readers.values());
@@ -100,49 +106,50 @@ export class LogFollower {
   }
 
   /** Lists the ensemble's containers; undefined while the engine is unavailable. */
-  async #look(): Promise<ContainerSummary[] | undefined> {
-    const { engine, name, onEngine } = this.#options;
+  async #listContainers(): Promise<ContainerSummary[] | undefined> {
+    const { engine, name, onEngineAvailability } = this.#options;
     try {
       const containers = await engine.listContainers({ [LABEL.cluster]: name });
-      if (!this.#isThere) onEngine((this.#isThere = true));
+      if (!this.#isEngineAvailable) onEngineAvailability((this.#isEngineAvailable = true));
       return containers.filter(({ labels }) => labels[LABEL.member] !== undefined);
     } catch (error) {
       if (!hasCode(error, 'engine-unavailable')) throw error;
-      if (this.#isThere && !this.#stop.signal.aborted) onEngine((this.#isThere = false));
+      if (this.#isEngineAvailable && !this.#stop.signal.aborted)
+        onEngineAvailability((this.#isEngineAvailable = false));
       return undefined;
     }
   }
 
   /** Drops the state of removed containers. They never come back, because a new container has a new id. */
-  #forget(containers: readonly ContainerSummary[]): void {
-    const there = new Set(containers.map(({ id }) => id));
-    const isGone = (id: string): boolean => !there.has(id) && !this.#readers.has(id);
+  #forgetRemoved(containers: readonly ContainerSummary[]): void {
+    const existing = new Set(containers.map(({ id }) => id));
+    const isGone = (id: string): boolean => !existing.has(id) && !this.#readers.has(id);
     for (const id of [...this.#options.positions.keys()].filter(isGone)) this.#options.positions.delete(id);
     for (const id of [...this.#unread].filter(isGone)) this.#unread.delete(id);
   }
 
-  #open({ id, labels, state }: ContainerSummary): void {
+  #openReader({ id, labels, state }: ContainerSummary): void {
     const member = Number(labels[LABEL.member]);
     const isUnread = this.#unread.has(id) || !this.#options.positions.has(id);
-    if (!this.#options.isMeant(member) || this.#readers.has(id) || !(isUnread || state === 'running')) return;
+    if (!this.#options.isSelected(member) || this.#readers.has(id) || !(isUnread || state === 'running')) return;
     this.#unread.delete(id);
     const reader = this.#read(id, member)
       .then(() => void this.#failures.delete(id))
-      .catch((error: unknown) => this.#failed(id, error))
+      .catch((error: unknown) => this.#handleReadError(id, error))
       .finally(() => {
         this.#readers.delete(id);
-        this.#rouse();
+        this.#wake();
       });
     this.#readers.set(id, reader);
   }
 
   /** Follows the log until the container stops, then reads once more to get lines that were missed at the end. */
   async #read(id: string, member: number): Promise<void> {
-    const { engine, positions, queue, since: beginning } = this.#options;
+    const { engine, positions, queue, since: start } = this.#options;
     const position = positions.get(id) ?? new LogPosition();
     positions.set(id, position);
     for (const follow of [true, false]) {
-      const since = position.since ?? beginning;
+      const since = position.since ?? start;
       position.reopen();
       for await (const line of engine.logs(id, {
         follow,
@@ -154,7 +161,7 @@ export class LogFollower {
     }
   }
 
-  #failed(id: string, error: unknown): void {
+  #handleReadError(id: string, error: unknown): void {
     if (hasReason(error, 'no-such-container')) return;
     this.#unread.add(id);
     if (hasCode(error, 'engine-unavailable')) return;
@@ -163,38 +170,38 @@ export class LogFollower {
     if (failures >= MAX_FAILURES) this.#failure = error instanceof Error ? error : new Error(String(error));
   }
 
-  async #watch(): Promise<void> {
+  async #watchEvents(): Promise<void> {
     const { engine, name, clock, positions } = this.#options;
     const { signal } = this.#stop;
     while (!signal.aborted) {
       try {
         for await (const { type, action, id } of engine.events({ labels: { [LABEL.cluster]: name }, signal })) {
-          if (type !== 'container' || !CHANGES.test(action)) continue;
+          if (type !== 'container' || !LIFECYCLE_ACTIONS.test(action)) continue;
           this.#unread.add(id);
-          this.#rouse();
+          this.#wake();
         }
       } catch {
         // The regular checks continue, and detect whether the engine is unavailable.
       }
       for (const id of positions.keys()) this.#unread.add(id);
-      await clock.sleep(AWAY_MS, signal).catch(() => undefined);
+      await clock.sleep(RECONNECT_INTERVAL_MS, signal).catch(() => undefined);
     }
   }
 
-  #rouse(): void {
+  #wake(): void {
     this.#isWoken = true;
-    this.#wake();
+    this.#interruptWait();
   }
 
-  /** Waits until something has changed, at least PAUSE_MS and at most `longestMs`. */
-  async #rest(longestMs: number): Promise<void> {
+  /** Waits until something has changed, at least MIN_POLL_INTERVAL_MS and at most `maxMs`. */
+  async #waitForChange(maxMs: number): Promise<void> {
     const { clock } = this.#options;
     const { signal } = this.#stop;
-    await clock.sleep(Math.min(PAUSE_MS, longestMs), signal).catch(() => undefined);
+    await clock.sleep(Math.min(MIN_POLL_INTERVAL_MS, maxMs), signal).catch(() => undefined);
     if (!this.#isWoken && !signal.aborted) {
       const woken = new AbortController();
-      this.#wake = () => woken.abort();
-      await clock.sleep(Math.max(0, longestMs - PAUSE_MS), woken.signal).catch(() => undefined);
+      this.#interruptWait = () => woken.abort();
+      await clock.sleep(Math.max(0, maxMs - MIN_POLL_INTERVAL_MS), woken.signal).catch(() => undefined);
     }
     this.#isWoken = false;
   }

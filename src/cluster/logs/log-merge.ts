@@ -11,7 +11,7 @@ export interface MemberLine extends LogLine {
  * Compares lines by time, earliest first. The engine's timestamps all have the same format and time zone, so they can
  * be compared as strings.
  */
-export const byTime = (one: LogLine, other: LogLine): number => compare(one.time, other.time);
+export const byTime = (a: LogLine, b: LogLine): number => compare(a.time, b.time);
 
 /**
  * Merges sources by time, and keeps only one line of each in memory. Lines of one source stay in order even if their
@@ -67,7 +67,7 @@ export class LogPosition {
   #time: string | undefined;
   #seen = 0;
   /** Number of lines with the latest time that will be read again and must be skipped. */
-  #known = 0;
+  #toSkip = 0;
 
   /**
    * The time from which to continue; undefined for the beginning. Lines with exactly this time are read again, and
@@ -79,21 +79,21 @@ export class LogPosition {
 
   /** Must be called before the log is read again. */
   reopen(): void {
-    this.#known = this.#seen;
+    this.#toSkip = this.#seen;
   }
 
   /** Records a line. Returns false if it was already seen before the log was reopened. */
   isNew({ time }: LogLine): boolean {
     if (time === this.#time) {
-      if (this.#known > 0) {
-        this.#known -= 1;
+      if (this.#toSkip > 0) {
+        this.#toSkip -= 1;
         return false;
       }
       this.#seen += 1;
     } else if (this.#time === undefined || time > this.#time) {
       this.#time = time;
       this.#seen = 1;
-      this.#known = 0;
+      this.#toSkip = 0;
     }
     return true;
   }

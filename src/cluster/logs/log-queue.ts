@@ -52,7 +52,7 @@ export class LogQueue {
         await new Promise<void>((resolve) => (this.#onLine = resolve));
         continue;
       }
-      if (!this.#isClosed && this.#length < this.#options.capacity) await this.#window();
+      if (!this.#isClosed && this.#length < this.#options.capacity) await this.#waitForWindow();
       const batch = this.#lines.sort(byTime);
       this.#lines = [];
       this.#length = 0;
@@ -62,10 +62,10 @@ export class LogQueue {
   }
 
   /** Waits for the end of the time window, or until the queue is full. */
-  async #window(): Promise<void> {
-    const early = new AbortController();
-    this.#onFull = () => early.abort();
-    await this.#options.clock.sleep(this.#options.windowMs, early.signal).catch(() => undefined);
+  async #waitForWindow(): Promise<void> {
+    const whenFull = new AbortController();
+    this.#onFull = () => whenFull.abort();
+    await this.#options.clock.sleep(this.#options.windowMs, whenFull.signal).catch(() => undefined);
     this.#onFull = () => undefined;
   }
 }

@@ -3,7 +3,7 @@
 /** The source of a pattern, without groups. It matches ISO 8601, also with the space and the comma of log4j. */
 export const TIMESTAMP = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:?\d\d)?`;
 
-const PARTS = /^(.{10}).(.{8})(?:[.,](\d+))?(.*)$/;
+const TIMESTAMP_PARTS = /^(.{10}).(.{8})(?:[.,](\d+))?(.*)$/;
 /** All time zones differ from UTC by a multiple of this. */
 const ZONE_STEP_MS = 15 * 60_000;
 
@@ -17,7 +17,7 @@ export interface LogTime {
 
 /** Returns undefined for a date that does not exist. */
 export function parseLogTime(timestamp: string | undefined): LogTime | undefined {
-  const [, date, clock, fraction = '', zone = ''] = PARTS.exec(timestamp ?? '') ?? [];
+  const [, date, clock, fraction = '', zone = ''] = TIMESTAMP_PARTS.exec(timestamp ?? '') ?? [];
   if (date === undefined) return undefined;
   const local = `${date}T${clock}`;
   const ms = Date.parse(`${local}${zone || 'Z'}`);

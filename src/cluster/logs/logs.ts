@@ -28,14 +28,14 @@ export interface LogsContext {
   /** Stops reading; the generator then rejects with the signal's reason. */
   readonly signal: AbortSignal;
   /** While following, called each time the engine becomes unavailable or available again. */
-  readonly onEngine?: (isThere: boolean) => void;
+  readonly onEngineAvailability?: (isAvailable: boolean) => void;
   /** Called if there is no container whose log could be read. */
-  readonly onNothing?: () => void;
+  readonly onNoContainers?: () => void;
   readonly clock?: Clock;
 }
 
 /** Number of characters per batch. */
-const BATCH = 64 * 1024;
+const BATCH_CHARS = 64 * 1024;
 const QUEUE_CAPACITY = MIB;
 /** Lines that arrive within this time are sorted. */
 export const MERGE_WINDOW_MS = 100;
@@ -54,19 +54,30 @@ export async function* readLogs(
   const { name, members: ids, follow } = request;
   const observed = await observe(engine, name);
   checkMembers(observed, ids);
-  const isMeant = (id: number): boolean => ids.length === 0 || ids.includes(id);
-  const members = [...observed.members.values()].filter(({ id }) => isMeant(id));
-  if (members.length === 0) context.onNothing?.();
+  const isSelected = (id: number): boolean => ids.length === 0 || ids.includes(id);
+  const members = [...observed.members.values()].filter(({ id }) => isSelected(id));
+  if (members.length === 0) context.onNoContainers?.();
   const positions = new Map(members.map(({ container }) => [container.id, new LogPosition()]));
 
-  const past = members.map((member) => readPast(member, positions.get(member.container.id), request, context));
-  yield* inBatches(mergeByTime(past), BATCH);
+  const existingLogs = members.map((member) =>
+    readExistingLog(member, positions.get(member.container.id), request, context),
+  );
+  yield* inBatches(mergeByTime(existingLogs), BATCH_CHARS);
   signal.throwIfAborted();
   if (!follow) return;
 
   const queue = new LogQueue({ clock, windowMs: MERGE_WINDOW_MS, capacity: QUEUE_CAPACITY });
-  const { onEngine = () => undefined } = context;
-  const follower = new LogFollower({ engine, name, isMeant, since: request.since, positions, queue, clock, onEngine });
+  const { onEngineAvailability = () => undefined } = context;
+  const follower = new LogFollower({
+    engine,
+    name,
+    isSelected,
+    since: request.since,
+    positions,
+    queue,
+    clock,
+    onEngineAvailability,
+  });
   const following = follower.run(signal);
   following.catch(() => undefined);
   try {
@@ -79,7 +90,7 @@ export async function* readLogs(
 }
 
 /** Reads the existing log of one member. */
-async function* readPast(
+async function* readExistingLog(
   { id, container }: ObservedMember,
   position: LogPosition | undefined,
   { tail, since, follow }: LogsRequest,

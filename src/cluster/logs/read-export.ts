@@ -27,7 +27,7 @@ export async function readExportedEvents(folder: string): Promise<EngineLine[]> 
 /** One member after the other. */
 export async function* readExportedLogs(
   folder: string,
-  caution: (text: string) => void,
+  warn: (text: string) => void,
 ): AsyncGenerator<MemberLine[], void, undefined> {
   const names = (await readdir(folder).catch(() => [])).filter((name) => /^member-\d+$/.test(name));
   if (names.length === 0)
@@ -39,7 +39,7 @@ export async function* readExportedLogs(
     try {
       yield* readLog(join(folder, name, 'log.txt'), Number(name.slice('member-'.length)));
     } catch (error) {
-      caution(`the log of ${name} cannot be read: ${messageOf(error)}`);
+      warn(`the log of ${name} cannot be read: ${messageOf(error)}`);
     }
 }
 

@@ -43,15 +43,15 @@ export interface SavedLogOptions {
 
 const MAX_SOURCES = 1000;
 /** Limits for the kept lines, in characters. */
-const MAX_SIZE_OF_SOURCE = 8 * MIB;
-const MAX_SIZE_OF_FILE = 32 * MIB;
+const MAX_SOURCE_CHARS = 8 * MIB;
+const MAX_FILE_CHARS = 32 * MIB;
 /** What a kept line costs besides its text. */
 const LINE_OVERHEAD = 100;
 /** `tail` and `head` print this before each of several files. */
 const FILE_HEADING = /^==> (.+) <==$/;
 
 /** Names the file at the start of an error message. */
-export const nameSavedLog = (file: string): string => (file === '-' ? 'The log on stdin' : `The log ${file}`);
+export const describeSavedLog = (file: string): string => (file === '-' ? 'The log on stdin' : `The log ${file}`);
 
 /**
  * Reads a file, or stdin for `-`, and returns its sources in the order of their first lines. Rejects with `usage` if
@@ -59,10 +59,10 @@ export const nameSavedLog = (file: string): string => (file === '-' ? 'The log o
  */
 export async function readSavedLog(file: string, options: SavedLogOptions): Promise<SavedSource[]> {
   const { stdin, onLine, keepsLines = true } = options;
-  const what = nameSavedLog(file);
+  const label = describeSavedLog(file);
   const sources = new Map<string, Source>();
   let defaultName = file === '-' ? 'stdin' : file;
-  for await (const batch of readTextLines(await openInput(file, stdin, what), what)) {
+  for await (const batch of readTextLines(await openInput(file, stdin, label), label)) {
     for (const saved of batch) {
       const unwrapped = unwrapLine(saved);
       const heading = FILE_HEADING.exec(saved)?.[1];
@@ -72,15 +72,15 @@ export async function readSavedLog(file: string, options: SavedLogOptions): Prom
       const source = sources.get(name) ?? new Source(name);
       sources.set(name, source);
       if (sources.size > MAX_SOURCES)
-        throw new ZkdError('usage', `${what} has more than ${MAX_SOURCES} sources: save only the logs of ZooKeeper`);
+        throw new ZkdError('usage', `${label} has more than ${MAX_SOURCES} sources: save only the logs of ZooKeeper`);
       const text = detach(unwrapped.line);
       const entry = parseLogEntry(text);
       const line = source.add(text, unwrapped.timestamp, entry);
-      source.limitSize(keepsLines ? Math.min(MAX_SIZE_OF_SOURCE, MAX_SIZE_OF_FILE / sources.size) : 0);
+      source.limitSize(keepsLines ? Math.min(MAX_SOURCE_CHARS, MAX_FILE_CHARS / sources.size) : 0);
       onLine?.(line, source, entry);
     }
   }
-  if (sources.size === 0) throw new ZkdError('usage', `${what} is empty`);
+  if (sources.size === 0) throw new ZkdError('usage', `${label} is empty`);
   return [...sources.values()];
 }
 

@@ -11,7 +11,7 @@ const MAX_LINE_LENGTH = 16 * 1024;
 const HEAD_BYTES = 4096;
 /** Logs are mostly ASCII in any language. Binary data is not, even if it happens to be valid UTF-16. */
 const NOT_ASCII_TEXT = /[^\t\n\r\x1b -~]/g;
-const MAX_SHARE_NOT_ASCII = 0.3;
+const MAX_NON_ASCII_SHARE = 0.3;
 
 /** Signatures of files that are mistaken for logs. */
 const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
@@ -22,13 +22,13 @@ const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
 
 /**
  * Yields the lines in batches. Reads gzip, UTF-8 and UTF-16 with any line ends. Rejects with `usage` if the input is
- * not text; `what` names it in the error.
+ * not text; `label` names it in the error.
  */
-export async function* readTextLines(input: InputChunks, what: string): AsyncGenerator<string[], void, undefined> {
+export async function* readTextLines(input: InputChunks, label: string): AsyncGenerator<string[], void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = '';
-  for await (const chunk of joinChunks(decompress(input, what), HEAD_BYTES)) {
-    decoder ??= createDecoder(chunk, what);
+  for await (const chunk of joinChunks(decompress(input, label), HEAD_BYTES)) {
+    decoder ??= createDecoder(chunk, label);
     // Log rotation and power losses leave runs of zero bytes, and joined files have several byte-order marks.
     const text = decoder.decode(chunk, { stream: true }).replace(/[\0\ufeff]+/g, '');
     const lines = splitLines(rest + text).map((line) => line.slice(0, MAX_LINE_LENGTH));
@@ -38,7 +38,7 @@ export async function* readTextLines(input: InputChunks, what: string): AsyncGen
   yield [rest];
 }
 
-async function* decompress(input: InputChunks, what: string): AsyncGenerator<Uint8Array, void, undefined> {
+async function* decompress(input: InputChunks, label: string): AsyncGenerator<Uint8Array, void, undefined> {
   const chunks = joinChunks(toBytes(input), HEAD_BYTES);
   const first = await chunks.next();
   if (first.done === true) return;
@@ -48,7 +48,7 @@ async function* decompress(input: InputChunks, what: string): AsyncGenerator<Uin
     yield* isGzip ? gunzip(bytes) : bytes;
   } catch (error) {
     if (error instanceof ZkdError) throw error;
-    throw new ZkdError('usage', `${what} cannot be read: ${isGzip ? 'gzip: ' : ''}${messageOf(error)}`, {
+    throw new ZkdError('usage', `${label} cannot be read: ${isGzip ? 'gzip: ' : ''}${messageOf(error)}`, {
       cause: error,
     });
   } finally {
@@ -65,13 +65,13 @@ async function* prepend(first: Uint8Array, rest: Bytes): AsyncGenerator<Uint8Arr
   yield* rest;
 }
 
-function createDecoder(firstChunk: Uint8Array, what: string): InstanceType<typeof TextDecoder> {
+function createDecoder(firstChunk: Uint8Array, label: string): InstanceType<typeof TextDecoder> {
   const head = Buffer.from(firstChunk.subarray(0, HEAD_BYTES));
   const [, format] = OTHER_FORMATS.find(([signature]) => signature.test(head.toString('latin1'))) ?? [];
-  if (format !== undefined) throw new ZkdError('usage', `${what} is ${format}`);
+  if (format !== undefined) throw new ZkdError('usage', `${label} is ${format}`);
   const encoding = detectUtf16(head) ?? 'utf-8';
   const sample = new TextDecoder(encoding).decode(head).replace(/^\0+/, '').replace(/\0+/g, '\0');
-  const others = sample.match(NOT_ASCII_TEXT)?.length ?? 0;
-  if (others > sample.length * MAX_SHARE_NOT_ASCII) throw new ZkdError('usage', `${what} is not a text file`);
+  const nonAsciiCount = sample.match(NOT_ASCII_TEXT)?.length ?? 0;
+  if (nonAsciiCount > sample.length * MAX_NON_ASCII_SHARE) throw new ZkdError('usage', `${label} is not a text file`);
   return new TextDecoder(encoding);
 }

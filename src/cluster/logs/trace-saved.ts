@@ -1,10 +1,10 @@
 /** `trace --log`: the timeline of saved logs. */
 import { ZkdError } from '../../errors.js';
 import type { InputChunks } from '../../runtime/streams/open-input.js';
-import { nameMembers } from '../model/members.js';
+import { formatMemberIds } from '../model/members.js';
 import type { LogEntry } from './log-entry.js';
-import { nameSavedLog, readSavedLog, type SavedLine, type SavedSource } from './saved-log.js';
-import { Timeline, type Step, type TraceOutput } from './trace.js';
+import { describeSavedLog, readSavedLog, type SavedLine, type SavedSource } from './saved-log.js';
+import { Timeline, type TimelineStep, type TraceOutput } from './trace.js';
 import { ZabReader } from './zab-reader.js';
 
 interface SavedTraceRequest {
@@ -19,7 +19,7 @@ const MAX_STEPS = 100_000;
 /** Collects the steps of one server's log. */
 class ServerLog {
   readonly reader = new ZabReader();
-  readonly steps: Omit<Step, 'member'>[] = [];
+  readonly steps: Omit<TimelineStep, 'member'>[] = [];
   readonly source: SavedSource;
   firstTime = '';
   lastTime = '';
@@ -59,7 +59,7 @@ export async function traceSavedLogs({ files, since, stdin }: SavedTraceRequest,
   }
   if (members.length === 0) throw new ZkdError('usage', `No log can be traced: ${obstacles.join('; ')}`);
   for (const obstacle of obstacles) output.warn(`a log is left out: ${obstacle}`);
-  for (const limit of describeLimits(members)) output.warn(limit);
+  for (const limitation of describeLimitations(members)) output.warn(limitation);
   const timeline = new Timeline(output, since);
   for (const { member, log } of members) {
     timeline.add({ time: log.firstTime, member, kind: 'log', text: `its log begins: ${log.source.name}` });
@@ -78,7 +78,7 @@ async function readServerLogs(file: string, stdin: InputChunks): Promise<ServerL
   };
   await readSavedLog(file, { stdin, onLine, keepsLines: false });
   const servers = [...logs.values()].filter(({ source }) => source.isZooKeeper);
-  if (servers.length === 0) throw new ZkdError('usage', `${nameSavedLog(file)} has no line of a ZooKeeper server`);
+  if (servers.length === 0) throw new ZkdError('usage', `${describeSavedLog(file)} has no line of a ZooKeeper server`);
   return servers;
 }
 
@@ -87,33 +87,34 @@ function identifyMember({ source, firstTime }: ServerLog): number | string {
   const [id, ...others] = source.memberIds;
   if (id === undefined) return "does not show the server's id, so it is of a standalone server or has no election";
   if (others.length > 0)
-    return `mixes the lines of ${nameMembers(source.memberIds)} (save one file for each, or use "kubectl logs --prefix")`;
+    return `mixes the lines of ${formatMemberIds(source.memberIds)} (save one file for each, or use "kubectl logs --prefix")`;
   return firstTime === '' ? 'has no dates (save it with --timestamps)' : id;
 }
 
 /** Returns what the timeline cannot show, or may show incorrectly. */
-function describeLimits(members: readonly MemberLog[]): string[] {
-  const limits: string[] = [];
+function describeLimitations(members: readonly MemberLog[]): string[] {
+  const limitations: string[] = [];
   for (const [index, { member, log }] of members.entries()) {
     const gap = log.reader.describeGap();
-    if (gap !== undefined) limits.push(`${log.source.name} ${gap}`);
+    if (gap !== undefined) limitations.push(`${log.source.name} ${gap}`);
     if (log.isTruncated)
-      limits.push(`${log.source.name} has too many events, so only its last ${log.steps.length} are shown`);
-    const twin = members.slice(0, index).find((other) => other.member === member && overlap(other.log, log));
-    if (twin)
-      limits.push(
-        `${twin.log.source.name} and ${log.source.name} both have id ${member} at the same time: they are copies of one log, or two servers use this id`,
+      limitations.push(`${log.source.name} has too many events, so only its last ${log.steps.length} are shown`);
+    const duplicate = members.slice(0, index).find((other) => other.member === member && overlap(other.log, log));
+    if (duplicate)
+      limitations.push(
+        `${duplicate.log.source.name} and ${log.source.name} both have id ${member} at the same time: they are copies of one log, or two servers use this id`,
       );
   }
   const present = new Set(members.map(({ member }) => member));
   const mentioned = new Set(members.flatMap(({ log }) => [...log.reader.peers]));
-  const missing = [...mentioned].filter((id) => !present.has(id)).sort((one, other) => one - other);
-  if (missing.length > 0) limits.push(`there is no log of ${nameMembers(missing)}, so the timeline is incomplete`);
+  const missing = [...mentioned].filter((id) => !present.has(id)).sort((a, other) => a - other);
+  if (missing.length > 0)
+    limitations.push(`there is no log of ${formatMemberIds(missing)}, so the timeline is incomplete`);
   const local = members.filter(({ log }) => !log.source.hasTimeZone).map(({ log }) => log.source.name);
-  if (local.length > 0) limits.push(`the times in ${local.join(', ')} have no time zone, so zkd assumes UTC`);
-  if (present.size > 1) limits.push("the order of different members' events is only as exact as their clocks");
-  return limits;
+  if (local.length > 0) limitations.push(`the times in ${local.join(', ')} have no time zone, so zkd assumes UTC`);
+  if (present.size > 1) limitations.push("the order of different members' events is only as exact as their clocks");
+  return limitations;
 }
 
-const overlap = (one: ServerLog, other: ServerLog): boolean =>
-  one.firstTime < other.lastTime && other.firstTime < one.lastTime;
+const overlap = (a: ServerLog, other: ServerLog): boolean =>
+  a.firstTime < other.lastTime && other.firstTime < a.lastTime;

@@ -1,7 +1,7 @@
 /** `trace`: one timeline of what the members' logs and the engine's events show of elections and Zab. */
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { compare } from '../../runtime/compare.js';
-import { engineTime, readEngineLines, type EngineLine } from './engine-lines.js';
+import { readEngineTime, readEngineLines, type EngineLine } from './engine-lines.js';
 import { parseLogEntry } from './log-entry.js';
 import type { MemberLine } from './log-merge.js';
 import { readLogs, type LogsContext } from './logs.js';
@@ -22,18 +22,18 @@ export interface TraceOutput {
   readonly warn: (text: string) => void;
 }
 
-export type Step = Omit<TraceEvent, 'afterMs'>;
+export type TimelineStep = Omit<TraceEvent, 'afterMs'>;
 
-const RELATED_MS = 600_000;
+const MAX_FAULT_AGE_MS = 600_000;
 
 /** Collects steps in any order, and shows them by time. */
 export class Timeline {
   readonly #readers = new Map<number, ZabReader>();
   readonly #output: TraceOutput;
   readonly #since: string;
-  #steps: Step[] = [];
+  #steps: TimelineStep[] = [];
   #faultAt = -Infinity;
-  #firstLine: string | undefined;
+  #firstLineTime: string | undefined;
 
   constructor(output: TraceOutput, since = '') {
     this.#output = output;
@@ -42,14 +42,14 @@ export class Timeline {
 
   read(lines: readonly MemberLine[]): void {
     for (const { time, member, line } of lines) {
-      const step = (this.#readers.get(member) ?? this.#begin(member, time)).read(parseLogEntry(line));
+      const step = (this.#readers.get(member) ?? this.#startReader(member, time)).read(parseLogEntry(line));
       if (step) this.#steps.push({ time, member, ...step });
     }
   }
 
   /** Events before all logs are of containers that are gone, perhaps of another ensemble with this name. */
-  add(event: Step): void {
-    if (event.time >= (this.#firstLine ?? '')) this.#steps.push(event);
+  add(event: TimelineStep): void {
+    if (event.time >= (this.#firstLineTime ?? '')) this.#steps.push(event);
   }
 
   async show(): Promise<void> {
@@ -58,7 +58,7 @@ export class Timeline {
     const events = steps.map(({ time, ...rest }): TraceEvent => {
       if (rest.kind === 'fault') this.#faultAt = Date.parse(time);
       const afterMs = Date.parse(time) - this.#faultAt;
-      return { time, afterMs: afterMs >= 0 && afterMs < RELATED_MS ? afterMs : null, ...rest };
+      return { time, afterMs: afterMs >= 0 && afterMs < MAX_FAULT_AGE_MS ? afterMs : null, ...rest };
     });
     await this.#output.show(events.filter(({ time }) => time >= this.#since));
   }
@@ -70,11 +70,11 @@ export class Timeline {
     }
   }
 
-  #begin(member: number, time: string): ZabReader {
+  #startReader(member: number, time: string): ZabReader {
     const reader = new ZabReader(member);
     this.#readers.set(member, reader);
     this.#steps.push({ time, member, kind: 'log', text: 'its log begins' });
-    if (this.#firstLine === undefined || time < this.#firstLine) this.#firstLine = time;
+    if (this.#firstLineTime === undefined || time < this.#firstLineTime) this.#firstLineTime = time;
     return reader;
   }
 }
@@ -101,7 +101,7 @@ export async function traceEnsemble(
 ): Promise<void> {
   const { engine, signal } = context;
   const timeline = new Timeline(output, since);
-  const now = await engineTime(engine);
+  const now = await readEngineTime(engine);
   for await (const lines of readLogs({ name, members: [], follow: false }, context))
     timeline.read(follow ? lines.filter(({ time }) => time < now) : lines);
   for await (const event of readEngineLines(engine, name, { since: undefined, until: now, signal }))
@@ -109,15 +109,15 @@ export async function traceEnsemble(
   timeline.warn();
   await timeline.show();
   if (!follow) return;
-  const over = new AbortController();
-  const during = { ...context, signal: AbortSignal.any([signal, over.signal]) };
+  const finished = new AbortController();
+  const followContext = { ...context, signal: AbortSignal.any([signal, finished.signal]) };
   const followLogs = async (): Promise<void> => {
-    for await (const lines of readLogs({ name, members: [], follow, since: now }, during)) {
+    for await (const lines of readLogs({ name, members: [], follow, since: now }, followContext)) {
       timeline.read(lines);
       await timeline.show();
     }
   };
-  await Promise.race([followLogs(), followEngine(name, now, timeline, during)]).finally(() => over.abort());
+  await Promise.race([followLogs(), followEngine(name, now, timeline, followContext)]).finally(() => finished.abort());
 }
 
 async function followEngine(

@@ -1,6 +1,6 @@
 /** Reads the election and the phases of Zab from one member's log, as 3.8 and 3.9 write it. Pure. */
 import { epochOf, formatHex } from '../../zookeeper/index.js';
-import { nameMembers } from '../model/members.js';
+import { formatMemberIds } from '../model/members.js';
 import type { LogEntry } from './log-entry.js';
 
 export interface ZabStep {
@@ -23,7 +23,7 @@ const VOTE =
   /^Notification: my state:\w+; n\.sid:(\d+), n\.state:LOOKING, n\.leader:(\d+), n\.round:(0x[\da-f]+), n\.peerEpoch:(0x[\da-f]+), n\.zxid:(0x[\da-f]+),/;
 const PEER = /^(?:Notification: my state:\w+; n\.sid:|Cannot open (?:secure )?channel to |Follower sid: )(\d+)/;
 
-const SYNCS: Readonly<Record<string, string>> = {
+const SYNC_DESCRIPTIONS: Readonly<Record<string, string>> = {
   'Getting a diff': 'DIFF, gets the transactions that it lacks, up to',
   'Getting a snapshot': 'SNAP, gets the whole tree at',
   'Truncating log': 'TRUNC, drops what it has after',
@@ -36,13 +36,13 @@ export class ZabReader {
   readonly peers = new Set<number>();
   #id: number | undefined;
   /** Whether any line had a known layout. */
-  #isUnderstood = false;
+  #hasKnownLayout = false;
   /** Whether any line had the level INFO, at which a server logs its elections. */
   #hasInfo = false;
   /** The learners of a leader, by the thread that serves each. */
   readonly #learners = new Map<string, string>();
-  #own: Vote | undefined;
-  #last: Vote | undefined;
+  #ownVote: Vote | undefined;
+  #lastVote: Vote | undefined;
   #isElecting = false;
 
   /** Rules match at the start of a message only, because clients can get their texts into a log. */
@@ -51,14 +51,14 @@ export class ZabReader {
       VOTE,
       ([from, leader, round, epoch, zxid = '0']) =>
         Number(from) === this.#id
-          ? this.#vote({ leader: Number(leader), round: Number(round), epoch: Number(epoch), zxid: BigInt(zxid) })
+          ? this.#readVote({ leader: Number(leader), round: Number(round), epoch: Number(epoch), zxid: BigInt(zxid) })
           : undefined,
     ],
     [
       /^New election\. My id = +\d+, proposed zxid=(0x[\da-f]+)/,
       ([zxid]) => {
-        this.#own = undefined;
-        this.#last = undefined;
+        this.#ownVote = undefined;
+        this.#lastVote = undefined;
         this.#isElecting = true;
         return { kind: 'election', text: `election: votes for itself, with zxid ${zxid}` };
       },
@@ -74,18 +74,21 @@ export class ZabReader {
     ],
     [
       /^Successfully connected to leader, using address: (\S+)/,
-      ([address = '']) => ({ kind: 'discovery', text: `discovery: connected to ${nameServer(address)}` }),
+      ([address = '']) => ({ kind: 'discovery', text: `discovery: connected to ${describeServer(address)}` }),
     ],
     [/^Follower sid: (\d+) /, ([id = ''], thread) => void this.#learners.set(thread, id)],
     [
       /^(Getting a diff|Getting a snapshot|Truncating log) [a-z ]+ (0x[\da-f]+)/,
-      ([how = '', zxid]) => ({ kind: 'synchronization', text: `synchronization: ${SYNCS[how]} ${zxid}` }),
+      ([method = '', zxid]) => ({
+        kind: 'synchronization',
+        text: `synchronization: ${SYNC_DESCRIPTIONS[method]} ${zxid}`,
+      }),
     ],
     [
       /^Have quorum of supporters, sids: \[ ?\[([\d, ]+)\].* zxid: (0x[\da-f]+)/,
       ([ids = '', zxid = '0']) => ({
         kind: 'epoch',
-        text: `epoch ${epochOf(BigInt(zxid))} begins, with ${nameMembers(ids.split(',').map(Number))}`,
+        text: `epoch ${epochOf(BigInt(zxid))} begins, with ${formatMemberIds(ids.split(',').map(Number))}`,
       }),
     ],
     [
@@ -96,7 +99,7 @@ export class ZabReader {
       /^Disconnected from leader \(with address: ([^)]+)\)/,
       ([address = '']) => ({
         kind: 'lost',
-        text: `lost its leader${address === 'null' ? '' : `, ${nameServer(address)}`}`,
+        text: `lost its leader${address === 'null' ? '' : `, ${describeServer(address)}`}`,
       }),
     ],
     [
@@ -126,39 +129,39 @@ export class ZabReader {
     if (entry === undefined) return undefined;
     const { level, thread, logger, message, memberId } = entry;
     // Without these fields it is unknown where the message starts.
-    this.#isUnderstood ||= thread !== '' || logger !== '';
+    this.#hasKnownLayout ||= thread !== '' || logger !== '';
     this.#hasInfo ||= level === 'INFO';
     this.#id ??= memberId;
     if (!this.#anyPattern.test(message)) return undefined;
     const peer = PEER.exec(message)?.[1];
     if (peer !== undefined) this.peers.add(Number(peer));
-    for (const [pattern, tell] of this.#rules) {
+    for (const [pattern, toStep] of this.#rules) {
       const found = pattern.exec(message);
-      if (found) return tell(found.slice(1), thread);
+      if (found) return toStep(found.slice(1), thread);
     }
     return undefined;
   }
 
   /** Returns why steps may be missing, as the end of a sentence about the log. */
   describeGap(): string | undefined {
-    if (!this.#isUnderstood) return 'has no line in a layout that zkd knows';
+    if (!this.#hasKnownLayout) return 'has no line in a layout that zkd knows';
     return this.#hasInfo ? undefined : 'has no INFO lines, so its log level may hide elections';
   }
 
   /** Votes repeat, and old ones arrive late. In a new round a member compares with its own data again. */
-  #vote(vote: Vote): ZabStep | undefined {
-    const last = this.#last;
+  #readVote(vote: Vote): ZabStep | undefined {
+    const last = this.#lastVote;
     if (last && vote.round < last.round) return undefined;
-    this.#last = vote;
-    if (vote.leader === this.#id) this.#own = vote;
+    this.#lastVote = vote;
+    if (vote.leader === this.#id) this.#ownVote = vote;
     if (vote.leader === (last?.leader ?? this.#id)) return undefined;
     if (vote.leader === this.#id) return { kind: 'vote', text: `votes for itself again in round ${vote.round}` };
-    const reason = whyBetter(vote, last?.round === vote.round ? last : this.#own);
+    const reason = explainVote(vote, last?.round === vote.round ? last : this.#ownVote);
     return { kind: 'vote', text: `votes for member ${vote.leader} in round ${vote.round}${reason && `: ${reason}`}` };
   }
 }
 
-function whyBetter(vote: Vote, other: Vote | undefined): string {
+function explainVote(vote: Vote, other: Vote | undefined): string {
   if (!other || vote.epoch < other.epoch) return '';
   if (vote.epoch > other.epoch) return `higher epoch, ${vote.epoch} against ${other.epoch}`;
   if (vote.zxid > other.zxid) return `higher zxid, ${formatHex(vote.zxid)} against ${formatHex(other.zxid)}`;
@@ -166,7 +169,7 @@ function whyBetter(vote: Vote, other: Vote | undefined): string {
 }
 
 /** On a swarm a member has the name of its host. */
-function nameServer(address: string): string {
+function describeServer(address: string): string {
   const [, id] = /^zkd-[^/]+-(\d+)\//.exec(address) ?? [];
   return id === undefined ? `the member on ${address.split('/')[0] || address}` : `member ${id}`;
 }

@@ -3,13 +3,13 @@ import 'reflect-metadata';
 import { createPrivateKey, KeyObject, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
-import type { FormerAuthority, Identity, Keys } from '../model/keys.js';
+import type { FormerCa, Identity, Keys } from '../model/keys.js';
 import { FIRST_GENERATION, MAX_LINKS } from '../model/rotation.js';
-import { DAY_MS, OWN_USER, type UserCertificate } from '../model/security.js';
+import { DAY_MS, ZKD_USER, type UserCertificate } from '../model/security.js';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const YEAR_MS = 365 * DAY_MS;
-const AUTHORITY_MS = 30 * YEAR_MS;
+const CA_VALIDITY_MS = 30 * YEAR_MS;
 /** The clocks of other machines may be behind. */
 const BACKDATED_MS = 3 * DAY_MS;
 const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
@@ -27,7 +27,7 @@ interface Signer extends Pick<CertificateRequest, 'subject' | 'publicKey'> {
 }
 
 /** The ensemble's CA has no `pathLength`, because some clients count the links between generations against it. */
-const authorityExtensions = (pathLength?: number): x509.Extension[] => [
+const caExtensions = (pathLength?: number): x509.Extension[] => [
   new x509.BasicConstraintsExtension(true, pathLength, true),
   new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
 ];
@@ -37,7 +37,7 @@ const leafExtensions = (): x509.Extension[] => [
   new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
 ];
 
-async function signerOf({ key, certificate }: Identity): Promise<Signer> {
+async function createSigner({ key, certificate }: Identity): Promise<Signer> {
   const { subjectName, publicKey } = new x509.X509Certificate(certificate);
   const encoded = createPrivateKey(key).export({ type: 'pkcs8', format: 'der' });
   const privateKey = await webcrypto.subtle.importKey('pkcs8', encoded, ALGORITHM, false, ['sign']);
@@ -67,14 +67,14 @@ async function sign({ subject, publicKey, validMs, extensions }: CertificateRequ
 /** Creates a key and its certificate. Without an issuer the certificate signs itself. */
 async function issue(request: Omit<CertificateRequest, 'publicKey'>, issuer?: Identity): Promise<Identity> {
   const { publicKey, privateKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-  const signer = issuer ? await signerOf(issuer) : { subject: request.subject, publicKey, privateKey };
+  const signer = issuer ? await createSigner(issuer) : { subject: request.subject, publicKey, privateKey };
   const certificate = await sign({ ...request, publicKey }, signer);
   const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
   return { key, certificate };
 }
 
-const issueAuthority = (subject: CertificateRequest['subject']): Promise<Identity> =>
-  issue({ subject, validMs: AUTHORITY_MS, extensions: authorityExtensions() });
+const issueCa = (subject: CertificateRequest['subject']): Promise<Identity> =>
+  issue({ subject, validMs: CA_VALIDITY_MS, extensions: caExtensions() });
 
 function issueClient(name: string, validMs: number, issuer: Identity): Promise<Identity> {
   const extensions = [...leafExtensions(), new x509.ExtendedKeyUsageExtension([clientAuth])];
@@ -85,28 +85,28 @@ function issueClient(name: string, validMs: number, issuer: Identity): Promise<I
 const randomId = (): string => randomBytes(6).toString('hex');
 
 export async function issueKeys(cluster: string, generation = FIRST_GENERATION): Promise<Keys> {
-  const authority = await issueAuthority(`CN=zkd ${cluster} ${randomId()}`);
-  return { generation, authority, client: await issueClient(OWN_USER, AUTHORITY_MS, authority), former: [] };
+  const authority = await issueCa(`CN=zkd ${cluster} ${randomId()}`);
+  return { generation, authority, client: await issueClient(ZKD_USER, CA_VALIDITY_MS, authority), former: [] };
 }
 
 /**
  * Creates the next generation of the keys. A chain of links leads from its CA to the present one, and on to the older
  * ones that are `inUse`. All have one subject, so that the links do not count against a limit of the path length.
  */
-export async function issueNextKeys(present: Keys, inUse: ReadonlySet<number>): Promise<Keys> {
-  const { subjectName: subject } = new x509.X509Certificate(present.authority.certificate);
-  const authority = await issueAuthority(subject);
-  const needed = present.former.filter(({ generation }) => inUse.has(generation));
-  const kept = [{ ...present.authority, generation: present.generation }, ...needed].slice(0, MAX_LINKS);
+export async function issueNextKeys(current: Keys, inUse: ReadonlySet<number>): Promise<Keys> {
+  const { subjectName: subject } = new x509.X509Certificate(current.authority.certificate);
+  const authority = await issueCa(subject);
+  const needed = current.former.filter(({ generation }) => inUse.has(generation));
+  const kept = [{ ...current.authority, generation: current.generation }, ...needed].slice(0, MAX_LINKS);
   const former = await Promise.all(
-    kept.map(async (signer, index): Promise<FormerAuthority> => {
+    kept.map(async (signer, index): Promise<FormerCa> => {
       const { publicKey } = new x509.X509Certificate((kept[index - 1] ?? authority).certificate);
-      const request = { subject, publicKey, validMs: AUTHORITY_MS, extensions: authorityExtensions() };
-      return { ...signer, link: await sign(request, await signerOf(signer)) };
+      const request = { subject, publicKey, validMs: CA_VALIDITY_MS, extensions: caExtensions() };
+      return { ...signer, link: await sign(request, await createSigner(signer)) };
     }),
   );
-  const client = withLinks(await issueClient(OWN_USER, AUTHORITY_MS, authority), former.slice(0, 1));
-  return { generation: present.generation + 1, authority, client, former };
+  const client = withLinks(await issueClient(ZKD_USER, CA_VALIDITY_MS, authority), former.slice(0, 1));
+  return { generation: current.generation + 1, authority, client, former };
 }
 
 /** Whether the CA limits the length of chains, as those of zkd 0.2.0 do. */
@@ -128,7 +128,7 @@ export async function issueMember(keys: Keys, names: readonly string[], validMs 
       names.map((value): x509.JsonGeneralName => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value })),
     ),
   ];
-  return withLinks(await issue({ subject: `CN=${OWN_USER}`, validMs, extensions }, keys.authority), keys.former);
+  return withLinks(await issue({ subject: `CN=${ZKD_USER}`, validMs, extensions }, keys.authority), keys.former);
 }
 
 /** The issuer's key is thrown away, so that trusting the issuer lets exactly this certificate in. */
@@ -140,7 +140,7 @@ export async function issueUser(
   const issuer = await issue({
     subject: `CN=zkd user ${id}`,
     validMs: validMs + DAY_MS,
-    extensions: authorityExtensions(0),
+    extensions: caExtensions(0),
   });
   const identity = await issueClient(name, validMs, issuer);
   const expiresAt = new x509.X509Certificate(identity.certificate).notAfter.toISOString();

@@ -2,65 +2,65 @@
 import { asShellWord, escapeCharacter } from '../../runtime/text/encode-text.js';
 import { TLS_FILE } from '../model/keys.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { speaksTls } from '../model/security.js';
+import { usesTls } from '../model/security.js';
 
 /** Absolute paths. */
 export interface ClientFiles {
   /** A key and its certificate. */
-  readonly own: string;
-  readonly authority: string;
+  readonly identity: string;
+  readonly ca: string;
 }
 
 export const VARIABLES_FILE = 'zkd.env';
 
-const SOCKET = 'org.apache.zookeeper.ClientCnxnSocketNetty';
+const NETTY_SOCKET_CLASS = 'org.apache.zookeeper.ClientCnxnSocketNetty';
 
 /** Java reads such files as Latin-1. */
-const asProperties = (entries: Readonly<Record<string, string>>): string =>
+const formatProperties = (entries: Readonly<Record<string, string>>): string =>
   Object.entries(entries)
     .map(([key, value]) => `zookeeper.${key}=${value.replace(/[^ -[\]-~]/g, escapeCharacter)}\n`)
     .join('');
 
 /** For ZooKeeper's Java client, Curator and `zkCli.sh`. */
-export const javaSettings = ({ own, authority }: ClientFiles): string =>
-  asProperties({
+export const formatJavaSettings = ({ identity, ca }: ClientFiles): string =>
+  formatProperties({
     'client.secure': 'true',
-    clientCnxnSocket: SOCKET,
-    'ssl.keyStore.location': own,
-    'ssl.trustStore.location': authority,
+    clientCnxnSocket: NETTY_SOCKET_CLASS,
+    'ssl.keyStore.location': identity,
+    'ssl.trustStore.location': ca,
     // Even without a login, SASL replaces an address by its reverse DNS name. The client then checks the certificate
     // against that name, which zkd cannot know. Kafka's brokers set this property themselves.
     'sasl.client': 'false',
   });
 
 /** The files of a user beside the certificates, by name. */
-export function clientSettings(files: ClientFiles, connect: string): Readonly<Record<string, string>> {
+export function clientSettingsFiles(files: ClientFiles, connect: string): Readonly<Record<string, string>> {
   const variables = Object.entries(zkdVariables(files, connect));
   return {
     [VARIABLES_FILE]: variables.map(([name, value]) => `${name}=${asShellWord(value)}\n`).join(''),
-    'java.properties': javaSettings(files),
-    'kafka.properties': asProperties({
+    'java.properties': formatJavaSettings(files),
+    'kafka.properties': formatProperties({
       connect,
       'ssl.client.enable': 'true',
-      clientCnxnSocket: SOCKET,
-      'ssl.keystore.location': files.own,
+      clientCnxnSocket: NETTY_SOCKET_CLASS,
+      'ssl.keystore.location': files.identity,
       'ssl.keystore.type': 'PEM',
-      'ssl.truststore.location': files.authority,
+      'ssl.truststore.location': files.ca,
       'ssl.truststore.type': 'PEM',
     }),
   };
 }
 
-export const zkdVariables = ({ own, authority }: ClientFiles, connect: string): Readonly<Record<string, string>> => ({
+export const zkdVariables = ({ identity, ca }: ClientFiles, connect: string): Readonly<Record<string, string>> => ({
   ZKD_CONNECT: connect,
-  ZKD_TLS_CA: authority,
-  ZKD_TLS_CERT: own,
-  ZKD_TLS_KEY: own,
+  ZKD_TLS_CA: ca,
+  ZKD_TLS_CERT: identity,
+  ZKD_TLS_KEY: identity,
 });
 
 /** The arguments with which `zkCli.sh` in a member connects to a server. */
 export const zkCliArguments = (server: string, record: EnsembleRecord | undefined): string[] => [
   '-server',
   server,
-  ...(speaksTls(record) ? ['-client-configuration', TLS_FILE.zkCli] : []),
+  ...(usesTls(record) ? ['-client-configuration', TLS_FILE.zkCli] : []),
 ];

@@ -7,7 +7,7 @@ import { posix } from 'node:path';
 import type { Engine, FileEntry } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { omitsClientParts } from '../model/alias.js';
-import { withoutClientPart, type WantedMember } from '../model/members.js';
+import { withoutClientPart, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import {
   confFiles,
@@ -15,7 +15,7 @@ import {
   dataFiles,
   JAVA_SECURITY,
   memberFiles,
-  OWNER,
+  FILE_OWNER,
   WRITTEN_ZOO_CFG,
   ZOO_CFG,
   zooCfgFiles,
@@ -31,12 +31,12 @@ import {
   updateZooCfg,
   withClientPort,
 } from './zoo-cfg.js';
-import { MYID } from '../model/names.js';
+import { MYID_FILE } from '../model/names.js';
 
 export interface ConfigureRequest {
   readonly containerId: string;
-  readonly member: WantedMember;
-  readonly members: readonly WantedMember[];
+  readonly member: DesiredMember;
+  readonly members: readonly DesiredMember[];
   readonly record: EnsembleRecord;
   readonly secrets: Secrets;
   /** The member's volumes are new, so there is nothing to read. */
@@ -52,7 +52,7 @@ export interface ConfigureRequest {
 export async function configureMember(engine: Engine, request: ConfigureRequest): Promise<readonly string[]> {
   const { containerId, member, members, record } = request;
   const credential = await request.secrets.credential();
-  const found = request.isNew ? undefined : await lookAt(engine, request, credential);
+  const found = request.isNew ? undefined : await inspectConfiguration(engine, request, credential);
   if (found?.wrongMyid) throw wrongMyid(member, found.wrongMyid);
   // Keep the configuration as ZooKeeper has rewritten it, and change only updated settings. A standalone server never
   // gets a dynamicConfigFile.
@@ -62,7 +62,7 @@ export async function configureMember(engine: Engine, request: ConfigureRequest)
   ) {
     const files = [
       ...(found.missing ? dataFiles(member) : []),
-      ...found.dueFiles,
+      ...found.pendingFiles,
       ...(found.update.changed.length > 0 ? found.updateFiles : []),
     ];
     if (files.length > 0) await engine.writeFiles(containerId, files);
@@ -96,8 +96,8 @@ export async function writeMemberFiles(
   present: ConfContents = new Map(),
 ): Promise<void> {
   const { containerId, member, members, record, secrets } = request;
-  const { files: ofImage } = planImageConf((await readImageConf(engine, record)) ?? new Map(), present, record);
-  await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, ofImage));
+  const { files: imageConf } = planImageConf((await readImageConf(engine, record)) ?? new Map(), present, record);
+  await engine.writeFiles(containerId, await memberFiles(member, members, record, secrets, imageConf));
 }
 
 /**
@@ -113,11 +113,15 @@ export async function pinClientPort(engine: Engine, containerId: string, port: n
 }
 
 /** Returns the files that a member needs because it runs another image than before. */
-async function dueImageConf(engine: Engine, present: ConfContents, record: EnsembleRecord): Promise<ImageConfUpdate> {
-  const nothing = { files: [], warnings: [] };
-  if (hasImageConf(present, record)) return nothing;
-  const ofImage = await readImageConf(engine, record);
-  return ofImage ? planImageConf(ofImage, present, record) : nothing;
+async function planImageConfUpdate(
+  engine: Engine,
+  present: ConfContents,
+  record: EnsembleRecord,
+): Promise<ImageConfUpdate> {
+  const noUpdate = { files: [], warnings: [] };
+  if (hasImageConf(present, record)) return noUpdate;
+  const imageConf = await readImageConf(engine, record);
+  return imageConf ? planImageConf(imageConf, present, record) : noUpdate;
 }
 
 /**
@@ -127,19 +131,19 @@ async function dueImageConf(engine: Engine, present: ConfContents, record: Ensem
 export async function isConfigured(engine: Engine, request: ConfigureRequest): Promise<boolean> {
   // It gets a new certificate.
   if (request.record.security) return false;
-  const found = await lookAt(engine, request, await request.secrets.credential());
+  const found = await inspectConfiguration(engine, request, await request.secrets.credential());
   return (
     found.hasBooted &&
     !found.wrongMyid &&
     !found.missing &&
-    found.dueFiles.length === 0 &&
+    found.pendingFiles.length === 0 &&
     found.edited.length === 0 &&
     found.update.changed.length === 0
   );
 }
 
 /** Reads a member's configuration and determines what the settings require to change. */
-async function lookAt(
+async function inspectConfiguration(
   engine: Engine,
   { containerId, member, members, record, secrets }: ConfigureRequest,
   credential: string,
@@ -147,28 +151,28 @@ async function lookAt(
   // Reading a folder takes the engine no longer than reading one file.
   const [folder, ownId, files] = await Promise.all([
     engine.readFiles(containerId, posix.dirname(ZOO_CFG)),
-    engine.readFile(containerId, MYID),
+    engine.readFile(containerId, MYID_FILE),
     confFiles(member, record, secrets),
   ]);
   const [zooCfg, written, myid] = [folder.get(ZOO_CFG), folder.get(WRITTEN_ZOO_CFG), ownId].map((file) =>
     file?.toString('utf8'),
   );
-  const wanted = formatZooCfg(serverSettings(record, member), members, credential);
-  const update = updateZooCfg(zooCfg ?? '', written ?? wanted, wanted);
+  const desired = formatZooCfg(serverSettings(record, member), members, credential);
+  const update = updateZooCfg(zooCfg ?? '', written ?? desired, desired);
   const check = checkConfiguration(
     { zooCfg: zooCfg && update.text, myid },
     { id: member.id, settings: serverSettings(record, member), credential },
   );
-  const ofImage = await dueImageConf(engine, folder, record);
+  const imageConf = await planImageConfUpdate(engine, folder, record);
   return {
     ...check,
-    imageWarnings: ofImage.warnings,
+    imageWarnings: imageConf.warnings,
     zooCfg,
     update,
-    updateFiles: zooCfgFiles(update.text, wanted),
+    updateFiles: zooCfgFiles(update.text, desired),
     /** The user may edit `java.security`, which earlier releases did not write. */
-    dueFiles: [
-      ...ofImage.files,
+    pendingFiles: [
+      ...imageConf.files,
       ...(record.security?.keys ? [credentialFile(credential)] : []),
       ...files.filter(({ path }) => path !== JAVA_SECURITY || !folder.has(path)),
       ...(omitsClientParts(record) ? listsWithoutClientParts(folder) : []),
@@ -181,9 +185,9 @@ async function lookAt(
 const listsWithoutClientParts = (folder: ReadonlyMap<string, Buffer>): FileEntry[] =>
   [...folder]
     .filter(([path, lines]) => path.startsWith(`${ZOO_CFG}.dynamic`) && lines.includes(';'))
-    .map(([path, lines]) => ({ path, content: withoutClientPart(lines.toString()), mode: 0o644, ...OWNER }));
+    .map(([path, lines]) => ({ path, content: withoutClientPart(lines.toString()), mode: 0o644, ...FILE_OWNER }));
 
-function wrongMyid(member: WantedMember, myid: string): ZkdError {
+function wrongMyid(member: DesiredMember, myid: string): ZkdError {
   return new ZkdError(
     'refused',
     `Member ${member.id} (${member.container}) holds the data of member ${myid}: /data/myid says ${myid}`,

@@ -2,10 +2,10 @@
 import type { ContainerSpec } from '../../engine/index.js';
 import { omitsClientParts } from '../model/alias.js';
 import { javaProperties } from '../model/further-settings.js';
-import { networkNames, serverLines, type WantedMember } from '../model/members.js';
+import { networkNames, serverLines, type DesiredMember } from '../model/members.js';
 import { VOLUME_KINDS, volumeName, volumeTarget } from '../model/names.js';
 import { memberLabels, volumeLabels, type EnsembleRecord } from '../model/record.js';
-import { MEMORY_BESIDE_HEAP, type Settings } from '../model/settings.js';
+import { NON_HEAP_MEMORY_BYTES, type Settings } from '../model/settings.js';
 import { JAVA_SECURITY, ZOOKEEPER_UID } from './files.js';
 import { MIB } from '../../runtime/bytes.js';
 
@@ -13,35 +13,35 @@ import { MIB } from '../../runtime/bytes.js';
  * Up to this heap size, a simpler garbage collector and compiler form the quorum sooner
  * (docs/adr/0029-servers-are-tuned-to-start.md).
  */
-const SMALL_HEAP = 1024 * MIB;
+const SMALL_HEAP_BYTES = 1024 * MIB;
 /** Initial heap size, large enough that a starting server needs no garbage collection. Unused pages cost nothing. */
-const FIRST_HEAP_MIB = 64;
+const INITIAL_HEAP_MIB = 64;
 
-const COLLECTOR = /-XX:\+Use(Serial|Parallel(Old)?|G1|Z|Shenandoah|Epsilon|ConcMarkSweep)GC\b/;
-const LARGEST_HEAP = /-Xmx|-XX:MaxHeapSize=/;
+const COLLECTOR_OPTION = /-XX:\+Use(Serial|Parallel(Old)?|G1|Z|Shenandoah|Epsilon|ConcMarkSweep)GC\b/;
+const MAX_HEAP_OPTION = /-Xmx|-XX:MaxHeapSize=/;
 
 /** Java does not start with two garbage collectors, or with an initial heap above the largest. */
-function quickStart(heapMib: number, given: string): string[] {
+function quickStartOptions(heapMib: number, userOptions: string): string[] {
   return [
-    ...(COLLECTOR.test(given) ? [] : ['-XX:+UseSerialGC']),
+    ...(COLLECTOR_OPTION.test(userOptions) ? [] : ['-XX:+UseSerialGC']),
     // Compile methods only after five times as many calls as usual: most methods used at startup are not called again.
     '-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5',
-    ...(LARGEST_HEAP.test(given) ? [] : [`-Xms${Math.min(FIRST_HEAP_MIB, heapMib)}m`]),
-    `-XX:MetaspaceSize=${FIRST_HEAP_MIB}m`,
+    ...(MAX_HEAP_OPTION.test(userOptions) ? [] : [`-Xms${Math.min(INITIAL_HEAP_MIB, heapMib)}m`]),
+    `-XX:MetaspaceSize=${INITIAL_HEAP_MIB}m`,
   ];
 }
 
 /** Options given by the user come last: the last one of a kind is valid. */
-function javaOptions({ heapBytes, set, secure, javaOptions: given }: Settings, heapMib: number): string {
+function javaOptions({ heapBytes, set, secure, javaOptions: userOptions }: Settings, heapMib: number): string {
   return [
-    ...(heapBytes <= SMALL_HEAP ? quickStart(heapMib, given ?? '') : []),
+    ...(heapBytes <= SMALL_HEAP_BYTES ? quickStartOptions(heapMib, userOptions ?? '') : []),
     `-Djava.security.properties=${JAVA_SECURITY}`,
     // A server that goes on after a full heap can lose a write. The "kill -9" of zkServer.sh does not end process 1.
     '-XX:+ExitOnOutOfMemoryError',
     // Netty would reserve 60 MB more.
     ...(secure ? ['-Dio.netty.allocator.maxOrder=7'] : []),
     ...javaProperties(set),
-    ...(given === null ? [] : [given]),
+    ...(userOptions === null ? [] : [userOptions]),
   ].join(' ');
 }
 
@@ -49,9 +49,9 @@ function javaOptions({ heapBytes, set, secure, javaOptions: given }: Settings, h
  * Describes the container of one member. Its restart policy is `no` until its configuration has been verified: if the
  * engine started it earlier, the image's entrypoint would create a standalone configuration.
  */
-export function memberContainer(
-  member: WantedMember,
-  members: readonly WantedMember[],
+export function memberContainerSpec(
+  member: DesiredMember,
+  members: readonly DesiredMember[],
   record: EnsembleRecord,
   network: string,
 ): ContainerSpec {
@@ -87,7 +87,7 @@ export function memberContainer(
     tmpfs: { '/logs': 'mode=1777,size=64m' },
     restart: 'no',
     laterRestart: settings.restart,
-    memoryBytes: settings.memoryBytes ?? settings.heapBytes + MEMORY_BESIDE_HEAP,
+    memoryBytes: settings.memoryBytes ?? settings.heapBytes + NON_HEAP_MEMORY_BYTES,
     ...(settings.cpus === null ? {} : { cpus: settings.cpus }),
     pidsLimit: 1024,
     dropAllCapabilities: true,

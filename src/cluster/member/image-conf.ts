@@ -10,8 +10,8 @@ import { parseStoredObject } from '../../runtime/stored-format.js';
 import { TLS_FILE } from '../model/keys.js';
 import { volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { directory, JAVA_SECURITY, OWNER, ZOO_CFG } from './files.js';
-import { DEFAULT_LOGGING, findHiddenLogging } from './logging.js';
+import { directoryEntry, JAVA_SECURITY, FILE_OWNER, ZOO_CFG } from './files.js';
+import { DEFAULT_LOGGING, findLoggingProblem } from './logging.js';
 import type { ConfContents } from './read-image-conf.js';
 import { topologyOf } from '../topology/topology-of.js';
 
@@ -58,13 +58,17 @@ export interface ImageConfUpdate {
 }
 
 /** Returns what has to be written into a member's /conf, which now has the files `present`. */
-export function planImageConf(ofImage: ConfContents, present: ConfContents, record: EnsembleRecord): ImageConfUpdate {
-  const usable = [...ofImage].filter(([path, content]) => !replacesJavaOptions(path, content));
+export function planImageConf(
+  imageFiles: ConfContents,
+  present: ConfContents,
+  record: EnsembleRecord,
+): ImageConfUpdate {
+  const usable = [...imageFiles].filter(([path, content]) => !replacesJavaOptions(path, content));
   const desired = new Map([...DEFAULT_LOGGING, ...usable]);
   // Earlier releases wrote only the logging configuration, and no list.
   const copied = readList(present).files ?? digestsOf(DEFAULT_LOGGING);
   const files: FileEntry[] = [];
-  const warnings = imageConfWarnings(ofImage, record);
+  const warnings = imageConfWarnings(imageFiles, record);
   for (const path of new Set([...desired.keys(), ...Object.keys(copied)])) {
     if (isManaged(path, record)) continue;
     const content = desired.get(path);
@@ -83,11 +87,16 @@ export function planImageConf(ofImage: ConfContents, present: ConfContents, reco
   }
   const list: CopiedList = { version: LIST_VERSION, image: record.image.id, files: digestsOf(desired) };
   const listFile = privateFile(COPIED_LIST, JSON.stringify(list));
-  return { files: [...foldersOf(files).map(directory), ...files, listFile], warnings };
+  return { files: [...foldersOf(files).map(directoryEntry), ...files, listFile], warnings };
 }
 
 /** Only the server reads these files, and they may contain passwords. */
-const privateFile = (path: string, content: Buffer | string): FileEntry => ({ path, content, mode: 0o600, ...OWNER });
+const privateFile = (path: string, content: Buffer | string): FileEntry => ({
+  path,
+  content,
+  mode: 0o600,
+  ...FILE_OWNER,
+});
 
 /** Returns the folders below /conf that contain these files, parents first. */
 function foldersOf(files: readonly FileEntry[]): string[] {
@@ -98,12 +107,12 @@ function foldersOf(files: readonly FileEntry[]): string[] {
   return [...folders].sort();
 }
 
-const KEEP_JAVA_OPTIONS = 'append to $SERVER_JVMFLAGS there, or use --java-options';
+const KEEP_JAVA_OPTIONS_ADVICE = 'append to $SERVER_JVMFLAGS there, or use --java-options';
 
 /** Returns warnings about files of the image that members do not get, or that hide lines that zkd reads. */
-export function imageConfWarnings(ofImage: ConfContents, record: EnsembleRecord): string[] {
+export function imageConfWarnings(imageFiles: ConfContents, record: EnsembleRecord): string[] {
   const image = record.image.used;
-  return [...ofImage].flatMap(([path, content]) => {
+  return [...imageFiles].flatMap(([path, content]) => {
     if (isManaged(path, record)) {
       const advice = path === ZOO_CFG ? '; pass its settings with --set' : '';
       return [`${path} of image ${image} is not used, because zkd manages that file${advice}`];
@@ -112,11 +121,11 @@ export function imageConfWarnings(ofImage: ConfContents, record: EnsembleRecord)
       // zkd can leave out a file of the image only if it writes the members' files itself.
       const { hasFileAccess } = topologyOf(record.settings);
       const result = hasFileAccess ? 'members do not get that file' : "members lose zkd's Java options";
-      return [`${path} of image ${image} overwrites SERVER_JVMFLAGS, so ${result}; ${KEEP_JAVA_OPTIONS}`];
+      return [`${path} of image ${image} overwrites SERVER_JVMFLAGS, so ${result}; ${KEEP_JAVA_OPTIONS_ADVICE}`];
     }
     if (START_SCRIPTS.includes(path) && /^[^#\n]*(-Xmx|ZK_SERVER_HEAP=)/m.test(content.toString()))
       return [`${path} of image ${image} sets the heap size, which overrides --heap but not the memory limit`];
-    const hidden = findHiddenLogging(path, content);
+    const hidden = findLoggingProblem(path, content);
     if (hidden === undefined) return [];
     return [`${path} of image ${image} ${hidden}, so "zkd cluster trace" cannot show elections`];
   });

@@ -45,7 +45,7 @@ const ELECTION_LOGGERS = [
 const ABOVE_INFO = /^(WARN|ERROR|FATAL|OFF)\b/i;
 
 /** What a configuration says about the lines of an election. */
-interface Logging {
+interface LoggingConfiguration {
   readonly hasConsole: boolean;
   /** The level of their logger and the threshold of the console, as far as they are set. */
   readonly levels: readonly (string | undefined)[];
@@ -56,7 +56,7 @@ interface Logging {
  * Returns why a file keeps the INFO lines of an election out of the container's log. Returns undefined if it does not,
  * or if it is not a logging configuration. Includes and conditions are not evaluated.
  */
-export function findHiddenLogging(path: string, content: Buffer): string | undefined {
+export function findLoggingProblem(path: string, content: Buffer): string | undefined {
   if (!DEFAULT_LOGGING.has(path)) return undefined;
   const text = content.toString('utf8');
   const { hasConsole, levels, variable } = path === LOGBACK_FILE ? readLogback(text) : readLog4j(text);
@@ -68,32 +68,32 @@ export function findHiddenLogging(path: string, content: Buffer): string | undef
   return hasConsole ? undefined : 'does not log to the console';
 }
 
-const resolveVariables = (value: string, variable: Logging['variable']): string =>
+const resolveVariables = (value: string, variable: LoggingConfiguration['variable']): string =>
   value.replaceAll(
     /\$\{([^}:]+)(?::-([^}]*))?\}/g,
     (_, name: string, fallback?: string) => variable(name) ?? fallback ?? '',
   );
 
-function readLogback(xml: string): Logging {
+function readLogback(xml: string): LoggingConfiguration {
   const text = xml.replaceAll(/<!--.*?-->/gs, '');
   const tags = (name: string): string[] => text.match(new RegExp(`<${name}\\b[^>]*>`, 'g')) ?? [];
-  const named = (tag: string, name: string): string | undefined =>
-    tags(tag).find((one) => attributeOf(one, 'name') === name);
-  const loggers = [...ELECTION_LOGGERS.map((name) => named('logger', name)), ...tags('root')];
+  const findTag = (tag: string, name: string): string | undefined =>
+    tags(tag).find((candidate) => attributeOf(candidate, 'name') === name);
+  const loggers = [...ELECTION_LOGGERS.map((name) => findTag('logger', name)), ...tags('root')];
   const level = loggers.map((tag) => attributeOf(tag, 'level')).find(Boolean);
   const consoleAppender = /ConsoleAppender.*?<\/appender>/s.exec(text)?.[0] ?? '';
   const threshold = /ThresholdFilter.*?<level>\s*(.*?)\s*<\/level>/s.exec(consoleAppender)?.[1];
   return {
     hasConsole: text.includes('ConsoleAppender') || tags('include').length > 0,
     levels: [level, threshold],
-    variable: (name) => attributeOf(named('property', name), 'value'),
+    variable: (name) => attributeOf(findTag('property', name), 'value'),
   };
 }
 
 const attributeOf = (tag: string | undefined, name: string): string | undefined =>
   new RegExp(`\\b${name}\\s*=\\s*["']([^"']*)["']`).exec(tag ?? '')?.[1];
 
-function readLog4j(text: string): Logging {
+function readLog4j(text: string): LoggingConfiguration {
   const properties = parseProperties(text);
   const keys = [...ELECTION_LOGGERS.map((name) => `log4j.logger.${name}`), 'log4j.rootLogger'];
   const level = keys.map((key) => properties.get(key)).find(Boolean);

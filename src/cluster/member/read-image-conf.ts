@@ -20,20 +20,20 @@ type ImageOfEnsemble = Pick<EnsembleRecord, 'cluster' | 'image'>;
 const STOCK_IMAGE = /^(zkd\/)?zookeeper:\d+\.\d+(\.\d+)?$/;
 
 /** By engine and by image id. All members of a command share one reading. */
-const readings = new WeakMap<Engine, Map<string, Promise<ConfContents | undefined>>>();
+const cachesByEngine = new WeakMap<Engine, Map<string, Promise<ConfContents | undefined>>>();
 
 /** Returns the files of the ensemble's image, or undefined if the engine no longer has that image. */
 export async function readImageConf(engine: Engine, record: ImageOfEnsemble): Promise<ConfContents | undefined> {
   const { id, used } = record.image;
   if (STOCK_IMAGE.test(used)) return new Map();
-  const known = readings.get(engine) ?? new Map<string, Promise<ConfContents | undefined>>();
-  readings.set(engine, known);
-  const reading = known.get(id) ?? readUnlessGone(engine, record);
-  known.set(id, reading);
+  const cache = cachesByEngine.get(engine) ?? new Map<string, Promise<ConfContents | undefined>>();
+  cachesByEngine.set(engine, cache);
+  const reading = cache.get(id) ?? readUnlessGone(engine, record);
+  cache.set(id, reading);
   try {
     return await reading;
   } catch (error) {
-    known.delete(id);
+    cache.delete(id);
     throw error;
   }
 }

@@ -24,35 +24,35 @@ export interface Secrets {
 
 export interface SecretSources {
   /** The containers that may have the keys already. */
-  readonly withKeys: () => readonly string[];
+  readonly keyContainers: () => readonly string[];
   /** The containers that may have the credential already. */
-  readonly withCredential: () => readonly string[];
+  readonly credentialContainers: () => readonly string[];
   /** Stores new keys, and returns those that count. */
-  readonly keep?: (keys: Keys) => Promise<Keys>;
+  readonly storeKeys?: (keys: Keys) => Promise<Keys>;
 }
 
 /** Reads each secret from the first container that has it, or else creates it. */
-export function secretsFrom(engine: Engine, record: EnsembleRecord, sources: SecretSources): Secrets {
+export function createSecrets(engine: Engine, record: EnsembleRecord, sources: SecretSources): Secrets {
   const knownKeys = new Lazy<Keys>();
   const knownCredential = new Lazy<string>();
   let isIssued = false;
   const findOrIssue = async (): Promise<Keys> => {
-    const found = await findCurrentKeys(engine, record, sources.withKeys());
+    const found = await findCurrentKeys(engine, record, sources.keyContainers());
     if (found) return found;
     isIssued = true;
     const { issueKeys } = await import('./certificates.js');
     const issued = await issueKeys(record.cluster, keyStateOf(record.security).generation);
-    return sources.keep ? sources.keep(issued) : issued;
+    return sources.storeKeys ? sources.storeKeys(issued) : issued;
   };
   const keys: Secrets['keys'] = async () => record.security && knownKeys.get(findOrIssue);
   const findCredential = async (): Promise<string> => {
     const rotated = keyStateOf(record.security).generation > FIRST_GENERATION && (await keys());
-    return rotated ? deriveCredential(rotated) : credentialFrom(engine, sources.withCredential());
+    return rotated ? deriveCredential(rotated) : readOrCreateCredential(engine, sources.credentialContainers());
   };
   return { keys, credential: () => knownCredential.get(findCredential), hasNewKeys: () => isIssued };
 }
 
-async function credentialFrom(engine: Engine, containers: readonly string[]): Promise<string> {
+async function readOrCreateCredential(engine: Engine, containers: readonly string[]): Promise<string> {
   for (const id of containers) {
     const found = (await engine.readFile(id, CREDENTIAL_FILE))?.toString('utf8').trim();
     if (found) return found;

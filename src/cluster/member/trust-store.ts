@@ -5,10 +5,10 @@ import { ZkdError } from '../../errors.js';
 import { TLS_FILE } from '../model/keys.js';
 import type { UserCertificate } from '../model/security.js';
 import { withOnlyUsers } from '../model/trust-store.js';
-import { OWNER } from './files.js';
+import { FILE_OWNER } from './files.js';
 import REPLACE from './replace-trust-store.sh';
 
-const CHANGED_MEANWHILE = 9;
+const CONCURRENT_CHANGE_EXIT_CODE = 9;
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
@@ -20,7 +20,7 @@ export async function replaceTrustStore(
 ): Promise<boolean> {
   const command = ['sh', '-c', REPLACE, 'zkd', TLS_FILE.users, digestOf(to), digestOf(from)];
   const { exitCode, stderr } = await engine.exec(container, { command, stdin: to });
-  if (exitCode === 0 || exitCode === CHANGED_MEANWHILE) return exitCode === 0;
+  if (exitCode === 0 || exitCode === CONCURRENT_CHANGE_EXIT_CODE) return exitCode === 0;
   const cause = stderr.toString().trim() || `exit code ${exitCode}`;
   throw new ZkdError('failure', `Cannot write ${TLS_FILE.users} in container "${container}": ${cause}`);
 }
@@ -30,5 +30,5 @@ export async function writeUsers(engine: Engine, container: string, users: reado
   const present = await engine.readFile(container, TLS_FILE.users);
   if (!present?.length) return;
   const content = withOnlyUsers(present.toString(), users);
-  await engine.writeFiles(container, [{ path: TLS_FILE.users, content, mode: 0o644, ...OWNER }]);
+  await engine.writeFiles(container, [{ path: TLS_FILE.users, content, mode: 0o644, ...FILE_OWNER }]);
 }

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { hasAlias, omitsClientParts } from '../model/alias.js';
 import { TLS_FILE } from '../model/keys.js';
-import { isStandalone, serverLines, wantedMembers, type WantedMember } from '../model/members.js';
+import { isStandalone, serverLines, desiredMembers, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isTlsOnly, type Security } from '../model/security.js';
 import { digestAlgorithm, isJavaProperty } from '../model/server-settings.js';
@@ -17,14 +17,14 @@ import type { Settings } from '../model/settings.js';
  * The four-letter words zkd may always use: the first three report health, `cons` and `dump` list the sessions of a
  * server.
  */
-export const CHEAP_WORDS = ['srvr', 'mntr', 'conf', 'cons', 'dump'] as const;
+export const BASIC_FOUR_LETTER_WORDS = ['srvr', 'mntr', 'conf', 'cons', 'dump'] as const;
 /** Other tools need these: health checks and Solr send `ruok` or `stat`, and kazoo reads the version with `envi`. */
 const COMMON_WORDS = ['ruok', 'stat', 'envi'];
 /** `wchc` lists watches, and zkd uses it only on request. `hash` lists digests, for members whose data differs. */
-const WHITELISTED_WORDS = [...CHEAP_WORDS, 'wchc', ...COMMON_WORDS, 'hash'];
+const WHITELISTED_WORDS = [...BASIC_FOUR_LETTER_WORDS, 'wchc', ...COMMON_WORDS, 'hash'];
 const DIGEST_KEY = 'DigestAuthenticationProvider.superDigest';
 const PORT_KEY = 'clientPort';
-const WORDS_KEY = '4lw.commands.whitelist';
+const WHITELIST_KEY = '4lw.commands.whitelist';
 
 /**
  * The digest that ZooKeeper's `DigestAuthenticationProvider` expects for a credential `user:password`:
@@ -37,8 +37,8 @@ export function superDigest(credential: string, algorithm = 'sha1'): string {
 }
 
 /** Returns the words that every member allows, and those that the user has added. */
-function whitelist(given = ''): string {
-  const words = given.split(',').map((word) => word.trim());
+function formatWhitelist(userWords = ''): string {
+  const words = userWords.split(',').map((word) => word.trim());
   return words.includes('*') ? '*' : [...new Set([...WHITELISTED_WORDS, ...words.filter(Boolean)])].join(',');
 }
 
@@ -51,7 +51,7 @@ export const superCredential = (random: Buffer): string => `super:${random.toStr
  */
 export const serverSettings = (
   { settings, membership, security }: EnsembleRecord,
-  { internalPort }: WantedMember,
+  { internalPort }: DesiredMember,
 ): ServerSettings => ({
   ...settings,
   ...(membership && { growable: true }),
@@ -72,7 +72,7 @@ const tlsSettings = ({ step }: Security, port: number): Readonly<Record<string, 
   // Without it, the server refuses users that were added to the trust store after its start.
   'client.certReload': 'true',
   'ssl.quorum.keyStore.location': TLS_FILE.member,
-  'ssl.quorum.trustStore.location': TLS_FILE.authority,
+  'ssl.quorum.trustStore.location': TLS_FILE.ca,
   // The authority signs no user, so members need no check of names.
   'ssl.quorum.hostnameVerification': 'false',
   // Without them, a leader that is cut off stops writes for twice as long.
@@ -103,18 +103,18 @@ export function staticSettings(settings: ServerSettings, credential: string): Re
     ...(isStandalone({ settings }) ? [] : [['db.autocreate', 'false'] as const]),
     ['reconfigEnabled', 'true'],
     ['admin.enableServer', 'false'],
-    [WORDS_KEY, whitelist(settings.set[WORDS_KEY])],
+    [WHITELIST_KEY, formatWhitelist(settings.set[WHITELIST_KEY])],
     [DIGEST_KEY, superDigest(credential, digestAlgorithm(settings.set))],
     // Without an alias, the plain port is in the member's line of the server list.
     ...(hasAlias(settings) && !isTlsOnly(settings) ? [[PORT_KEY, String(settings.internalPort)] as const] : []),
     ...Object.entries(settings.security ? tlsSettings(settings.security, settings.internalPort) : {}),
-    ...Object.entries(settings.set).filter(([key]) => key !== WORDS_KEY && !isJavaProperty(key)),
+    ...Object.entries(settings.set).filter(([key]) => key !== WHITELIST_KEY && !isJavaProperty(key)),
   ]);
 }
 
 /** Returns the static settings that all members share, without the digest. */
 export function zooCfgSettings(record: EnsembleRecord): Record<string, string> {
-  const [member] = wantedMembers(record);
+  const [member] = desiredMembers(record);
   const all = member ? staticSettings(serverSettings(record, member), '') : [];
   return Object.fromEntries([...all].filter(([key]) => key !== DIGEST_KEY && key !== 'secureClientPort'));
 }
@@ -130,7 +130,7 @@ export const formatSettings = (settings: ServerSettings): string =>
     .join('');
 
 /** Formats zoo.cfg for the first start. */
-export function formatZooCfg(settings: ServerSettings, members: readonly WantedMember[], credential: string): string {
+export function formatZooCfg(settings: ServerSettings, members: readonly DesiredMember[], credential: string): string {
   const lines = [...staticSettings(settings, credential)].map(formatProperty);
   const servers = serverLines(members, omitsClientParts({ settings, security: settings.security }));
   return `${[...lines, ...servers].join('\n')}\n`;
@@ -157,16 +157,16 @@ const KEY_OF_LINE = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]/;
 export function updateZooCfg(
   text: string,
   written: string,
-  wanted: string,
+  desired: string,
 ): { readonly text: string; readonly changed: readonly string[] } {
   const found = parseProperties(text);
   const last = parseProperties(written);
-  const next = parseProperties(wanted);
-  const isMovedAway = (key: string): boolean => key.startsWith('server.') && !found.has(key);
+  const next = parseProperties(desired);
+  const isInDynamicFile = (key: string): boolean => key.startsWith('server.') && !found.has(key);
   // ZooKeeper itself removes the port while the server list names one, so its absence is not a manual edit.
   const isEdited = (key: string): boolean => key !== PORT_KEY && found.get(key) !== last.get(key);
   const changed = [...new Set([...last.keys(), ...next.keys()])].filter(
-    (key) => !isEdited(key) && found.get(key) !== next.get(key) && !isMovedAway(key),
+    (key) => !isEdited(key) && found.get(key) !== next.get(key) && !isInDynamicFile(key),
   );
   const kept = text.split(/\r?\n/).filter((line) => {
     const key = KEY_OF_LINE.exec(line)?.[1];
@@ -195,16 +195,16 @@ export interface ConfigurationCheck {
 /** Compares a member's configuration with the wanted one. Keys that the user set with `set` count as managed by zkd. */
 export function checkConfiguration(
   read: { readonly zooCfg: string | undefined; readonly myid: string | undefined },
-  wanted: { readonly id: number; readonly settings: ServerSettings; readonly credential: string },
+  desired: { readonly id: number; readonly settings: ServerSettings; readonly credential: string },
 ): ConfigurationCheck {
   const found = parseProperties(read.zooCfg ?? '');
-  const edited = [...staticSettings(wanted.settings, wanted.credential)]
+  const edited = [...staticSettings(desired.settings, desired.credential)]
     .filter(([key, value]) => found.get(key) !== value)
     .map(([key]) => key);
   const myid = read.myid?.trim();
   return {
     missing: read.zooCfg === undefined || myid === undefined,
-    wrongMyid: myid !== undefined && myid !== String(wanted.id) ? myid : null,
+    wrongMyid: myid !== undefined && myid !== String(desired.id) ? myid : null,
     edited: read.zooCfg === undefined ? [] : edited,
   };
 }

@@ -4,7 +4,7 @@
  */
 import { firstPort } from './members.js';
 import type { EnsembleRecord } from './record.js';
-import { formatSetting, SETTING_KEYS, SETTINGS, type GivenSettings, type Settings } from './settings.js';
+import { formatSetting, SETTING_KEYS, SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
 
 export interface SettingDifference {
   /** The flag's name. For zoo.cfg settings it is followed by the key, as in `set snapCount`. */
@@ -14,26 +14,26 @@ export interface SettingDifference {
 }
 
 /** Returns the given settings that differ, in the order of the settings table. */
-export function differences(given: GivenSettings, record: EnsembleRecord): SettingDifference[] {
+export function findDifferences(explicit: ExplicitSettings, record: EnsembleRecord): SettingDifference[] {
   return SETTING_KEYS.flatMap((key): SettingDifference[] => {
-    if (key === 'set') return setDifferences(given.set ?? {}, record.settings.set);
-    const wanted = given[key];
-    if (wanted === undefined || isSame(key, given, record)) return [];
+    if (key === 'set') return findZooCfgDifferences(explicit.set ?? {}, record.settings.set);
+    const desired = explicit[key];
+    if (desired === undefined || isSame(key, explicit, record)) return [];
     const is =
       key === 'clientPort'
         ? String(firstPort(record))
         : key === 'image'
           ? record.image.used
           : formatSetting(key, record.settings[key]);
-    return [{ setting: SETTINGS[key].flag, is, wanted: formatSetting(key, wanted as never) }];
+    return [{ setting: SETTINGS[key].flag, is, wanted: formatSetting(key, desired as never) }];
   });
 }
 
 /** Compares zoo.cfg settings key by key. Keys that were not given keep their values. */
-function setDifferences(given: Settings['set'], living: Settings['set']): SettingDifference[] {
-  return Object.entries(given).flatMap(([key, wanted]): SettingDifference[] => {
-    const is = Object.hasOwn(living, key) ? living[key] : undefined;
-    return is === wanted ? [] : [{ setting: `${SETTINGS.set.flag} ${key}`, is: is ?? 'none', wanted }];
+function findZooCfgDifferences(explicit: Settings['set'], current: Settings['set']): SettingDifference[] {
+  return Object.entries(explicit).flatMap(([key, desired]): SettingDifference[] => {
+    const is = Object.hasOwn(current, key) ? current[key] : undefined;
+    return is === desired ? [] : [{ setting: `${SETTINGS.set.flag} ${key}`, is: is ?? 'none', wanted: desired }];
   });
 }
 
@@ -43,9 +43,9 @@ export function zooCfgKeyOf({ setting }: SettingDifference): string | undefined 
   return setting.startsWith(prefix) ? setting.slice(prefix.length) : undefined;
 }
 
-function isSame(key: keyof GivenSettings, given: GivenSettings, record: EnsembleRecord): boolean {
-  if (key === 'clientPort') return given.clientPort === 'auto' || given.clientPort === firstPort(record);
+function isSame(key: keyof ExplicitSettings, explicit: ExplicitSettings, record: EnsembleRecord): boolean {
+  if (key === 'clientPort') return explicit.clientPort === 'auto' || explicit.clientPort === firstPort(record);
   // If the ensemble runs a fallback image, both its name and the requested one count as unchanged.
-  if (key === 'image') return given.image === record.image.wanted || given.image === record.image.used;
-  return formatSetting(key, given[key] as never) === formatSetting(key, record.settings[key] as never);
+  if (key === 'image') return explicit.image === record.image.wanted || explicit.image === record.image.used;
+  return formatSetting(key, explicit[key] as never) === formatSetting(key, record.settings[key] as never);
 }

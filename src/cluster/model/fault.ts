@@ -1,6 +1,6 @@
 /** Faults that are caused on purpose, and the labels of the side containers that keep a cut in force. Pure. */
 import type { Labels } from '../../engine/index.js';
-import { nameMembers } from './members.js';
+import { formatMemberIds } from './members.js';
 import { LABEL, SCHEMA } from './names.js';
 
 export const MEMBER_FAULTS = ['pause', 'isolate', 'kill'] as const;
@@ -9,7 +9,7 @@ export const FAULT_ROLES = ['follower', 'leader', 'majority'] as const;
 export type FaultTarget = (typeof FAULT_ROLES)[number] | number;
 
 /** A fault of the network. */
-export interface Cut {
+export interface Partition {
   readonly kind: 'isolate' | 'expire';
   /** As the user has given it. */
   readonly target: string;
@@ -19,20 +19,20 @@ export interface Cut {
   readonly until: string;
 }
 
-export const cutLabels = (cluster: string, cut: Cut): Labels => ({
+export const partitionLabels = (cluster: string, partition: Partition): Labels => ({
   [LABEL.schema]: SCHEMA,
   [LABEL.cluster]: cluster,
-  [LABEL.cut]: JSON.stringify(cut),
+  [LABEL.partition]: JSON.stringify(partition),
 });
 
-export function readCut(labels: Labels): Cut | undefined {
+export function readPartition(labels: Labels): Partition | undefined {
   try {
-    const cut = JSON.parse(labels[LABEL.cut] ?? '') as Cut;
-    return cut.members.every(Number.isInteger) ? cut : undefined;
+    const partition = JSON.parse(labels[LABEL.partition] ?? '') as Partition;
+    return partition.members.every(Number.isInteger) ? partition : undefined;
   } catch {
     return undefined;
   }
 }
 
-export const nameCut = ({ kind, members }: Cut): string =>
-  kind === 'isolate' ? `fault "isolate" of ${nameMembers(members)}` : 'fault "expire"';
+export const describePartition = ({ kind, members }: Partition): string =>
+  kind === 'isolate' ? `fault "isolate" of ${formatMemberIds(members)}` : 'fault "expire"';

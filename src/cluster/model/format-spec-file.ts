@@ -3,7 +3,7 @@ import { hasCode } from '../../errors.js';
 import { fileKeyOf, formatSetting, SETTING_KEYS, type Settings } from './settings.js';
 import { parseSpecFile } from './spec-file.js';
 
-interface Described {
+interface EnsembleDescription {
   readonly name: string;
   readonly settings: Settings;
   /** The resulting zoo.cfg. Its other keys become comments, because passing them would replace the members. */
@@ -19,7 +19,7 @@ export interface FormattedSpec {
 /** These have no word for "not set" that a file accepts. */
 const OMITTED_IF_NULL: readonly (keyof Settings)[] = ['network', 'subnet', 'spread'];
 
-export async function formatSpecFile({ name, settings, zooCfg }: Described): Promise<FormattedSpec> {
+export async function formatSpecFile({ name, settings, zooCfg }: EnsembleDescription): Promise<FormattedSpec> {
   const { stringify } = await import('yaml');
   const rejected: string[] = [];
   const formatField = async (field: string, value: unknown, parent = ''): Promise<string> => {

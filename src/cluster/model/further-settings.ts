@@ -1,9 +1,9 @@
 /** Checks what users give to ZooKeeper and Java directly: `--set` and `--java-options`. Pure. */
 import { invalidValue, InvalidValueError, ZkdError } from '../../errors.js';
-import { isJavaProperty, valueProblem } from './server-settings.js';
+import { isJavaProperty, findValueProblem } from './server-settings.js';
 
 /** zoo.cfg keys that zkd or ZooKeeper itself writes, and what to use instead. */
-const OWNED_KEYS: readonly (readonly [RegExp, string])[] = [
+const MANAGED_KEYS: readonly (readonly [RegExp, string])[] = [
   [/^(dataDir|dataLogDir|dynamicConfigFile|reconfigEnabled|skipACL)$/i, 'zkd sets it itself'],
   [/^clientPort(Address)?$/i, 'use --client-port and --bind'],
   [/^tickTime$/i, 'use --tick-time'],
@@ -14,13 +14,13 @@ const OWNED_KEYS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Returns what to use instead of a setting that zkd or ZooKeeper manages; undefined for all others. */
-const managedBy = (key: string): string | undefined =>
-  OWNED_KEYS.find(([pattern]) => pattern.test(key.replace(/^zookeeper\./, '')))?.[1];
+const findAlternative = (key: string): string | undefined =>
+  MANAGED_KEYS.find(([pattern]) => pattern.test(key.replace(/^zookeeper\./, '')))?.[1];
 
 /** Returns those of the further settings that only Java takes, as its options. */
 export const javaProperties = (set: Readonly<Record<string, string>>): string[] =>
   Object.entries(set).flatMap(([key, value]) =>
-    isJavaProperty(key) && managedBy(key) === undefined ? [`-D${key}=${value}`] : [],
+    isJavaProperty(key) && findAlternative(key) === undefined ? [`-D${key}=${value}`] : [],
   );
 
 /**
@@ -42,16 +42,16 @@ export function parseZooSetting(input: string): readonly [string, string] {
     const [start = ''] = /^[^\s=:]*/.exec(input) ?? [];
     throw invalidValue('Setting', start, 'key=value on one line, as in zoo.cfg');
   }
-  const owned = managedBy(key);
-  if (owned !== undefined) throw new InvalidValueError('Setting', key, `cannot be given: ${owned}`);
+  const alternative = findAlternative(key);
+  if (alternative !== undefined) throw new InvalidValueError('Setting', key, `cannot be given: ${alternative}`);
   if (SECRET_KEY.test(key)) {
-    const why =
+    const reason =
       'settings are stored in labels, which must not contain secrets; use a setting that names a file with the secret, such as ssl.*.passwordPath';
-    throw new InvalidValueError('Setting', key, `cannot be given: ${why}`);
+    throw new InvalidValueError('Setting', key, `cannot be given: ${reason}`);
   }
   // ZooKeeper itself adds this prefix to the keys of zoo.cfg that it passes on as Java properties.
   const name = key.replace(/^zookeeper\./, '');
-  const problem = valueProblem(name, value.trim());
+  const problem = findValueProblem(name, value.trim());
   if (problem !== undefined) throw new InvalidValueError('Setting', key, `cannot be given: ${problem}`);
   return [name, value.trim()];
 }
@@ -60,8 +60,8 @@ export function parseZooSetting(input: string): readonly [string, string] {
 export function parseJavaOptions(input: string): string | null {
   const text = input.trim();
   if (text === '' || text === 'none') return null;
-  const wrong = text.split(/\s+/).find((option) => !option.startsWith('-'));
-  if (wrong !== undefined || /["'\\]/.test(text))
+  const nonOption = text.split(/\s+/).find((option) => !option.startsWith('-'));
+  if (nonOption !== undefined || /["'\\]/.test(text))
     throw new ZkdError('usage', 'Java options are not valid: use options that begin with "-", without quotes');
   if (SECRET_KEY.test(text))
     throw new ZkdError(
@@ -72,13 +72,13 @@ export function parseJavaOptions(input: string): string | null {
 }
 
 /** What `--secure` sets itself, and what would open a way around it. */
-const OF_TLS =
+const TLS_KEY =
   /^(secureClientPort.*|serverCnxnFactory|authProvider\.x509|sslQuorum|ssl\.(quorum\.)?((key|trust)Store\..*|authProvider|context\..*)|ssl\.enabledProtocols|ssl\.quorum\.hostnameVerification|.*(clientAuth|portUnification|closeSocketAsync)|admin\.enableServer|observerMasterPort)$/i;
 
 /** Throws `usage`. A plain ensemble may have these settings, for TLS of the user's own. */
-export function refuseTlsSettings(set: Readonly<Record<string, string>>, javaOptions: string | null): void {
+export function assertNoTlsSettings(set: Readonly<Record<string, string>>, javaOptions: string | null): void {
   const properties = Array.from((javaOptions ?? '').matchAll(/-Dzookeeper\.([^=\s]+)/g), ([, key = '']) => key);
-  const key = [...Object.keys(set), ...properties].find((one) => OF_TLS.test(one));
+  const key = [...Object.keys(set), ...properties].find((name) => TLS_KEY.test(name));
   if (key === undefined) return;
   throw new ZkdError('usage', `Setting "${key}" cannot be given with --secure: zkd manages the ports and TLS itself`, {
     suggestions: key in set ? [`If the ensemble has it: --set ${key}=`] : [],

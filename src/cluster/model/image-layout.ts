@@ -2,11 +2,11 @@
 import type { ImageSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 
-const NEEDED =
+const LAYOUT_REQUIREMENT =
   'zkd needs an image with the layout of the official one: it starts zkServer.sh with /conf/zoo.cfg, and keeps data in /data and /datalog';
 
 /** Variables by which images with another layout are known. */
-const OTHERS: readonly (readonly [variable: string, vendor: string])[] = [
+const VENDOR_VARIABLES: readonly (readonly [variable: string, vendor: string])[] = [
   ['BITNAMI_APP_NAME', 'Bitnami'],
   ['CUB_CLASSPATH', 'Confluent'],
   ['CONFLUENT_VERSION', 'Confluent'],
@@ -35,13 +35,13 @@ export function variableWarnings(reference: string, { env = {} }: ImageSummary):
  * known to have another layout.
  */
 export function checkLayout(reference: string, { env = {}, command = [] }: ImageSummary): string | null {
-  const other = OTHERS.find(([variable]) => env[variable] !== undefined);
+  const other = VENDOR_VARIABLES.find(([variable]) => env[variable] !== undefined);
   if (other) {
-    throw new ZkdError('usage', `Image "${reference}" has the layout of ${other[1]}: ${NEEDED}`, {
+    throw new ZkdError('usage', `Image "${reference}" has the layout of ${other[1]}: ${LAYOUT_REQUIREMENT}`, {
       suggestions: ['--image zookeeper:3.9'],
       details: { image: reference, layout: other[1].toLowerCase() },
     });
   }
-  const isLikely = 'ZOO_CONF_DIR' in env || /zookeeper|zkServer/i.test([env['PATH'], ...command].join(' '));
-  return isLikely ? null : `image ${reference} does not look like ZooKeeper's; ${NEEDED}`;
+  const isLikelyZooKeeper = 'ZOO_CONF_DIR' in env || /zookeeper|zkServer/i.test([env['PATH'], ...command].join(' '));
+  return isLikelyZooKeeper ? null : `image ${reference} does not look like ZooKeeper's; ${LAYOUT_REQUIREMENT}`;
 }

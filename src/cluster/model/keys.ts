@@ -11,7 +11,7 @@ export interface Identity {
 }
 
 /** A CA of an earlier generation. */
-export interface FormerAuthority extends Identity {
+export interface FormerCa extends Identity {
   readonly generation: number;
   /** The certificate with which it vouches for the CA before it in the list, or for the current one. */
   readonly link: string;
@@ -24,7 +24,7 @@ export interface Keys {
   /** With this zkd connects. */
   readonly client: Identity;
   /** The previous CA, and then the older ones that users may still trust. */
-  readonly former: readonly FormerAuthority[];
+  readonly former: readonly FormerCa[];
 }
 
 export const TLS_FILE = {
@@ -32,7 +32,7 @@ export const TLS_FILE = {
   /** The keys of a rotation, from before the record names them until the member's own file has them. */
   nextKeys: '/conf/zkd-next-keys',
   member: '/conf/member.pem',
-  authority: '/conf/ca.pem',
+  ca: '/conf/ca.pem',
   users: '/conf/users.pem',
   zkCli: '/conf/zkcli.cfg',
 } as const;
@@ -61,11 +61,11 @@ export function parseKeys(text = ''): Keys | undefined {
 }
 
 /** Returns the certificate of the CA that members trust. They trust only one, as Java keeps one for each subject. */
-export function trustedAuthority({ authority, former }: Keys, security: Security | undefined): string {
+export function trustedCaCertificate({ authority, former }: Keys, security: Security | undefined): string {
   const { trusted } = keyStateOf(security);
   return (former.find(({ generation }) => generation === trusted) ?? authority).certificate;
 }
 
 /** What members trust of clients. */
-export const formatTrusted = (keys: Keys, security: Security): string =>
-  [trustedAuthority(keys, security), ...security.users.map(({ issuer }) => issuer)].join('');
+export const formatTrustStore = (keys: Keys, security: Security): string =>
+  [trustedCaCertificate(keys, security), ...security.users.map(({ issuer }) => issuer)].join('');

@@ -21,7 +21,7 @@ export interface MemberHost {
 export type Hosts = Readonly<Record<number, MemberHost>>;
 
 /** A member as it should be. */
-export interface WantedMember extends MemberEntry {
+export interface DesiredMember extends MemberEntry {
   /** Name of the member's container, also its host name and its address on the ensemble's network. */
   readonly container: string;
   /** The published client port. */
@@ -72,7 +72,7 @@ export const memberIds = (record: Pick<MemberSource, 'settings' | 'membership'>)
 export const internalPortOf = ({ settings, ports }: Pick<MemberSource, 'settings' | 'ports'>, id: number): number =>
   hasAlias(settings) ? ALIAS_PORT : (ports[id] ?? 0);
 
-export const wantedMember = (record: MemberSource, { id, role }: MemberEntry): WantedMember => {
+export const desiredMember = (record: MemberSource, { id, role }: MemberEntry): DesiredMember => {
   const host = record.hosts?.[id];
   return {
     id,
@@ -85,17 +85,17 @@ export const wantedMember = (record: MemberSource, { id, role }: MemberEntry): W
 };
 
 /** Returns the DNS names of a member on the ensemble's network. */
-export const networkNames = ({ container }: WantedMember, { alias }: Pick<Settings, 'alias'>): string[] => [
+export const networkNames = ({ container }: DesiredMember, { alias }: Pick<Settings, 'alias'>): string[] => [
   container,
   ...alias,
 ];
 
-export const wantedMembers = (record: MemberSource): WantedMember[] =>
-  membershipOf(record).members.map((entry) => wantedMember(record, entry));
+export const desiredMembers = (record: MemberSource): DesiredMember[] =>
+  membershipOf(record).members.map((entry) => desiredMember(record, entry));
 
 /** The lowest port of the members, which `--client-port` sets. */
 export const firstPort = (record: MemberSource): number | undefined =>
-  wantedMembers(record)
+  desiredMembers(record)
     .map(({ port }) => port)
     .sort((a, b) => a - b)[0];
 
@@ -107,7 +107,7 @@ export const ELECTION_PORT = 3888;
  * them to every server and client. On a swarm this is the name of its host, so that they are right on the ensemble's
  * network and outside; there a server listens on all its addresses.
  */
-export function serverLines(members: readonly WantedMember[], omitsClientPart = false): string[] {
+export function serverLines(members: readonly DesiredMember[], omitsClientPart = false): string[] {
   return members.map(({ id, role, container, port, host }) => {
     const client = host ? port : `${container}:${port}`;
     return `server.${id}=${host?.name ?? container}:${QUORUM_PORT}:${ELECTION_PORT}:${role}${omitsClientPart ? '' : `;${client}`}`;
@@ -127,24 +127,25 @@ export const isStandalone = ({
 }): boolean => settings.size === 1 && settings.observers === 0 && !settings.growable && !membership;
 
 /** Ports, and on a swarm hosts, by member id. */
-export interface Places {
+export interface MemberLocations {
   readonly ports: Ports;
   readonly hosts?: Hosts | undefined;
 }
 
 /** The name that the others know a member by. */
-export const serverName = ({ host, container }: Pick<WantedMember, 'host' | 'container'>): string =>
+export const serverName = ({ host, container }: Pick<DesiredMember, 'host' | 'container'>): string =>
   host?.name ?? container;
 
 /**
  * The list of servers that a member starts with. One that joins is an observer there, so that several cannot elect a
  * leader.
  */
-export const serversKnownTo = (member: WantedMember, members: readonly WantedMember[]): readonly WantedMember[] =>
+export const initialServerList = (member: DesiredMember, members: readonly DesiredMember[]): readonly DesiredMember[] =>
   members.some(({ id }) => id === member.id) ? members : [...members, { ...member, role: 'observer' }];
 
 /** `member 1`, or `members 1, 2`. */
-export const nameMembers = (ids: readonly number[]): string => `member${ids.length > 1 ? 's' : ''} ${ids.join(', ')}`;
+export const formatMemberIds = (ids: readonly number[]): string =>
+  `member${ids.length > 1 ? 's' : ''} ${ids.join(', ')}`;
 
 /** Removes the client part from each line of a list of servers. */
 export const withoutClientPart = (lines: string): string => lines.replaceAll(/;.*/g, '');

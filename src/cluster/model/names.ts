@@ -54,7 +54,7 @@ export const LABEL = {
   /** JSON: the process of `cluster run -- COMMAND`, with which the ensemble is to end. */
   run: 'zkd.ends-with',
   /** JSON, on the side containers of a fault. */
-  cut: 'zkd.cut',
+  partition: 'zkd.cut',
 } as const;
 
 /** On containers that serve one backup or restore of an ensemble: its name. They may have a copy of its data. */
@@ -91,10 +91,10 @@ export function parseContainerName(name: string): NamedMember | undefined {
 }
 
 /**
- * Temporary name of a container that replaces one that was never started. `distinction` keeps the names of several zkd
+ * Temporary name of a container that replaces one that was never started. `suffix` keeps the names of several zkd
  * processes apart.
  */
-export const replacementName = (container: string, distinction: string): string => `${container}-new-${distinction}`;
+export const replacementName = (container: string, suffix: string): string => `${container}-new-${suffix}`;
 export const networkName = (cluster: string): string => `zkd-${cluster}`;
 
 export const VOLUME_KINDS = ['conf', 'data', 'datalog'] as const;
@@ -104,8 +104,8 @@ const VOLUME_NAME = new RegExp(`^zkd-(.+)-(\\d+)-(${VOLUME_KINDS.join('|')})$`);
 
 /** Tells which volume of which member of this ensemble has this name; undefined if none can have it. */
 export function parseVolumeName(cluster: string, name: string): { id: number; kind: VolumeKind } | undefined {
-  const [, named, id, kind] = VOLUME_NAME.exec(name) ?? [];
-  return named === cluster ? { id: Number(id), kind: kind as VolumeKind } : undefined;
+  const [, owner, id, kind] = VOLUME_NAME.exec(name) ?? [];
+  return owner === cluster ? { id: Number(id), kind: kind as VolumeKind } : undefined;
 }
 /**
  * Name of an empty volume whose labels store changed settings, because labels of existing volumes cannot be changed
@@ -118,22 +118,22 @@ export const restoreVolumeName = (cluster: string, restore: string): string => `
  * Temporary name of a container that replaces a running member's. It exists once per ensemble, so only one member can
  * be replaced at a time.
  */
-export const rollName = (cluster: string): string => `zkd-${cluster}-roll`;
+export const rollContainerName = (cluster: string): string => `zkd-${cluster}-roll`;
 /** Mount point of a member's volume, the same as in the official image. */
 export const volumeTarget = (kind: VolumeKind): string => `/${kind}`;
-export const MYID = '/data/myid';
+export const MYID_FILE = '/data/myid';
 /** Tells a server at its first start that having no data is right. The server removes it. */
-export const INITIALIZE = '/datalog/initialize';
+export const INITIALIZE_FILE = '/datalog/initialize';
 export const DATA_KINDS = ['data', 'datalog'] as const satisfies readonly VolumeKind[];
 /** Name of a temporary container through which zkd reads or copies the files of members. */
-export const filesName = (cluster: string): string => `zkd-${cluster}-files`;
+export const filesContainerName = (cluster: string): string => `zkd-${cluster}-files`;
 /** Name of a temporary container through which zkd reads the files of an image. */
 export const imageReaderName = (cluster: string, imageId: string): string =>
   `zkd-${cluster}.image-${imageId.replaceAll(/^sha256:|\W/g, '').slice(0, 12)}`;
 /** On a volume with the former files of a member: the name of its ensemble. */
 export const OLD_FILES_LABEL = 'zkd.old-files';
 /** The side container that cuts a member off. No ensemble has a dot in its name. */
-export const cutName = (container: string): string => `${container}.cut`;
+export const partitionContainerName = (container: string): string => `${container}.cut`;
 /** An empty volume that exists during a drill. Its label names the process. */
-export const drillName = (cluster: string): string => `zkd-${cluster}.drill`;
+export const drillVolumeName = (cluster: string): string => `zkd-${cluster}.drill`;
 export const DRILL_LABEL = 'zkd.drill';

@@ -96,7 +96,7 @@ export const committedZxid = ({ members }: Progress): bigint =>
   Object.values(members).reduce((last, { zxid }) => (BigInt(zxid) > last ? BigInt(zxid) : last), 0n);
 
 /** How long a record stays as it is if only its zxids have grown. */
-const REFRESH_MS = 60_000;
+const REFRESH_INTERVAL_MS = 60_000;
 
 /** Whether `next` differs only in its zxids from a record that was written shortly before. */
 export function isMinorUpdate(stored: Progress, next: Progress): boolean {
@@ -104,7 +104,7 @@ export function isMinorUpdate(stored: Progress, next: Progress): boolean {
     const files = Object.entries(members).map(([id, member]) => [id, { ...member, zxid: undefined }]);
     return JSON.stringify({ files, loss, suspects, hasAgreed: agreedZxid !== undefined });
   };
-  const isRecent = Date.parse(next.recordedAt) - Date.parse(stored.recordedAt) < REFRESH_MS;
+  const isRecent = Date.parse(next.recordedAt) - Date.parse(stored.recordedAt) < REFRESH_INTERVAL_MS;
   return isRecent && essentials(stored) === essentials(next);
 }
 

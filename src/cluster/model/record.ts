@@ -7,7 +7,7 @@ import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
 import { newerFormatError, unknownLabels } from '../../runtime/stored-format.js';
 import { hasAlias } from './alias.js';
-import type { Hosts, Membership, Ports, WantedMember } from './members.js';
+import type { Hosts, Membership, Ports, DesiredMember } from './members.js';
 import {
   ALIAS_SCHEMA,
   LABEL,
@@ -18,7 +18,7 @@ import {
   type VolumeKind,
 } from './names.js';
 import type { Security } from './security.js';
-import { DEFAULT_SETTINGS, type GivenSettings, type Settings } from './settings.js';
+import { DEFAULT_SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
 
 /** The description of an ensemble, as stored in labels. */
 export interface EnsembleRecord {
@@ -95,15 +95,15 @@ export function networkLabels(record: EnsembleRecord): Labels {
 }
 
 /** Labels of a member's container. */
-export function memberLabels(record: EnsembleRecord, member: WantedMember): Labels {
+export function memberLabels(record: EnsembleRecord, member: DesiredMember): Labels {
   return { ...ensembleLabels(record), [LABEL.member]: String(member.id), [LABEL.role]: member.role };
 }
 
 /** Labels of a member's container that only a newer zkd knows. They are copied to the container that replaces it. */
-export const furtherLabels = (labels: Labels): Labels => unknownLabels(labels, Object.values(LABEL));
+export const unknownMemberLabels = (labels: Labels): Labels => unknownLabels(labels, Object.values(LABEL));
 
 /** Labels of a member's volume. They contain the whole record, because volumes outlive containers. */
-export function volumeLabels(record: EnsembleRecord, member: WantedMember, kind: VolumeKind): Labels {
+export function volumeLabels(record: EnsembleRecord, member: DesiredMember, kind: VolumeKind): Labels {
   return { ...memberLabels(record, member), [LABEL.volume]: kind };
 }
 
@@ -118,7 +118,7 @@ export const SETTINGS_VOLUME = 'settings';
 /** Returns the record with the highest revision among the labels of one ensemble; undefined if none is readable. */
 export function latestRecord(labels: readonly Labels[]): EnsembleRecord | undefined {
   return labels
-    .flatMap((some) => readRecord(some) ?? [])
+    .flatMap((labelSet) => readRecord(labelSet) ?? [])
     .reduce<EnsembleRecord | undefined>(
       (latest, record) => (latest && latest.revision >= record.revision ? latest : record),
       undefined,
@@ -137,12 +137,12 @@ export const isKnownSchema = (labels: Labels): boolean =>
 export function checkSchema(labels: Labels): void {
   const schema = labels[LABEL.schema];
   if (isKnownSchema(labels)) return;
-  const what = `Ensemble "${labels[LABEL.cluster]}" has labels of format ${schema ?? 'unknown'}, and this version of zkd reads format ${SECURE_V2_SCHEMA}`;
+  const message = `Ensemble "${labels[LABEL.cluster]}" has labels of format ${schema ?? 'unknown'}, and this version of zkd reads format ${SECURE_V2_SCHEMA}`;
   const details = { schema: schema ?? null, known: SECURE_V2_SCHEMA };
-  const newer = newerFormatError(`${what}: it`, { version: schema, known: SECURE_V2_SCHEMA }, details);
+  const newer = newerFormatError(`${message}: it`, { version: schema, known: SECURE_V2_SCHEMA }, details);
   throw (
     newer ??
-    new ZkdError('refused', what, { suggestions: ['Use the version of zkd that created the ensemble'], details })
+    new ZkdError('refused', message, { suggestions: ['Use the version of zkd that created the ensemble'], details })
   );
 }
 
@@ -164,7 +164,7 @@ export interface RestoreMark {
   /** The zxid or time before which the data is cut. */
   readonly before?: string | undefined;
   /** See `RestoreTarget.kept`. */
-  readonly kept?: GivenSettings | undefined;
+  readonly kept?: ExplicitSettings | undefined;
   /** Set while the old members still have their data, and `saved` may lack their last writes. */
   readonly stopped?: StoppedMembers;
 }
@@ -177,16 +177,16 @@ export interface StoppedMembers {
 }
 
 /** Versions of zkd that do not know such a mark must not change the ensemble. */
-const MARK_SCHEMA = '3';
+const RESTORE_MARK_SCHEMA = '3';
 
 export const restoreMarkLabels = (cluster: string, mark: RestoreMark): Labels => ({
-  [LABEL.schema]: MARK_SCHEMA,
+  [LABEL.schema]: RESTORE_MARK_SCHEMA,
   [LABEL.cluster]: cluster,
   [LABEL.restore]: JSON.stringify(mark),
 });
 
 export const isRestoreMark = (labels: Labels): boolean =>
-  labels[LABEL.schema] === MARK_SCHEMA && labels[LABEL.restore] !== undefined;
+  labels[LABEL.schema] === RESTORE_MARK_SCHEMA && labels[LABEL.restore] !== undefined;
 
 export const readRestoreMark = (labels: Labels): RestoreMark => JSON.parse(labels[LABEL.restore] ?? '') as RestoreMark;
 
@@ -221,10 +221,10 @@ export function readRecord(labels: Labels): EnsembleRecord | undefined {
  * has not reached every member.
  */
 export function portsInUse({ ports }: EnsembleRecord, containers: Iterable<{ readonly labels: Labels }>): Ports {
-  const own = Array.from(containers, ({ labels }): Ports => {
+  const containerPorts = Array.from(containers, ({ labels }): Ports => {
     const id = Number(labels[LABEL.member]);
     const port = readRecord(labels)?.ports[id];
     return port === undefined || ports[id] === undefined ? {} : { [id]: port };
   });
-  return Object.assign({}, ports, ...own) as Ports;
+  return Object.assign({}, ports, ...containerPorts) as Ports;
 }

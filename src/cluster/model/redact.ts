@@ -19,7 +19,7 @@ const ASSIGNMENT = new RegExp(
 const URL_PASSWORD = /(?<=:\/\/[^\s:/@]{1,200}:)[^\s/@]+(?=@)/g;
 
 /** Shorter secrets are ignored, because they would match ordinary text. */
-const SHORTEST_SECRET = 8;
+const MIN_SECRET_LENGTH = 8;
 
 /**
  * Replaces known secrets wherever they appear, such as an ensemble's credential `user:password` and its digest
@@ -32,7 +32,7 @@ export class Redactor {
     const parts = known
       .flatMap((secret) => [secret, secret.slice(secret.indexOf(':') + 1)])
       .map((secret) => secret.trim());
-    this.#secrets = [...new Set(parts)].filter(({ length }) => length >= SHORTEST_SECRET);
+    this.#secrets = [...new Set(parts)].filter(({ length }) => length >= MIN_SECRET_LENGTH);
   }
 
   text(text: string): string {
@@ -50,8 +50,8 @@ export class Redactor {
   /** Redacts all strings in a nested document, according to their keys. */
   document(value: unknown, key = ''): unknown {
     if (typeof value === 'string') return this.value(key, value);
-    if (Array.isArray(value)) return value.map((each) => this.document(each, key));
+    if (Array.isArray(value)) return value.map((item) => this.document(item, key));
     if (typeof value !== 'object' || value === null) return value;
-    return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, this.document(each, name)]));
+    return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, this.document(item, name)]));
   }
 }

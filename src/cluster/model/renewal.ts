@@ -4,7 +4,7 @@ import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
 import { isExpired, type UserCertificate } from './security.js';
 
 /** Returns the certificate that `user rm --old` keeps. */
-export const newestOf = (users: readonly UserCertificate[], name: string): UserCertificate | undefined =>
+export const newestCertificateOf = (users: readonly UserCertificate[], name: string): UserCertificate | undefined =>
   users.findLast((user) => user.name === name);
 
 /** The command delivers the new key. If the folder no longer has that key, it issues another one. */
@@ -16,17 +16,17 @@ export const describeUnfinishedRenewal = (cluster: string, user: string, out: st
 
 /** Returns a warning for each unfinished renewal that no later one has superseded. */
 export function renewalWarnings(cluster: string, users: readonly UserCertificate[]): Advice[] {
-  const newest = users.filter((user) => user === newestOf(users, user.name));
+  const newest = users.filter((user) => user === newestCertificateOf(users, user.name));
   return newest.flatMap(({ name, pendingIn }) =>
     pendingIn === undefined ? [] : [describeUnfinishedRenewal(cluster, name, pendingIn)],
   );
 }
 
 /** Throws `refused` if the user may still depend on an older certificate. */
-export function refuseRemovalOfOld(cluster: string, users: readonly UserCertificate[], user: string): void {
-  refuseUnfinishedRenewal(cluster, users, user);
-  const newest = newestOf(users, user);
-  const hasValid = users.some((one) => one.name === user && !isExpired(one));
+export function assertCanRemoveOldCertificates(cluster: string, users: readonly UserCertificate[], user: string): void {
+  assertRenewalFinished(cluster, users, user);
+  const newest = newestCertificateOf(users, user);
+  const hasValid = users.some((certificate) => certificate.name === user && !isExpired(certificate));
   if (!newest || !isExpired(newest) || !hasValid) return;
   throw new ZkdError('refused', `The newest certificate of user "${user}" has expired, so it would be locked out`, {
     suggestions: [suggestRenewal(cluster, user, 'DIR')],
@@ -34,8 +34,8 @@ export function refuseRemovalOfOld(cluster: string, users: readonly UserCertific
   });
 }
 
-function refuseUnfinishedRenewal(cluster: string, users: readonly UserCertificate[], user: string): void {
-  const out = newestOf(users, user)?.pendingIn;
+function assertRenewalFinished(cluster: string, users: readonly UserCertificate[], user: string): void {
+  const out = newestCertificateOf(users, user)?.pendingIn;
   if (out === undefined) return;
   const message = `The renewal of user "${user}" is not finished: its user.pem may still have the old key, which would be locked out`;
   throw new ZkdError('refused', message, {

@@ -39,7 +39,7 @@ export const isRotationDue = (security: Security | undefined): boolean =>
   nextKeyState(keyStateOf(security)) !== undefined;
 
 /** Describes how a member's keys change. */
-export const keyChanges = (from: KeyState, to: KeyState): string[] => [
+export const describeKeyChanges = (from: KeyState, to: KeyState): string[] => [
   ...(from.generation === to.generation ? [] : ["a new CA and a new super user's password"]),
   ...(from.trusted === to.trusted ? [] : ['stop trusting the old CA']),
 ];
@@ -60,12 +60,13 @@ export const caGenerationsInUse = ({ users }: Security): Set<number> => new Set(
 export function usersBeyondChain(security: Security): string[] {
   const needed = new Set([keyStateOf(security).generation, ...caGenerationsInUse(security)]);
   const reached = [...needed].sort((a, b) => b - a).slice(0, MAX_LINKS);
-  return usersWithout(security, reached);
+  return usersWithoutCa(security, reached);
 }
 
 /** Returns the names of the users for whom zkd has not written `ca.pem` of any of these generations. */
-export function usersWithout({ users }: Security, generations: readonly number[]): string[] {
-  const hasOne = (user: UserCertificate): boolean => caGenerationsOf(user).some((one) => generations.includes(one));
-  const current = users.filter(hasOne).map(({ name }) => name);
+export function usersWithoutCa({ users }: Security, generations: readonly number[]): string[] {
+  const hasCa = (user: UserCertificate): boolean =>
+    caGenerationsOf(user).some((generation) => generations.includes(generation));
+  const current = users.filter(hasCa).map(({ name }) => name);
   return [...new Set(users.map(({ name }) => name))].filter((name) => !current.includes(name)).sort();
 }

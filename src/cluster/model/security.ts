@@ -50,33 +50,33 @@ export interface Security {
   readonly removed?: readonly User[];
 }
 
-type Secured = { readonly security?: Security | undefined } | undefined;
+type RecordWithSecurity = { readonly security?: Security | undefined } | undefined;
 
-export const isTlsOnly = (record: Secured): boolean => record?.security?.step === 'only';
+export const isTlsOnly = (record: RecordWithSecurity): boolean => record?.security?.step === 'only';
 
 /** Whether every member accepts TLS, also one that is a step behind. Until then every member accepts plain clients. */
-export const speaksTls = (record: Secured): boolean => (record?.security?.step ?? 'prepared') !== 'prepared';
+export const usesTls = (record: RecordWithSecurity): boolean => (record?.security?.step ?? 'prepared') !== 'prepared';
 
 export const DAY_MS = 86_400_000;
 
 export const isExpired = ({ expiresAt }: User): boolean => Date.parse(expiresAt) < Date.now();
 
 /** Whether `up` renews a member's certificate that ends then. */
-export const isDue = (expiresAt: string): boolean => Date.parse(expiresAt) - Date.now() < 365 * DAY_MS;
+export const isRenewalDue = (expiresAt: string): boolean => Date.parse(expiresAt) - Date.now() < 365 * DAY_MS;
 
 /** Describes a change of the users, for a plan. */
-export function userChanges(from: readonly UserCertificate[], to: readonly UserCertificate[]): string[] {
-  const lacking = (some: typeof from, others: typeof to, verb: string): string[] =>
-    some.filter(({ id }) => others.every((other) => other.id !== id)).map(({ name }) => `${verb} user ${name}`);
-  return [...lacking(to, from, 'add'), ...lacking(from, to, 'remove')];
+export function describeUserChanges(from: readonly UserCertificate[], to: readonly UserCertificate[]): string[] {
+  const describeMissing = (users: typeof from, others: typeof to, verb: string): string[] =>
+    users.filter(({ id }) => others.every((other) => other.id !== id)).map(({ name }) => `${verb} user ${name}`);
+  return [...describeMissing(to, from, 'add'), ...describeMissing(from, to, 'remove')];
 }
 
 /** The name in the certificates of zkd and of the members. */
-export const OWN_USER = 'zkd';
+export const ZKD_USER = 'zkd';
 
 /** A name is part of a certificate, of ACLs and of a path. Throws `usage`. */
 export function parseUserName(input: string): string {
-  if (input.toLowerCase() === OWN_USER) throw new ZkdError('usage', `User name "${input}" is that of zkd itself`);
+  if (input.toLowerCase() === ZKD_USER) throw new ZkdError('usage', `User name "${input}" is that of zkd itself`);
   if (/^[A-Za-z0-9][\w.@-]{0,63}$/.test(input)) return input;
   throw new ZkdError(
     'usage',

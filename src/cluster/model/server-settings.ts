@@ -7,7 +7,7 @@ import { findSimilarWords } from '../../runtime/text/similar-words.js';
 import { compareVersions } from './image-version.js';
 
 /** Keys of zoo.cfg by the release that introduced them. Without those that zkd sets itself. */
-const KEYS: Readonly<Record<string, string>> = {
+const KEYS_BY_RELEASE: Readonly<Record<string, string>> = {
   '3.5': `
     4lw.commands.whitelist admin.commandURL admin.enableServer admin.idleTimeout admin.serverAddress
     admin.serverPort allowSaslFailedClients autopurge.purgeInterval autopurge.snapRetainCount
@@ -89,7 +89,7 @@ const GUIDE_NAMES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Keys whose last part is free, or depends on a provider. */
-const FAMILIES = ['authProvider.', 'metricsProvider.', 'ssl.'];
+const KEY_PREFIXES = ['authProvider.', 'metricsProvider.', 'ssl.'];
 
 /**
  * Properties that ZooKeeper reads without the prefix `zookeeper.`. It adds this prefix to every unknown key of zoo.cfg,
@@ -123,7 +123,7 @@ export const digestAlgorithm = (set: Readonly<Record<string, string>>): string =
   hashName(set[`zookeeper.${DIGEST_KEY}`] ?? set[DIGEST_KEY] ?? DEFAULT_DIGEST) ?? DEFAULT_DIGEST;
 
 /** Returns why a setting cannot take effect with this value, or undefined. */
-export function valueProblem(key: string, value: string): string | undefined {
+export function findValueProblem(key: string, value: string): string | undefined {
   if (isJavaProperty(key) && /\s/.test(value)) return 'as a Java option, its value must not contain spaces';
   // Servers do not start with such a number, or silently use the default.
   if (/^\d{1,3}([,_]\d{3})+$/.test(value)) return 'write the number without separators';
@@ -131,8 +131,8 @@ export function valueProblem(key: string, value: string): string | undefined {
   return isDigest && hashName(value) === undefined ? 'no such algorithm is known here; give SHA-256' : undefined;
 }
 
-const RELEASES: ReadonlyMap<string, string> = new Map(
-  Object.entries(KEYS).flatMap(([release, keys]) =>
+const RELEASE_BY_KEY: ReadonlyMap<string, string> = new Map(
+  Object.entries(KEYS_BY_RELEASE).flatMap(([release, keys]) =>
     keys
       .trim()
       .split(/\s+/)
@@ -142,10 +142,10 @@ const RELEASES: ReadonlyMap<string, string> = new Map(
 /**
  * Returns a warning for a setting that this ZooKeeper does not know, or undefined. `version` is null if unknown.
  */
-export function settingWarning(key: string, version: string | null): string | undefined {
+export function findSettingWarning(key: string, version: string | null): string | undefined {
   const name = key.replace(/^zookeeper\./, '');
-  if (FAMILIES.some((family) => name.startsWith(family)) || (name === key && isJavaProperty(key))) return undefined;
-  const since = RELEASES.get(name);
+  if (KEY_PREFIXES.some((prefix) => name.startsWith(prefix)) || (name === key && isJavaProperty(key))) return undefined;
+  const since = RELEASE_BY_KEY.get(name);
   if (since !== undefined) {
     if (version === null) return undefined;
     const backport = BACKPORTS.get(name);
@@ -153,10 +153,10 @@ export function settingWarning(key: string, version: string | null): string | un
     if (!isOlder(version, required)) return undefined;
     return `setting "${key}" has no effect: ZooKeeper ${version} does not know it, ${required} does`;
   }
-  const described = GUIDE_NAMES.get(name);
-  if (described !== undefined)
-    return `setting "${key}" has no effect, although ZooKeeper's guide lists it; use "${described}"`;
-  const [closest] = findSimilarWords(name, [...RELEASES.keys(), ...JAVA_PROPERTIES]);
+  const actualKey = GUIDE_NAMES.get(name);
+  if (actualKey !== undefined)
+    return `setting "${key}" has no effect, although ZooKeeper's guide lists it; use "${actualKey}"`;
+  const [closest] = findSimilarWords(name, [...RELEASE_BY_KEY.keys(), ...JAVA_PROPERTIES]);
   const hint = closest === undefined ? '' : `; did you mean "${closest}"?`;
   return `ZooKeeper 3.5 to 3.9 has no setting "${key}"${hint}`;
 }

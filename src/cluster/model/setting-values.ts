@@ -16,34 +16,39 @@ export interface ValueKind<T> {
 }
 
 /** `read` returns undefined for input that is not valid. */
-export const kindOf = <T>(what: string, allowed: string, read: (input: string) => T | undefined): ValueKind<T> => ({
+export const defineValueKind = <T>(
+  label: string,
+  allowed: string,
+  read: (input: string) => T | undefined,
+): ValueKind<T> => ({
   allowed,
   parse(input) {
     const value = read(input);
-    if (value === undefined) throw invalidValue(what, input, allowed);
+    if (value === undefined) throw invalidValue(label, input, allowed);
     return value;
   },
 });
 
-export const word = (what: string, allowed: string, pattern: RegExp): ValueKind<string> =>
-  kindOf(what, allowed, (input) => pattern.exec(input)?.[0]);
+export const patternValue = (label: string, allowed: string, pattern: RegExp): ValueKind<string> =>
+  defineValueKind(label, allowed, (input) => pattern.exec(input)?.[0]);
 
-export const trueOrFalse = (what: string): ValueKind<boolean> => kindOf(what, 'true or false', parseBoolean);
+export const booleanValue = (label: string): ValueKind<boolean> =>
+  defineValueKind(label, 'true or false', parseBoolean);
 
-export const wholeNumber = (what: string, least: number, most: number): ValueKind<number> => ({
-  allowed: `a whole number from ${least} to ${most}`,
-  parse: (input) => parseWholeNumber(input, what, least, most),
+export const integerValue = (label: string, min: number, max: number): ValueKind<number> => ({
+  allowed: `a whole number from ${min} to ${max}`,
+  parse: (input) => parseWholeNumber(input, label, min, max),
 });
 
 export const TICK_TIME: ValueKind<number> = {
-  ...kindOf('Tick time', 'a duration from 100ms to 1m', (input) => {
+  ...defineValueKind('Tick time', 'a duration from 100ms to 1m', (input) => {
     const milliseconds = parseDurationMs(/^\d+$/.test(input) ? `${input}ms` : input, 'Tick time');
     return milliseconds < 100 || milliseconds > 60_000 ? undefined : milliseconds;
   }),
   format: (value) => `${value}ms`,
 };
 
-export const SUBNET: ValueKind<string> = kindOf(
+export const SUBNET: ValueKind<string> = defineValueKind(
   'Subnet',
   'an IPv4 network from /8 to /28 such as 172.30.0.0/24',
   (input) => {
@@ -55,10 +60,18 @@ export const SUBNET: ValueKind<string> = kindOf(
   },
 );
 
-export const NETWORK: ValueKind<string> = kindOf('Network', 'the name of an existing user-defined network', (input) => {
-  if (!/^(host|none|bridge|default)$|^container:/.test(input)) return /^[A-Za-z0-9][\w.-]{0,126}$/.exec(input)?.[0];
-  throw invalidValue('Network', input, `${NETWORK.allowed} (members find each other by name, which works only there)`);
-});
+export const NETWORK: ValueKind<string> = defineValueKind(
+  'Network',
+  'the name of an existing user-defined network',
+  (input) => {
+    if (!/^(host|none|bridge|default)$|^container:/.test(input)) return /^[A-Za-z0-9][\w.-]{0,126}$/.exec(input)?.[0];
+    throw invalidValue(
+      'Network',
+      input,
+      `${NETWORK.allowed} (members find each other by name, which works only there)`,
+    );
+  },
+);
 
 /** One on each line. */
 export const ZOO_SETTINGS: ValueKind<Readonly<Record<string, string>>> = {
@@ -72,7 +85,7 @@ export const ZOO_SETTINGS: ValueKind<Readonly<Record<string, string>>> = {
 };
 
 /** Describes a sorted list of names, given with commas or one on each line. `none` is the empty list. */
-function nameList(what: string, allowed: string, isValid: (name: string) => boolean): ValueKind<readonly string[]> {
+function nameList(label: string, allowed: string, isValid: (name: string) => boolean): ValueKind<readonly string[]> {
   const read = (input: string): string[] | undefined => {
     const names = input
       .toLowerCase()
@@ -81,7 +94,7 @@ function nameList(what: string, allowed: string, isValid: (name: string) => bool
       .filter((name) => name !== '' && name !== 'none');
     return names.every(isValid) ? [...new Set(names)].sort() : undefined;
   };
-  return { ...kindOf(what, allowed, read), format: (names) => names.join() || 'none' };
+  return { ...defineValueKind(label, allowed, read), format: (names) => names.join() || 'none' };
 }
 
 export const HOST_NAMES = nameList(

@@ -6,17 +6,17 @@ import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
 import { DEFAULT_IMAGE } from '../../images/index.js';
 import { formatBytes, parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { parseJavaOptions, refuseTlsSettings } from './further-settings.js';
+import { parseJavaOptions, assertNoTlsSettings } from './further-settings.js';
 import {
   ALIASES,
   HOST_NAMES,
-  kindOf,
+  defineValueKind,
   NETWORK,
   SUBNET,
   TICK_TIME,
-  trueOrFalse,
-  wholeNumber,
-  word,
+  booleanValue,
+  integerValue,
+  patternValue,
   ZOO_SETTINGS,
   type ValueKind,
 } from './setting-values.js';
@@ -44,15 +44,15 @@ export interface Setting<T> extends ValueKind<T> {
 
 const GIBIBYTE = GIB;
 /** Memory the JVM needs in addition to its heap. */
-export const MEMORY_BESIDE_HEAP = 256 * MIB;
-const POLICIES = ['unless-stopped', 'no'] as const;
+export const NON_HEAP_MEMORY_BYTES = 256 * MIB;
+const RESTART_POLICIES = ['unless-stopped', 'no'] as const;
 
 const row = <T>(setting: Setting<T>): Setting<T> => setting;
 
 const ROWS = {
   size: row({
     flag: 'size',
-    ...wholeNumber('Size', 1, 9),
+    ...integerValue('Size', 1, 9),
     default: 3,
     help: { value: '1-9', summary: 'Number of voting members.' },
     onChange: 'planned',
@@ -60,7 +60,7 @@ const ROWS = {
   }),
   observers: row({
     flag: 'observers',
-    ...wholeNumber('Number of observers', 0, 9),
+    ...integerValue('Number of observers', 0, 9),
     default: 0,
     help: { value: '0-9', summary: 'Number of observers: members without a vote.' },
     onChange: 'planned',
@@ -68,7 +68,7 @@ const ROWS = {
   }),
   image: row({
     flag: 'image',
-    ...word('Image', 'an image reference such as zookeeper:3.9', /^[A-Za-z0-9][\w./:@-]{0,254}$/),
+    ...patternValue('Image', 'an image reference such as zookeeper:3.9', /^[A-Za-z0-9][\w./:@-]{0,254}$/),
     default: DEFAULT_IMAGE,
     help: { value: 'REFERENCE', summary: 'ZooKeeper image to run.' },
     onChange: 'planned',
@@ -90,7 +90,9 @@ const ROWS = {
   }),
   bind: row({
     flag: 'bind',
-    ...kindOf('Bind address', 'an IPv4 address such as 127.0.0.1', (input) => (isIPv4(input) ? input : undefined)),
+    ...defineValueKind('Bind address', 'an IPv4 address such as 127.0.0.1', (input) =>
+      isIPv4(input) ? input : undefined,
+    ),
     default: '127.0.0.1',
     help: { value: 'ADDRESS', summary: 'Host address to publish the ports on.' },
     onChange: 'replace',
@@ -184,7 +186,9 @@ const ROWS = {
   }),
   restart: row({
     flag: 'restart',
-    ...kindOf('Restart policy', 'unless-stopped or no', (input) => POLICIES.find((policy) => policy === input)),
+    ...defineValueKind('Restart policy', 'unless-stopped or no', (input) =>
+      RESTART_POLICIES.find((policy) => policy === input),
+    ),
     default: 'unless-stopped',
     help: { value: 'unless-stopped|no', summary: 'Restart policy of the containers.' },
     onChange: 'replace',
@@ -192,7 +196,7 @@ const ROWS = {
   }),
   growable: row({
     flag: 'growable',
-    ...trueOrFalse('Growable'),
+    ...booleanValue('Growable'),
     default: false,
     help: { summary: 'Prepare a single member so that others can join it later.' },
     onChange: 'refuse',
@@ -200,7 +204,7 @@ const ROWS = {
   }),
   ephemeral: row({
     flag: 'ephemeral',
-    ...trueOrFalse('Ephemeral'),
+    ...booleanValue('Ephemeral'),
     default: false,
     help: { summary: 'Keep the data in anonymous volumes, which are removed with the containers.' },
     onChange: 'refuse',
@@ -209,7 +213,7 @@ const ROWS = {
   /** Each member runs on a host of its own of the Docker Swarm that the engine manages. */
   swarm: row({
     flag: 'swarm',
-    ...trueOrFalse('Swarm'),
+    ...booleanValue('Swarm'),
     default: false,
     help: { summary: 'Run each member on another host of the Docker Swarm that the engine manages.' },
     onChange: 'refuse',
@@ -218,7 +222,7 @@ const ROWS = {
   /** Label of the hosts of a swarm. New members go where few others have the same value. */
   spread: row<string | null>({
     flag: 'spread',
-    ...word('Spread', 'the name of a node label, such as zone', /^[A-Za-z0-9][\w./-]{0,126}$/),
+    ...patternValue('Spread', 'the name of a node label, such as zone', /^[A-Za-z0-9][\w./-]{0,126}$/),
     default: null,
     help: { value: 'LABEL', summary: 'Node label, such as zone: new members are spread over its values.' },
     onChange: 'store',
@@ -227,7 +231,7 @@ const ROWS = {
   /** Mutual TLS between the members and for clients. */
   secure: row({
     flag: 'secure',
-    ...trueOrFalse('Secure'),
+    ...booleanValue('Secure'),
     default: false,
     help: { summary: 'Let only members and users in, with mutual TLS. Converts an ensemble that exists.' },
     onChange: 'planned',
@@ -252,13 +256,13 @@ const ROWS = {
 export type Settings = { readonly [K in keyof typeof ROWS]: ReturnType<(typeof ROWS)[K]['parse']> };
 
 /** Settings the user gave, by flag, variable or file. */
-export type GivenSettings = Partial<Settings>;
+export type ExplicitSettings = Partial<Settings>;
 
 export const SETTINGS: { readonly [K in keyof Settings]: Setting<Settings[K]> } = ROWS;
 export const SETTING_KEYS = Object.keys(SETTINGS) as (keyof Settings)[];
 export const DEFAULT_SETTINGS = Object.fromEntries(SETTING_KEYS.map((key) => [key, SETTINGS[key].default])) as Settings;
 
-export const settingsThat = (onChange: Setting<unknown>['onChange']): (keyof Settings)[] =>
+export const settingsByChangePolicy = (onChange: Setting<unknown>['onChange']): (keyof Settings)[] =>
   SETTING_KEYS.filter((key) => SETTINGS[key].onChange === onChange);
 
 /** The key in `zkd.yaml`. */
@@ -274,9 +278,9 @@ export function formatSetting<K extends keyof Settings>(key: K, value: Settings[
  * Returns `base` updated with the given settings. zoo.cfg settings are merged key by key, and an empty value removes a
  * key.
  */
-export function withGiven(base: Settings, given: GivenSettings): Settings {
-  const set = Object.entries({ ...base.set, ...given.set }).filter(([, value]) => value !== '');
-  return { ...base, ...given, set: Object.fromEntries(set) };
+export function mergeSettings(base: Settings, explicit: ExplicitSettings): Settings {
+  const set = Object.entries({ ...base.set, ...explicit.set }).filter(([, value]) => value !== '');
+  return { ...base, ...explicit, set: Object.fromEntries(set) };
 }
 
 /** Checks that the settings are consistent with each other. Throws `usage`. */
@@ -304,7 +308,7 @@ export function checkSettings(settings: Settings): void {
     throw new ZkdError('usage', '--spread can be given only with --swarm');
   if (!settings.secure && settings.tlsName.length > 0)
     throw new ZkdError('usage', '--tls-name can be given only with --secure');
-  if (settings.secure) refuseTlsSettings(settings.set, settings.javaOptions);
+  if (settings.secure) assertNoTlsSettings(settings.set, settings.javaOptions);
   const last =
     settings.clientPort === 'auto' || settings.swarm ? 0 : settings.clientPort + settings.size + settings.observers - 1;
   if (last > 65535)

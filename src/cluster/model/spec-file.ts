@@ -16,12 +16,12 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { parseZooSetting } from './further-settings.js';
 import { parseClusterName } from './names.js';
 import type { ValueKind } from './setting-values.js';
-import { fileKeyOf, SETTING_KEYS, SETTINGS, type GivenSettings, type Settings } from './settings.js';
+import { fileKeyOf, SETTING_KEYS, SETTINGS, type ExplicitSettings, type Settings } from './settings.js';
 
 /** The content of a file: the ensemble's name, if given, and its settings. */
 export interface SpecFile {
   readonly name?: string;
-  readonly given: GivenSettings;
+  readonly settings: ExplicitSettings;
 }
 
 /**
@@ -56,12 +56,12 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
   });
   if (isComposeFile(yaml, document)) throw composeFileError(source);
   const structure: string[] = [];
-  const complain = (at: number, what: string): void => void structure.push(`line ${lines.linePos(at).line}: ${what}`);
-  if (!checkStructure(yaml, document, complain)) throw invalidFileError(source, structure.slice(-1));
+  const report = (at: number, what: string): void => void structure.push(`line ${lines.linePos(at).line}: ${what}`);
+  if (!checkStructure(yaml, document, report)) throw invalidFileError(source, structure.slice(-1));
   const syntaxError = findSyntaxError(yaml, document);
   if (syntaxError) {
     structure.length = 0;
-    complain(...syntaxError);
+    report(...syntaxError);
     throw invalidFileError(source, structure, content);
   }
   visit(document, {
@@ -69,12 +69,12 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
     Scalar(role, scalar, path) {
       const [reference] = /\$\{\w+/.exec(scalar.source ?? '') ?? [];
       if (role !== 'key' && reference !== undefined && !isExtension(path))
-        complain(scalar.range?.[0] ?? 0, `${reference}} is not replaced here: use a flag or a ZKD_ variable instead`);
+        report(scalar.range?.[0] ?? 0, `${reference}} is not replaced here: use a flag or a ZKD_ variable instead`);
       if (scalar.value !== null && scalar.source !== undefined) scalar.value = scalar.source;
     },
   });
   if (structure.length > 0) throw invalidFileError(source, structure, content);
-  const fields = contentOf(document, source);
+  const fields = toPlainData(document, source);
   if (fields === null || fields === undefined)
     throw invalidFileError(source, ['line 1: the file has no settings; {} stands for the defaults']);
 
@@ -91,9 +91,9 @@ export async function parseSpecFile(text: string, source: string): Promise<SpecF
   };
 
   const found: { readonly line: number; readonly words: string }[] = [];
-  const read = readFields(fields, (path, words) => void found.push({ line: lineOf(path), words }));
+  const read = readFields(fields, (path, message) => void found.push({ line: lineOf(path), words: message }));
   if (found.length === 0) return read;
-  const sorted = found.sort((a, b) => a.line - b.line).map(({ line, words }) => `line ${line}: ${words}`);
+  const sorted = found.sort((a, b) => a.line - b.line).map(({ line, words: message }) => `line ${line}: ${message}`);
   throw invalidFileError(source, sorted, content);
 }
 
@@ -116,53 +116,53 @@ function composeFileError(source: string): ZkdError {
   ]);
 }
 
-type Complain = (path: readonly string[], words: string) => void;
+type ReportProblem = (path: readonly string[], message: string) => void;
 
 const isMapping = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-function readFields(fields: unknown, complain: Complain): SpecFile {
+function readFields(fields: unknown, report: ReportProblem): SpecFile {
   const keys = new Map(SETTING_KEYS.map((key) => [fileKeyOf(key), key]));
-  const given: Record<string, unknown> = {};
+  const settings: Record<string, unknown> = {};
   let name: string | undefined;
-  if (!isMapping(fields)) complain([], 'give a mapping of settings');
+  if (!isMapping(fields)) report([], 'give a mapping of settings');
   for (const [field, value] of Object.entries(isMapping(fields) ? fields : {})) {
     const key = keys.get(field);
-    if (field === 'name') name = readValue([field], value, { allowed: 'a name', parse: parseClusterName }, complain);
-    else if (key === 'set') given[key] = readZooSettings(value, complain);
+    if (field === 'name') name = readValue([field], value, { allowed: 'a name', parse: parseClusterName }, report);
+    else if (key === 'set') settings[key] = readZooSettings(value, report);
     else if (key && SETTINGS[key].isRepeated && Array.isArray(value))
-      given[key] = readValue<unknown>([field], value.join('\n'), SETTINGS[key], complain);
-    else if (key) given[key] = readValue<unknown>([field], value, SETTINGS[key], complain);
+      settings[key] = readValue<unknown>([field], value.join('\n'), SETTINGS[key], report);
+    else if (key) settings[key] = readValue<unknown>([field], value, SETTINGS[key], report);
     // Fields whose names begin with `x-` are for other tools, or hold anchors, as in compose files.
     else if (!field.startsWith('x-'))
-      complain([field], `"${field}" is not known: give name, ${[...keys.keys()].join(', ')}`);
+      report([field], `"${field}" is not known: give name, ${[...keys.keys()].join(', ')}`);
   }
-  return { ...(name !== undefined && { name }), given };
+  return { ...(name !== undefined && { name }), settings };
 }
 
-function readZooSettings(entries: unknown, complain: Complain): Settings['set'] {
-  if (!isMapping(entries)) complain(['set'], `"set": give ${SETTINGS.set.allowed}`);
+function readZooSettings(entries: unknown, report: ReportProblem): Settings['set'] {
+  if (!isMapping(entries)) report(['set'], `"set": give ${SETTINGS.set.allowed}`);
   const read = Object.entries(isMapping(entries) ? entries : {}).flatMap(([key, value]) => {
     const kind = {
       allowed: 'one value, as in zoo.cfg',
       parse: (input: string) => [parseZooSetting(`${key}=${input}`)],
     };
-    return readValue(['set', key], value, kind, complain) ?? [];
+    return readValue(['set', key], value, kind, report) ?? [];
   });
   return Object.fromEntries(read);
 }
 
-function readValue<T>(path: string[], value: unknown, kind: ValueKind<T>, complain: Complain): T | undefined {
+function readValue<T>(path: string[], value: unknown, kind: ValueKind<T>, report: ReportProblem): T | undefined {
   const field = `"${path.join('.')}"`;
   if (typeof value !== 'string') {
-    complain(path, `${field}: use ${kind.allowed}`);
+    report(path, `${field}: use ${kind.allowed}`);
     return undefined;
   }
   try {
     return kind.parse(value);
   } catch (error) {
     const isEntry = path.length > 1;
-    complain(path, describeInvalidValue(field, error, isEntry));
+    report(path, describeInvalidValue(field, error, isEntry));
     return undefined;
   }
 }
@@ -179,7 +179,7 @@ function isExtension(path: readonly unknown[]): boolean {
   return String(pair?.key?.value).startsWith('x-');
 }
 
-function contentOf(document: { toJS(): unknown }, source: string): unknown {
+function toPlainData(document: { toJS(): unknown }, source: string): unknown {
   try {
     return document.toJS();
   } catch (error) {

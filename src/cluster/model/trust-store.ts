@@ -7,11 +7,11 @@ import { findPemBlocks } from '../../runtime/text/pem.js';
 import type { UserCertificate } from './security.js';
 
 /** zkd has not seen yet that the server has loaded the certificates after this line. */
-const UNVERIFIED = '# zkd: not verified\n';
+const UNVERIFIED_MARKER = '# zkd: not verified\n';
 /** The certificate after this line belongs to no user. zkd connects with it to verify the reload. */
-const PROBE = '# zkd: probe\n';
+const PROBE_MARKER = '# zkd: probe\n';
 /** The server has ignored the unverified certificates, so it has to restart. */
-const IGNORED = '# zkd: not reloaded\n';
+const IGNORED_MARKER = '# zkd: not reloaded\n';
 
 const USER_SUBJECT = /^CN=zkd user ([\da-f]+)$/;
 
@@ -23,11 +23,11 @@ export interface TrustedUsers {
   readonly loaded: readonly string[];
 }
 
-const before = (line: string, text: string): string => text.split(line)[0] ?? '';
+const textBefore = (line: string, text: string): string => text.split(line)[0] ?? '';
 
 /** Returns the lasting certificates of a trust store, each with a final newline. */
 const certificatesIn = (text: string): string[] =>
-  findPemBlocks(before(PROBE, text), 'CERTIFICATE').map((block) => `${block.trim()}\n`);
+  findPemBlocks(textBefore(PROBE_MARKER, text), 'CERTIFICATE').map((block) => `${block.trim()}\n`);
 
 function subjectOf(certificate: string): string | undefined {
   try {
@@ -47,10 +47,10 @@ function entriesOf(text: string): Entry[] {
   const certificates = certificatesIn(text);
   const subjects = certificates.map(subjectOf);
   // The CA comes first. In an ensemble called "user", its subject looks like that of a user's issuer.
-  const [authority] = subjects;
+  const [caSubject] = subjects;
   return certificates.map((certificate, index) => {
     const subject = subjects[index] ?? '';
-    return { certificate, userId: subject === authority ? undefined : USER_SUBJECT.exec(subject)?.[1] };
+    return { certificate, userId: subject === caSubject ? undefined : USER_SUBJECT.exec(subject)?.[1] };
   });
 }
 
@@ -58,10 +58,10 @@ const userIdsIn = (text: string): string[] => entriesOf(text).flatMap(({ userId 
 
 export const parseTrustStore = (text: string): TrustedUsers => ({
   listed: userIdsIn(text),
-  loaded: userIdsIn(before(UNVERIFIED, text)),
+  loaded: userIdsIn(textBefore(UNVERIFIED_MARKER, text)),
 });
 
-export const hasIgnoredReload = (text: string): boolean => text.includes(IGNORED);
+export const hasIgnoredReload = (text: string): boolean => text.includes(IGNORED_MARKER);
 
 /** The contents that a running member's trust store goes through when it gains users. */
 export interface TrustStoreAddition {
@@ -73,19 +73,19 @@ export interface TrustStoreAddition {
 /** Adds the users that the trust store lacks, and removes nobody. `probe` is the issuer of a temporary certificate. */
 export function addToTrustStore(text: string, users: readonly UserCertificate[], probe: string): TrustStoreAddition {
   const { listed } = parseTrustStore(text);
-  const loaded = before(UNVERIFIED, text);
+  const loaded = textBefore(UNVERIFIED_MARKER, text);
   const earlier = certificatesIn(text.slice(loaded.length));
   const missing = users.filter(({ id }) => !listed.includes(id)).map(({ issuer }) => issuer);
   const added = [...earlier, ...missing].join('');
   return {
-    unverified: `${loaded}${UNVERIFIED}${added}${PROBE}${probe}`,
+    unverified: `${loaded}${UNVERIFIED_MARKER}${added}${PROBE_MARKER}${probe}`,
     verified: `${loaded}${added}`,
-    ignored: `${loaded}${UNVERIFIED}${added}${IGNORED}`,
+    ignored: `${loaded}${UNVERIFIED_MARKER}${added}${IGNORED_MARKER}`,
   };
 }
 
 /** Returns the trust store with exactly these users, for a stopped member. Its CAs stay. */
 export function withOnlyUsers(text: string, users: readonly UserCertificate[]): string {
-  const authorities = entriesOf(text).filter(({ userId }) => userId === undefined);
-  return [...authorities.map(({ certificate }) => certificate), ...users.map(({ issuer }) => issuer)].join('');
+  const caEntries = entriesOf(text).filter(({ userId }) => userId === undefined);
+  return [...caEntries.map(({ certificate }) => certificate), ...users.map(({ issuer }) => issuer)].join('');
 }

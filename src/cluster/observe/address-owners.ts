@@ -4,8 +4,8 @@ import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
 import { LABEL } from '../model/names.js';
 import { isKnownSchema, readRecord, type EnsembleRecord } from '../model/record.js';
 import { externalAddress, internalAddress } from './addresses.js';
-import { publishedBy, reachOf } from './reach.js';
-import type { Vantage } from '../topology/vantage.js';
+import { publishedEndpointOf, reachabilityOf } from './reach.js';
+import type { ClientLocation } from '../topology/vantage.js';
 
 export interface AddressOwner {
   readonly name: string;
@@ -18,24 +18,24 @@ export async function findAddressOwners(engine: Engine, servers: readonly Server
     engine.listContainers({ [LABEL.cluster]: true, [LABEL.member]: true }),
     engine.findOwnContainer(),
   ]);
-  const vantage = { endpoint: engine.endpoint, ownContainer };
-  const given = servers.map((server) => normalize(formatServer(server)));
+  const location = { endpoint: engine.endpoint, ownContainer };
+  const requested = servers.map((server) => normalize(formatServer(server)));
   const owners = new Map<string, AddressOwner>();
   for (const { labels } of containers.filter(isUp)) {
     const record = isKnownSchema(labels) ? readRecord(labels) : undefined;
     if (!record) continue;
-    const addresses = addressesOf(vantage, record, Number(labels[LABEL.member]));
-    if (addresses.some((address) => given.includes(normalize(address))))
+    const addresses = addressesOf(location, record, Number(labels[LABEL.member]));
+    if (addresses.some((address) => requested.includes(normalize(address))))
       owners.set(record.cluster, { name: record.cluster, isEphemeral: record.settings.ephemeral });
   }
   return [...owners.values()];
 }
 
-function addressesOf(vantage: Vantage, record: EnsembleRecord, id: number): string[] {
+function addressesOf(location: ClientLocation, record: EnsembleRecord, id: number): string[] {
   const internal = internalAddress(record, id);
   // For example, the loopback address of a remote engine's host is not the one of this machine.
-  const isReachable = reachOf(vantage, publishedBy(record.cluster, record.settings)).kind !== 'none';
-  return isReachable ? [internal, externalAddress(vantage, record, id)] : [internal];
+  const isReachable = reachabilityOf(location, publishedEndpointOf(record.cluster, record.settings)).kind !== 'none';
+  return isReachable ? [internal, externalAddress(location, record, id)] : [internal];
 }
 
 const normalize = (address: string): string => address.toLowerCase().replace(/^(localhost|0\.0\.0\.0):/, '127.0.0.1:');

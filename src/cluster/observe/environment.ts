@@ -4,14 +4,14 @@ import { isUp, type Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { inShellQuotes } from '../../runtime/text/encode-text.js';
 import { parseConnectString, type TlsOptions } from '../../zookeeper/index.js';
-import { speaksTls } from '../model/security.js';
-import { describeAddresses, externalAddress, reachFrom, recordInUse } from './addresses.js';
-import { wantedMembers, type WantedMember } from '../model/members.js';
+import { usesTls } from '../model/security.js';
+import { describeAddresses, externalAddress, ensembleReachability, recordInUse } from './addresses.js';
+import { desiredMembers, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { demandKeys } from './security/keys.js';
+import { requireKeys } from './security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from './observe.js';
-import { waysToRun } from '../topology/port-holder.js';
-import { unreachable } from './reach.js';
+import { suggestPortConflictFixes } from '../topology/port-holder.js';
+import { unreachableError } from './reach.js';
 import { topologyOf } from '../topology/topology-of.js';
 
 export interface Environment {
@@ -30,22 +30,22 @@ export interface Environment {
  */
 export async function readEnvironment(engine: Engine, name: string): Promise<Environment> {
   const observed = await observe(engine, name, { readsVolumes: true });
-  return { ...(await addressesFor(engine, observed)), ...(speaksTls(observed.record) && { ZKD_TLS_CLUSTER: name }) };
+  return { ...(await readAddresses(engine, observed)), ...(usesTls(observed.record) && { ZKD_TLS_CLUSTER: name }) };
 }
 
-async function addressesFor(engine: Engine, observed: ObservedEnsemble): Promise<Environment> {
+async function readAddresses(engine: Engine, observed: ObservedEnsemble): Promise<Environment> {
   const { name, record } = observed;
   if (!record) throw noSuchEnsemble(name);
-  const reach = reachFrom(engine, observed);
-  if (reach.kind === 'none') throw unreachable(name, reach);
+  const reachability = ensembleReachability(engine, observed);
+  if (reachability.kind === 'none') throw unreachableError(name, reachability);
   const topology = topologyOf(record.settings);
   const { internalConnect } = describeAddresses(observed, engine.endpoint);
-  const usesInternalAddresses = await topology.canUseInternalAddresses(record, reach);
+  const usesInternalAddresses = await topology.canUseInternalAddresses(record, reachability);
   return {
-    ZKD_CONNECT: usesInternalAddresses ? internalConnect : await ownAddresses(engine, observed, record),
+    ZKD_CONNECT: usesInternalAddresses ? internalConnect : await listPublishedAddresses(engine, observed, record),
     ZKD_CLUSTER: name,
     ZOOKEEPER_INTERNAL_CONNECT: internalConnect,
-    HOSTS_ENTRY: await topology.hostsEntry(record, reach),
+    HOSTS_ENTRY: await topology.hostsEntry(record, reachability),
   };
 }
 
@@ -53,12 +53,12 @@ async function addressesFor(engine: Engine, observed: ObservedEnsemble): Promise
 export async function readAccess(
   engine: Engine,
   name: string,
-  given?: () => Promise<TlsOptions | undefined>,
+  readExplicitTls?: () => Promise<TlsOptions | undefined>,
 ): Promise<Access> {
   const observed = await observe(engine, name);
-  const { servers } = parseConnectString((await addressesFor(engine, observed)).ZKD_CONNECT);
-  return speaksTls(observed.record)
-    ? { servers, tls: (await given?.()) ?? (await demandKeys(engine, observed)).tls }
+  const { servers } = parseConnectString((await readAddresses(engine, observed)).ZKD_CONNECT);
+  return usesTls(observed.record)
+    ? { servers, tls: (await readExplicitTls?.()) ?? (await requireKeys(engine, observed)).tls }
     : { servers };
 }
 
@@ -66,21 +66,25 @@ export async function readAccess(
  * Returns the members' published addresses, without those of stopped members whose port another container has now:
  * clients would read and change the data of another ensemble there.
  */
-async function ownAddresses(engine: Engine, observed: ObservedEnsemble, latest: EnsembleRecord): Promise<string> {
+async function listPublishedAddresses(
+  engine: Engine,
+  observed: ObservedEnsemble,
+  latest: EnsembleRecord,
+): Promise<string> {
   const { name, ownContainer } = observed;
   const record = recordInUse(observed) ?? latest;
-  const members = wantedMembers(record);
-  const isDown = ({ id }: WantedMember): boolean => !isUp(observed.members.get(id)?.container ?? { state: 'exited' });
+  const members = desiredMembers(record);
+  const isDown = ({ id }: DesiredMember): boolean => !isUp(observed.members.get(id)?.container ?? { state: 'exited' });
   const holders = await topologyOf(record.settings).findPortHolders(engine, record, members.filter(isDown));
-  const own = members.filter(({ id }) => !holders.has(id));
-  if (own.length > 0)
-    return own.map(({ id }) => externalAddress({ endpoint: engine.endpoint, ownContainer }, record, id)).join(',');
+  const usable = members.filter(({ id }) => !holders.has(id));
+  if (usable.length > 0)
+    return usable.map(({ id }) => externalAddress({ endpoint: engine.endpoint, ownContainer }, record, id)).join(',');
   const [first] = members;
   const holder = first && holders.get(first.id);
   throw new ZkdError(
     'zookeeper-unavailable',
     `Ensemble "${name}" does not run, and container "${holder?.name}" has its port ${first?.port} now`,
-    { suggestions: waysToRun(record, holder), details: { cluster: name, reason: 'port-taken' } },
+    { suggestions: suggestPortConflictFixes(record, holder), details: { cluster: name, reason: 'port-taken' } },
   );
 }
 
@@ -88,7 +92,7 @@ async function ownAddresses(engine: Engine, observed: ObservedEnsemble, latest: 
  * Determines how containers on the ensemble's network can reach it, whether it runs or not. Rejects with `not-found` if
  * it does not exist.
  */
-export async function readInside(
+export async function readInternalAccess(
   engine: Engine,
   name: string,
 ): Promise<{ readonly network: string; readonly connect: string; readonly id: string }> {

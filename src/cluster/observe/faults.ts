@@ -1,6 +1,6 @@
 /** Which ensembles can have faults, and which cut is in force. */
 import type { Engine } from '../../engine/index.js';
-import { readCut, type Cut } from '../model/fault.js';
+import { readPartition, type Partition } from '../model/fault.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from './observe.js';
 import { topologyOf } from '../topology/topology-of.js';
@@ -15,5 +15,5 @@ export async function observeForFault(engine: Engine, name: string): Promise<Loc
   return { ...observed, record };
 }
 
-export const activeCut = ({ cuts = [] }: ObservedEnsemble): Cut | undefined =>
-  readCut(cuts.find(({ state }) => state === 'running')?.labels ?? {});
+export const activePartition = ({ partitionContainers = [] }: ObservedEnsemble): Partition | undefined =>
+  readPartition(partitionContainers.find(({ state }) => state === 'running')?.labels ?? {});

@@ -23,14 +23,14 @@ export function checkMembers(observed: ObservedEnsemble, ids: readonly number[])
  * Returns a member whose container is running. Throws `not-found` if the member or its container does not exist, and
  * `conflict` if the container is not running.
  */
-export function runningMember(observed: ObservedEnsemble, id: number): ObservedMember {
+export function requireRunningMember(observed: ObservedEnsemble, id: number): ObservedMember {
   checkMembers(observed, [id]);
   const member = observed.members.get(id);
-  const about = { cluster: observed.name, member: id };
+  const details = { cluster: observed.name, member: id };
   if (!member) {
     throw new ZkdError('not-found', `The container of member ${id} of ensemble "${observed.name}" is gone`, {
       suggestions: [cmd`zkd cluster up ${observed.name}`],
-      details: { ...about, reason: 'no-such-container' },
+      details: { ...details, reason: 'no-such-container' },
     });
   }
   if (member.container.state === 'running') return member;
@@ -42,7 +42,7 @@ export function runningMember(observed: ObservedEnsemble, id: number): ObservedM
       suggestions: [
         state === 'paused' ? cmd`docker unpause ${member.container.name}` : cmd`zkd cluster start ${observed.name}`,
       ],
-      details: { ...about, reason: 'not-running', state },
+      details: { ...details, reason: 'not-running', state },
     },
   );
 }

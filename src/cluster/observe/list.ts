@@ -8,7 +8,7 @@ import { compare } from '../../runtime/compare.js';
 import { externalAddress } from './addresses.js';
 import { memberIds, type Role } from '../model/members.js';
 import { LABEL } from '../model/names.js';
-import type { Vantage } from '../topology/vantage.js';
+import type { ClientLocation } from '../topology/vantage.js';
 import { isKnownSchema, latestRecord, readRecord, type EnsembleRecord, portsInUse } from '../model/record.js';
 import { findNewestRecord, type LabelledEnsemble } from './files/stored-record.js';
 
@@ -69,17 +69,21 @@ async function listLabelled(engine: Engine, onUnreadable?: (name: string) => voi
     .sort(([a], [b]) => compare(a, b))
     .flatMap(([name, labels]) => {
       const [first] = labels;
-      const known = labels.filter((some) => some[LABEL.ensemble] === first?.[LABEL.ensemble]);
+      const known = labels.filter((labelSet) => labelSet[LABEL.ensemble] === first?.[LABEL.ensemble]);
       const record = known.every(isKnownSchema) ? latestRecord(known) : undefined;
       if (!record) onUnreadable?.(name);
-      const own = containers.filter(
+      const memberContainers = containers.filter(
         (container) => container.labels[LABEL.cluster] === name && LABEL.member in container.labels,
       );
-      return record ? [{ record, containers: own, volumes }] : [];
+      return record ? [{ record, containers: memberContainers, volumes }] : [];
     });
 }
 
-function summarize(vantage: Vantage, latest: EnsembleRecord, containers: readonly ContainerSummary[]): ClusterSummary {
+function summarize(
+  location: ClientLocation,
+  latest: EnsembleRecord,
+  containers: readonly ContainerSummary[],
+): ClusterSummary {
   const record = { ...latest, ports: portsInUse(latest, containers) };
   const ids = memberIds(record);
   const running = containers.filter(({ state, trouble }) => state === 'running' && trouble === undefined).length;
@@ -88,7 +92,7 @@ function summarize(vantage: Vantage, latest: EnsembleRecord, containers: readonl
     size: record.settings.size,
     running,
     image: record.image.used,
-    connect: ids.map((id) => externalAddress(vantage, record, id)).join(','),
+    connect: ids.map((id) => externalAddress(location, record, id)).join(','),
     state: running === 0 ? 'stopped' : running < ids.length ? 'partial' : 'running',
   };
 }

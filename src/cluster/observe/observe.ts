@@ -15,13 +15,13 @@ import { ignoredByFirstRelease } from '../model/ignored-settings.js';
 import type { Role } from '../model/members.js';
 import {
   containerName,
-  drillName,
+  drillVolumeName,
   LABEL,
   networkName,
   OLD_FILES_LABEL,
   parseVolumeName,
   replacementName,
-  rollName,
+  rollContainerName,
   type VolumeKind,
 } from '../model/names.js';
 import {
@@ -56,11 +56,11 @@ export interface ObservedEnsemble extends Omit<NewestRecord, 'record'> {
   /** Additional containers of members, created to replace another one by a zkd that is still running or was killed. */
   readonly orphans: readonly ObservedMember[];
   /** The side containers of a fault. */
-  readonly cuts?: readonly ContainerSummary[];
+  readonly partitionContainers?: readonly ContainerSummary[];
   /** Networks created for this ensemble, oldest first. There may be several if two zkd created one at the same time. */
   readonly networks: readonly NetworkSummary[];
   /** The network the members use if it was not created by zkd. */
-  readonly foreignNetwork: NetworkSummary | undefined;
+  readonly externalNetwork: NetworkSummary | undefined;
   /** Volumes of this ensemble by member id and kind. */
   readonly volumes: ReadonlyMap<string, VolumeSummary>;
   /** Volumes that store changed settings. There may be several during a change. */
@@ -104,9 +104,9 @@ export interface ObserveOptions {
 
 /** Reads everything that belongs to an ensemble, or has a name it needs. */
 export async function observe(engine: Engine, name: string, options: ObserveOptions = {}): Promise<ObservedEnsemble> {
-  const ours = { [LABEL.cluster]: name };
+  const labelFilter = { [LABEL.cluster]: name };
   const [containers, networks, volumes, ownContainer] = await Promise.all([
-    engine.listContainers(ours),
+    engine.listContainers(labelFilter),
     engine.listNetworks({}),
     engine.listVolumes({}),
     engine.findOwnContainer(),
@@ -125,7 +125,7 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
   const record = newest?.record;
   if (!record) await assertNotHidden(engine, name, networks, volumes);
   const hosts = await topologyOf(record?.settings).listHosts(engine);
-  const owned = (volume: VolumeSummary): boolean =>
+  const isOwned = (volume: VolumeSummary): boolean =>
     record !== undefined && volume.labels[LABEL.cluster] === name && volume.labels[LABEL.ensemble] === record.ensemble;
   const named = volumes.flatMap((volume) => {
     const parsed = parseVolumeName(name, volume.name);
@@ -140,19 +140,19 @@ export async function observe(engine: Engine, name: string, options: ObserveOpti
     keyGeneration: newest?.keyGeneration,
     members,
     orphans,
-    cuts: containers.filter(({ labels }) => labels[LABEL.cut] !== undefined),
+    partitionContainers: containers.filter(({ labels }) => labels[LABEL.partition] !== undefined),
     networks: networks.filter(({ labels }) => labels[LABEL.cluster] === name).sort(byAge),
-    foreignNetwork: joined === undefined ? undefined : networks.find((network) => network.name === joined),
-    volumes: new Map(named.flatMap(({ key, volume }) => (owned(volume) ? [[key, volume] as const] : []))),
-    settingsVolumes: volumes.filter((volume) => owned(volume) && volume.labels[LABEL.volume] === SETTINGS_VOLUME),
+    externalNetwork: joined === undefined ? undefined : networks.find((network) => network.name === joined),
+    volumes: new Map(named.flatMap(({ key, volume }) => (isOwned(volume) ? [[key, volume] as const] : []))),
+    settingsVolumes: volumes.filter((volume) => isOwned(volume) && volume.labels[LABEL.volume] === SETTINGS_VOLUME),
     oldFiles: volumes.filter(({ labels }) => labels[OLD_FILES_LABEL] === name),
     restore,
     leftovers: [
-      ...leftoversAmong(volumes, [...members.values(), ...orphans], name),
+      ...findLeftovers(volumes, [...members.values(), ...orphans], name),
       ...(restore?.isFilled ? restore.volumes : []),
     ],
     conflicts: {
-      volumes: named.flatMap(({ volume }) => (owned(volume) ? [] : [volume.name])),
+      volumes: named.flatMap(({ volume }) => (isOwned(volume) ? [] : [volume.name])),
       networks: networks
         .filter((network) => network.name === networkName(name) && network.labels[LABEL.cluster] !== name)
         .map(({ id }) => id),
@@ -177,7 +177,7 @@ function observeRestore(
 }
 
 /** Finds unused anonymous volumes. Engines keep them if a container is not removed by zkd. */
-function leftoversAmong(
+function findLeftovers(
   volumes: readonly VolumeSummary[],
   containers: readonly ObservedMember[],
   name: string,
@@ -187,7 +187,7 @@ function leftoversAmong(
     (volume) =>
       volume.labels[LABEL.cluster] === name &&
       !used.has(volume.name) &&
-      (isEphemeral(volume.labels) || volume.name === drillName(name)),
+      (isEphemeral(volume.labels) || volume.name === drillVolumeName(name)),
   );
 }
 
@@ -203,9 +203,9 @@ async function observeMembers(
     containers
       .filter(({ labels }) => labels[LABEL.member] !== undefined)
       .map(async (container): Promise<ObservedMember> => {
-        const own = readRecord(container.labels);
-        const mayIgnore = own !== undefined && ignoredByFirstRelease(own.settings).length > 0;
-        const mayHaveJmx = own !== undefined && mayHaveOpenJmx(own.settings);
+        const memberRecord = readRecord(container.labels);
+        const mayIgnore = memberRecord !== undefined && ignoredByFirstRelease(memberRecord.settings).length > 0;
+        const mayHaveJmx = memberRecord !== undefined && mayHaveOpenJmx(memberRecord.settings);
         const inspected =
           details || mayIgnore || mayHaveJmx || container.state !== 'running'
             ? await engine.findContainer(container.id)
@@ -218,13 +218,14 @@ async function observeMembers(
         };
       }),
   );
-  const isInPlace = ({ id, container }: ObservedMember): boolean =>
-    container.name !== rollName(name) && !container.name.startsWith(replacementName(containerName(name, id), ''));
+  const hasFinalName = ({ id, container }: ObservedMember): boolean =>
+    container.name !== rollContainerName(name) &&
+    !container.name.startsWith(replacementName(containerName(name, id), ''));
   const members = new Map<number, ObservedMember>();
   const orphans: ObservedMember[] = [];
   // Sort containers with their final name first.
-  for (const member of seen.sort((a, b) => a.id - b.id || Number(isInPlace(b)) - Number(isInPlace(a)))) {
-    if (members.has(member.id) && !isInPlace(member)) orphans.push(member);
+  for (const member of seen.sort((a, b) => a.id - b.id || Number(hasFinalName(b)) - Number(hasFinalName(a)))) {
+    if (members.has(member.id) && !hasFinalName(member)) orphans.push(member);
     else members.set(member.id, member);
   }
   return { members, orphans };
@@ -237,16 +238,16 @@ async function observeMembers(
 function recordOfContainers(containers: readonly ContainerSummary[], name: string): EnsembleRecord {
   const [first] = containers;
   const ensemble = first && readRecord(first.labels)?.ensemble;
-  const strange = containers.filter(({ labels }) => labels[LABEL.ensemble] !== ensemble);
+  const mismatched = containers.filter(({ labels }) => labels[LABEL.ensemble] !== ensemble);
   const record = latestRecord(containers.map(({ labels }) => labels));
-  if (record && ensemble !== undefined && strange.length === 0) return record;
-  const names = (ensemble === undefined ? containers.slice(0, 1) : strange).map((container) => container.name);
-  const odd = names.join(', ');
+  if (record && ensemble !== undefined && mismatched.length === 0) return record;
+  const names = (ensemble === undefined ? containers.slice(0, 1) : mismatched).map((container) => container.name);
+  const nameList = names.join(', ');
   throw new ZkdError(
     'refused',
     ensemble === undefined
-      ? `The labels of container ${odd} cannot be read`
-      : `Two ensembles are called "${name}": ${odd} do not belong to the same one as ${first?.name ?? ''}`,
+      ? `The labels of container ${nameList} cannot be read`
+      : `Two ensembles are called "${name}": ${nameList} do not belong to the same one as ${first?.name ?? ''}`,
     { suggestions: [cmd`docker inspect ${names}`], details: { cluster: name } },
   );
 }
@@ -262,14 +263,14 @@ function recordOf(
 ): EnsembleRecord | undefined {
   const containers = [...members.values()].map(({ container }) => container);
   // Volumes left by ephemeral containers do not count as an ensemble.
-  const mayTell = (labels: Labels): boolean => containers.length > 0 || !isEphemeral(labels);
+  const isRelevant = (labels: Labels): boolean => containers.length > 0 || !isEphemeral(labels);
   const kept = volumes
-    .filter(({ labels }) => labels[LABEL.cluster] === name && labels[LABEL.volume] !== undefined && mayTell(labels))
+    .filter(({ labels }) => labels[LABEL.cluster] === name && labels[LABEL.volume] !== undefined && isRelevant(labels))
     .sort((a, b) => compare(a.createdAt, b.createdAt) || compare(a.name, b.name))
     .map(({ labels }) => labels);
   if (containers.length === 0) for (const labels of kept) checkSchema(labels);
-  const living = containers.length === 0 ? undefined : recordOfContainers(containers, name);
-  const ensemble = living?.ensemble ?? kept[0]?.[LABEL.ensemble];
+  const containerRecord = containers.length === 0 ? undefined : recordOfContainers(containers, name);
+  const ensemble = containerRecord?.ensemble ?? kept[0]?.[LABEL.ensemble];
   const known = [...containers.map(({ labels }) => labels), ...kept];
   return latestRecord(known.filter((labels) => labels[LABEL.ensemble] === ensemble));
 }

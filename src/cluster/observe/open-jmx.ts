@@ -1,7 +1,7 @@
 /** Finds members whose containers an earlier release has created with a JMX port that nobody asked for. Pure. */
 import type { ContainerDetails } from '../../engine/index.js';
 import { advice, cmd, type Advice } from '../../runtime/text/suggestion.js';
-import { nameMembers } from '../model/members.js';
+import { formatMemberIds } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import type { Settings } from '../model/settings.js';
 import { MIB } from '../../runtime/bytes.js';
@@ -19,8 +19,8 @@ export const mayHaveOpenJmx = ({ heapBytes }: Settings): boolean => heapBytes > 
 
 /** Without JMXDISABLE, zkServer.sh starts JMX on a random port and lets it accept connections from other hosts. */
 function hasOpenJmx({ details }: InspectedMember): boolean {
-  const own = details && readRecord(details.labels);
-  if (!own || !mayHaveOpenJmx(own.settings)) return false;
+  const record = details && readRecord(details.labels);
+  if (!record || !mayHaveOpenJmx(record.settings)) return false;
   return ['', 'false'].includes(details.env['JMXDISABLE'] ?? '');
 }
 
@@ -28,7 +28,7 @@ function hasOpenJmx({ details }: InspectedMember): boolean {
 export function openJmxWarnings(record: EnsembleRecord, members: readonly InspectedMember[]): Advice[] {
   const ids = members.filter(hasOpenJmx).map(({ id }) => id);
   if (ids.length === 0) return [];
-  const problem = `other containers can reach a JMX port of ${nameMembers(ids)}`;
+  const problem = `other containers can reach a JMX port of ${formatMemberIds(ids)}`;
   return [advice`${problem}. A restart leaves it open. ${suggestReplacement(record)}`];
 }
 

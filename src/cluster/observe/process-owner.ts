@@ -18,8 +18,8 @@ export interface ProcessOwner {
   readonly container: string | null;
 }
 
-export async function describeSelf(engine: Engine): Promise<ProcessOwner> {
-  const [boot, namespace, own, { name }] = await Promise.all([
+export async function describeCurrentProcess(engine: Engine): Promise<ProcessOwner> {
+  const [boot, namespace, ownContainer, { name }] = await Promise.all([
     readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => ''),
     readlink('/proc/self/ns/pid').catch(() => ''),
     engine.findOwnContainer(),
@@ -34,13 +34,13 @@ export async function describeSelf(engine: Engine): Promise<ProcessOwner> {
     namespace,
     pid: process.pid,
     startedAt: readOwnStartTime(),
-    container: own?.id ?? null,
+    container: ownContainer?.id ?? null,
   };
 }
 
 /** False in any doubt: for a process on another machine, and for a label that cannot be read. */
-export async function isProvenDead(label: string, self: ProcessOwner, engine: Engine): Promise<boolean> {
-  const owner = parse(label);
+export async function isCertainlyDead(label: string, self: ProcessOwner, engine: Engine): Promise<boolean> {
+  const owner = parseOwner(label);
   if (owner?.version !== self.version) return false;
   if (owner.host === self.host && owner.boot === self.boot && owner.namespace === self.namespace)
     return !isRunning(owner);
@@ -48,7 +48,7 @@ export async function isProvenDead(label: string, self: ProcessOwner, engine: En
   return [owner, self].every(({ isEngineHost, boot }) => isEngineHost && boot !== '') && owner.boot !== self.boot;
 }
 
-function parse(label: string): ProcessOwner | undefined {
+function parseOwner(label: string): ProcessOwner | undefined {
   try {
     const owner = JSON.parse(label) as ProcessOwner;
     return Number.isInteger(owner.pid) ? owner : undefined;

@@ -7,51 +7,58 @@
  */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { internalPortOf, type MemberSource, type WantedMember } from '../model/members.js';
+import { internalPortOf, type MemberSource, type DesiredMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { Settings } from '../model/settings.js';
-import { attachedNetworks, type Vantage, type Published, type Reach } from '../topology/vantage.js';
+import {
+  attachedNetworks,
+  type ClientLocation,
+  type PublishedEndpoint,
+  type Reachability,
+} from '../topology/vantage.js';
 import { topologyOf } from '../topology/topology-of.js';
 
 /** Returns the network and address of an ensemble with these settings. */
-export const publishedBy = (
+export const publishedEndpointOf = (
   name: string,
   { network, bind, swarm }: Pick<Settings, 'network' | 'bind' | 'swarm'>,
-): Published => ({
+): PublishedEndpoint => ({
   network: network ?? networkName(name),
   bind,
   swarm,
 });
 
 /** Determines how zkd reaches the members of an ensemble. */
-export function reachOf(vantage: Vantage, published: Published): Reach {
-  const isOnSameNetwork = attachedNetworks(vantage).some(({ name }) => name === published.network);
+export function reachabilityOf(location: ClientLocation, published: PublishedEndpoint): Reachability {
+  const isOnSameNetwork = attachedNetworks(location).some(({ name }) => name === published.network);
   if (isOnSameNetwork) return { kind: 'internal' };
-  return topologyOf(published).reachPublishedPorts(vantage, published);
+  return topologyOf(published).reachPublishedPorts(location, published);
 }
 
 /** The host part of a member's address: the one zkd uses, or the one for others if zkd cannot reach it. */
-export const hostOf = (reach: Reach, { container, host }: Pick<WantedMember, 'container' | 'host'>): string =>
-  reach.kind === 'internal' ? (host?.name ?? container) : (host?.address ?? reach.host);
+export const hostOf = (
+  reachability: Reachability,
+  { container, host }: Pick<DesiredMember, 'container' | 'host'>,
+): string => (reachability.kind === 'internal' ? (host?.name ?? container) : (host?.address ?? reachability.host));
 
 /** Returns the port that belongs to the host of {@link hostOf}. */
-export const portOf = (reach: Reach, record: MemberSource, id: number): number =>
-  reach.kind === 'internal' ? internalPortOf(record, id) : (record.ports[id] ?? 0);
+export const portOf = (reachability: Reachability, record: MemberSource, id: number): number =>
+  reachability.kind === 'internal' ? internalPortOf(record, id) : (record.ports[id] ?? 0);
 
 /**
  * Explains why a member cannot be reached, and names a command that changes this if there is one; null if it can be
  * reached.
  */
-export function outOfReach(reach: Reach): string | null {
-  if (reach.kind !== 'none') return null;
-  return `cannot be reached from here: ${reach.why}${reach.remedy === null ? '' : ` (${String(reach.remedy)})`}`;
+export function describeUnreachable(reachability: Reachability): string | null {
+  if (reachability.kind !== 'none') return null;
+  return `cannot be reached from here: ${reachability.reason}${reachability.remedy === null ? '' : ` (${String(reachability.remedy)})`}`;
 }
 
 /** Exit 6: zkd has to query the members of an existing ensemble and cannot reach them. */
-export function unreachable(name: string, { why, remedy, host }: Reach & { kind: 'none' }): ZkdError {
+export function unreachableError(name: string, { reason, remedy, host }: Reachability & { kind: 'none' }): ZkdError {
   return new ZkdError(
     'zookeeper-unavailable',
-    `The members of ensemble "${name}" cannot be reached from here: ${why}`,
+    `The members of ensemble "${name}" cannot be reached from here: ${reason}`,
     {
       suggestions:
         remedy === null
@@ -68,24 +75,29 @@ export function unreachable(name: string, { why, remedy, host }: Reach & { kind:
 /**
  * Exit 2: zkd could not reach the new ensemble to see it become ready. The user first has to say how it can be reached.
  */
-export function sayHowToReach(
+export function unreachableNewEnsembleError(
   name: string,
-  { why }: Reach & { kind: 'none' },
-  { endpoint, ownContainer }: Vantage,
+  { reason }: Reachability & { kind: 'none' },
+  { endpoint, ownContainer }: ClientLocation,
 ): ZkdError {
   const details = { reason: 'out-of-reach' as const, cluster: name, engine: endpoint.url };
   if (endpoint.remoteHost !== null || ownContainer === undefined) {
     const message = `The engine is on ${endpoint.remoteHost}, whose loopback address cannot be reached from here: choose another of its addresses to publish the ports on`;
     return new ZkdError('usage', message, { suggestions: ['--bind ADDRESS'], details });
   }
-  const own = ownContainer.networks.find(({ name: network, address }) => address !== '' && network !== 'bridge')?.name;
-  const joined = own ?? `${name}-net`;
+  const ownNetwork = ownContainer.networks.find(
+    ({ name: network, address }) => address !== '' && network !== 'bridge',
+  )?.name;
+  const sharedNetwork = ownNetwork ?? `${name}-net`;
   const suggestions = [
-    ...(own === undefined
-      ? [cmd`docker network create ${joined}`, cmd`docker network connect ${joined} ${ownContainer.name}`]
+    ...(ownNetwork === undefined
+      ? [cmd`docker network create ${sharedNetwork}`, cmd`docker network connect ${sharedNetwork} ${ownContainer.name}`]
       : []),
-    cmd`zkd cluster up ${name} --network ${joined}`,
+    cmd`zkd cluster up ${name} --network ${sharedNetwork}`,
     'Or run the container of zkd with --network host, or use --no-wait and connect that container to the network of the ensemble afterwards',
   ];
-  return new ZkdError('usage', `Ensemble "${name}" could not be reached from here: ${why}`, { suggestions, details });
+  return new ZkdError('usage', `Ensemble "${name}" could not be reached from here: ${reason}`, {
+    suggestions,
+    details,
+  });
 }

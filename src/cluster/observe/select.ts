@@ -12,26 +12,26 @@ export interface Selection {
   /** `--cluster` or `ZKD_CLUSTER`. */
   readonly flag: string | undefined;
   /** Whether `--cluster` was given on the command line. The variable has lower priority than the argument. */
-  readonly isFlagTyped: boolean;
+  readonly isFlagExplicit: boolean;
   /** Asks the user to choose; undefined if that is not possible. */
   readonly prompt: ((names: readonly string[]) => Promise<string>) | undefined;
   /**
    * For commands that remove something: without a TTY, the user has to give the name, unless it is the default name.
    */
-  readonly mustBeSaid: boolean;
+  readonly requiresExplicitName: boolean;
 }
 
 /** Returns the name the user gave, if any. Throws `usage` if the argument and the flag differ. */
-export function saidName({
+export function explicitName({
   argument,
   flag,
-  isFlagTyped,
-}: Pick<Selection, 'argument' | 'flag' | 'isFlagTyped'>): string | undefined {
-  if (argument !== undefined && flag !== undefined && isFlagTyped && argument !== flag) {
+  isFlagExplicit,
+}: Pick<Selection, 'argument' | 'flag' | 'isFlagExplicit'>): string | undefined {
+  if (argument !== undefined && flag !== undefined && isFlagExplicit && argument !== flag) {
     throw new ZkdError('usage', `Two ensembles are named: "${maskValue(argument)}" and --cluster "${maskValue(flag)}"`);
   }
-  const said = argument ?? flag;
-  return said === undefined ? undefined : parseClusterName(said);
+  const explicit = argument ?? flag;
+  return explicit === undefined ? undefined : parseClusterName(explicit);
 }
 
 /**
@@ -39,11 +39,11 @@ export function saidName({
  * `usage` and lists them.
  */
 export async function selectCluster(engine: () => Promise<Engine>, selection: Selection): Promise<string> {
-  const said = saidName(selection);
-  if (said !== undefined) return said;
+  const explicit = explicitName(selection);
+  if (explicit !== undefined) return explicit;
   const names = await listClusterNames(await engine());
   const [only] = names;
-  if (selection.mustBeSaid && !selection.prompt) {
+  if (selection.requiresExplicitName && !selection.prompt) {
     // Never guess which ensemble to remove. Only the default name may be omitted.
     if (names.length === 0 || names.includes(DEFAULT_CLUSTER)) return DEFAULT_CLUSTER;
     throw new ZkdError('usage', `No ensemble is named: choose one of ${names.join(', ')}`, {

@@ -3,7 +3,7 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { filesName, OLD_FILES_LABEL, TEMPORARY_LABEL } from '../model/names.js';
+import { filesContainerName, OLD_FILES_LABEL, TEMPORARY_LABEL } from '../model/names.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { DataToSetAside } from './placement.js';
@@ -19,7 +19,7 @@ export async function copyData(
   await removeFilesContainer(engine, name);
   await engine.createVolume(to, { [OLD_FILES_LABEL]: name });
   const container = await engine.createContainer({
-    name: filesName(name),
+    name: filesContainerName(name),
     image: record?.image.id ?? '',
     command: ['sleep', String(CONTAINER_LIFETIME_SECONDS)],
     network: 'none',
@@ -45,8 +45,8 @@ export async function copyData(
     });
   };
   await runThenCleanUp(copy, {
-    description: `remove container ${filesName(name)}`,
+    description: `remove container ${filesContainerName(name)}`,
     run: () => engine.removeContainer(container, { force: true, anonymousVolumes: true }),
-    suggestions: [cmd`docker rm --force --volumes ${filesName(name)}`],
+    suggestions: [cmd`docker rm --force --volumes ${filesContainerName(name)}`],
   });
 }

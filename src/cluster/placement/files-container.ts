@@ -3,7 +3,7 @@ import type { Engine, VolumeMount } from '../../engine/index.js';
 import { runThenCleanUp } from '../../runtime/rollback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { ZOOKEEPER_UID } from '../member/files.js';
-import { DATA_KINDS, filesName, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
+import { DATA_KINDS, filesContainerName, TEMPORARY_LABEL, volumeTarget } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { removeFilesContainer } from '../observe/files/volume-access.js';
 
@@ -22,7 +22,7 @@ export async function withFilesContainer<T>(
   { record, id, mounts }: MemberVolumes,
   work: (containerId: string) => Promise<T>,
 ): Promise<T> {
-  const name = filesName(record.cluster);
+  const name = filesContainerName(record.cluster);
   await removeFilesContainer(engine, record.cluster);
   const containerId = await engine.createContainer({
     name,

@@ -1,10 +1,10 @@
 /** Members as containers of one engine, each with a port of its own. zkd writes their files itself. */
 import type { ContainerSummary, Engine, VolumeMount } from '../../engine/index.js';
 import { configureMember, isConfigured, pinClientPort, writeMemberFiles } from '../member/configure.js';
-import { memberContainer } from '../member/container-spec.js';
+import { memberContainerSpec } from '../member/container-spec.js';
 import { nextKeysFile } from '../member/files.js';
-import { secretsFrom } from '../member/secrets.js';
-import { firstPort, memberIds, serversKnownTo } from '../model/members.js';
+import { createSecrets } from '../member/secrets.js';
+import { firstPort, memberIds, initialServerList } from '../model/members.js';
 import { volumeTarget, settingsVolumeName } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { recordInUse } from '../observe/addresses.js';
@@ -61,7 +61,7 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
   },
 
   prerequisites: async () => ((await engine.createsContainersLast()) ? ['network', 'volumes'] : []),
-  spec: async (member, { members, record, network }) => memberContainer(member, members, record, network),
+  spec: async (member, { members, record, network }) => memberContainerSpec(member, members, record, network),
   explainPortConflict: (bind, port, details) => explainPortTaken(engine, bind, port, details),
 
   createNetwork: (spec) => engine.createNetwork(spec),
@@ -79,7 +79,8 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
   },
 
   readCredentials: (_record, containers) => readFileCredentials(engine, containers),
-  secrets: (record, containers) => secretsFrom(engine, record, { withKeys: containers, withCredential: containers }),
+  secrets: (record, containers) =>
+    createSecrets(engine, record, { keyContainers: containers, credentialContainers: containers }),
   async storeNextKeys(_record, keys, containers) {
     await Promise.all(containers.map((id) => engine.writeFiles(id, [nextKeysFile(keys)])));
   },
@@ -87,11 +88,15 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
   pinClientPort: (containerId, port) => pinClientPort(engine, containerId, port),
   isConfigured: (request) => isConfigured(engine, request),
   writeFiles: (request) =>
-    writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }),
+    writeMemberFiles(engine, { ...request, members: initialServerList(request.member, request.members) }),
 
   async resetServerList(request) {
     const present = await engine.readFiles(request.containerId, volumeTarget('conf'));
-    await writeMemberFiles(engine, { ...request, members: serversKnownTo(request.member, request.members) }, present);
+    await writeMemberFiles(
+      engine,
+      { ...request, members: initialServerList(request.member, request.members) },
+      present,
+    );
   },
   mountsOf: async (container) => mountsOf(container),
   runOnFiles: ({ record, member, command }) =>

@@ -2,11 +2,11 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ImageChoice } from '../../images/index.js';
-import { memberIds, type Hosts, type Places } from '../model/members.js';
+import { memberIds, type Hosts, type MemberLocations } from '../model/members.js';
 import { LABEL } from '../model/names.js';
 import { resolvesTo } from '../topology/host-names.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
-import type { GivenSettings } from '../model/settings.js';
+import type { ExplicitSettings } from '../model/settings.js';
 import { chooseHostPort, chooseHosts, checkManagerCount, type PlacedEnsemble } from './choose-hosts.js';
 import type { NewEnsemble, InitialPlacement } from './placement.js';
 
@@ -14,7 +14,7 @@ import type { NewEnsemble, InitialPlacement } from './placement.js';
 const ALL_ADDRESSES = '0.0.0.0';
 
 /** The given settings, with what holds on each swarm. Throws `usage` for what no swarm can do. */
-export function settingsOnSwarm(explicitSettings: GivenSettings): GivenSettings {
+export function settingsOnSwarm(explicitSettings: ExplicitSettings): ExplicitSettings {
   if (explicitSettings.bind !== undefined && explicitSettings.bind !== ALL_ADDRESSES)
     throw new ZkdError(
       'usage',
@@ -58,7 +58,7 @@ export async function placeAdditionalMembers(
   engine: Engine,
   record: EnsembleRecord,
   ids: readonly number[],
-): Promise<Places> {
+): Promise<MemberLocations> {
   const [swarmHosts, ensembles] = await Promise.all([engine.swarm.listHosts(), listPlacedEnsembles(engine)]);
   const { cluster: name, settings, hosts: known = {}, ports } = record;
   const placed = ids.filter((id) => known[id] !== undefined);

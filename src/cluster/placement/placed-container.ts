@@ -4,15 +4,15 @@
  */
 import { posix } from 'node:path';
 import type { ContainerSpec, SwarmPlace } from '../../engine/index.js';
-import { memberContainer } from '../member/container-spec.js';
+import { memberContainerSpec } from '../member/container-spec.js';
 import { confFiles } from '../member/files.js';
-import { serverLines, serversKnownTo, type WantedMember } from '../model/members.js';
+import { serverLines, initialServerList, type DesiredMember } from '../model/members.js';
 import { LABEL, SCHEMA } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../model/rotation.js';
 import { isTlsOnly } from '../model/security.js';
 import { digestAlgorithm } from '../model/server-settings.js';
-import { DATA_ELSEWHERE_EXIT } from '../health/problems/container-problems.js';
+import { DATA_ELSEWHERE_EXIT_CODE } from '../health/problems/container-problems.js';
 import { formatSettings, serverSettings, superDigest } from '../member/zoo-cfg.js';
 import { isNeverStarted, volumeKey } from '../observe/observe.js';
 import type { SpecRequest } from './placement.js';
@@ -32,13 +32,13 @@ export function superSecretName({ cluster, ensemble, security }: EnsembleRecord)
   return generation === FIRST_GENERATION ? `zkd-${cluster}-super` : `zkd-${cluster}-super-${ensemble}-${generation}`;
 }
 
-export async function buildSwarmContainerSpec(member: WantedMember, request: SpecRequest): Promise<ContainerSpec> {
+export async function buildSwarmContainerSpec(member: DesiredMember, request: SpecRequest): Promise<ContainerSpec> {
   const { record, members, network, observed } = request;
   const { host, port } = member;
   if (!host) throw new TypeError(`Member ${member.id} has no host`);
-  const spec = memberContainer(member, members, record, network);
+  const spec = memberContainerSpec(member, members, record, network);
   const settings = serverSettings(record, member);
-  const servers = serversKnownTo(member, members);
+  const servers = initialServerList(member, members);
   const credential = await request.secrets.credential();
   const isNew = !observed.volumes.has(volumeKey(member.id, 'data')) || isNeverStarted(observed);
   const prefix = `zkd-${record.cluster}`;
@@ -84,7 +84,7 @@ export async function buildSwarmContainerSpec(member: WantedMember, request: Spe
       ZKD_NODE: '{{.Node.ID}}',
       // Until when it may start without data, in seconds since 1970.
       ZKD_NEW_UNTIL: String(isNew ? Math.ceil((Date.now() + EMPTY_START_WINDOW_MS) / 1000) : 0),
-      ZKD_ELSEWHERE_EXIT: String(DATA_ELSEWHERE_EXIT),
+      ZKD_ELSEWHERE_EXIT: String(DATA_ELSEWHERE_EXIT_CODE),
       ZKD_DIGEST: digestAlgorithm(settings.set),
     },
     networkAliases: [host.name],

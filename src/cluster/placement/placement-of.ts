@@ -1,9 +1,9 @@
 /** The one place that decides between the placements. */
 import type { Engine } from '../../engine/index.js';
-import type { GivenSettings } from '../model/settings.js';
+import type { ExplicitSettings } from '../model/settings.js';
 import { createOneEnginePlacement } from './one-engine.js';
 import type { Placement } from './placement.js';
 import { createSwarmPlacement } from './swarm.js';
 
-export const placementOf = (engine: Engine, settings: Pick<GivenSettings, 'swarm'> | undefined): Placement =>
+export const placementOf = (engine: Engine, settings: Pick<ExplicitSettings, 'swarm'> | undefined): Placement =>
   settings?.swarm ? createSwarmPlacement(engine) : createOneEnginePlacement(engine);

@@ -15,9 +15,9 @@ import type { ImageChoice } from '../../images/index.js';
 import type { ConfigureRequest } from '../member/configure.js';
 import type { Secrets } from '../member/secrets.js';
 import type { Keys } from '../model/keys.js';
-import type { Places, Ports, WantedMember } from '../model/members.js';
+import type { MemberLocations, Ports, DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import type { GivenSettings, Settings } from '../model/settings.js';
+import type { ExplicitSettings, Settings } from '../model/settings.js';
 import type { ObservedEnsemble, ObservedMember } from '../observe/observe.js';
 import type { RefusedPorts } from './port-choice.js';
 import type { explainPortTaken } from './port-owner.js';
@@ -25,11 +25,11 @@ import type { explainPortTaken } from './port-owner.js';
 export interface NewEnsemble {
   readonly name: string;
   readonly settings: Settings;
-  readonly explicitSettings: GivenSettings;
+  readonly explicitSettings: ExplicitSettings;
   readonly preferredPort: number | undefined;
 }
 
-export interface InitialPlacement extends Places {
+export interface InitialPlacement extends MemberLocations {
   /** What the user has to confirm before the ensemble is created there. */
   readonly questions: readonly string[];
   readonly warnings: readonly string[];
@@ -38,7 +38,7 @@ export interface InitialPlacement extends Places {
 /** The ensemble that a member's container is made for. */
 export interface SpecRequest {
   readonly record: EnsembleRecord;
-  readonly members: readonly WantedMember[];
+  readonly members: readonly DesiredMember[];
   readonly network: string;
   readonly observed: ObservedEnsemble;
   readonly secrets: Secrets;
@@ -77,16 +77,16 @@ export interface Placement {
   readonly updatesImageConf: boolean;
 
   /** The given settings, with what always holds here. Throws `usage` for what cannot be done here. */
-  settings(given: GivenSettings): GivenSettings;
+  settings(given: ExplicitSettings): ExplicitSettings;
   /** The image, with what is needed to run it here. */
   image(choice: ImageChoice): Promise<ImageChoice>;
   placeNew(ensemble: NewEnsemble, refused?: RefusedPorts): Promise<InitialPlacement>;
-  placeAdditional(record: EnsembleRecord, ids: readonly number[], refused?: RefusedPorts): Promise<Places>;
+  placeAdditional(record: EnsembleRecord, ids: readonly number[], refused?: RefusedPorts): Promise<MemberLocations>;
   /** The ports of the present members after a change of the settings. */
   portsAfter(
     observed: ObservedEnsemble,
     record: EnsembleRecord,
-    given: GivenSettings,
+    given: ExplicitSettings,
     refused?: RefusedPorts,
   ): Promise<Ports>;
   /** Throws `refused` if the members cannot use this network of the user's. */
@@ -98,7 +98,7 @@ export interface Placement {
   readonly seed?: (record: EnsembleRecord, isNew: boolean) => Promise<EnsembleRecord>;
   /** What has to exist before a container is created. */
   prerequisites(): Promise<readonly ('network' | 'volumes')[]>;
-  spec(member: WantedMember, request: SpecRequest): Promise<ContainerSpec>;
+  spec(member: DesiredMember, request: SpecRequest): Promise<ContainerSpec>;
   /** Set if a container can get another description, so that no second one has to take its place. */
   readonly changeInPlace?: (containerId: string, spec: ContainerSpec, signal?: AbortSignal) => Promise<void>;
   /** The error of a member whose port is taken, with who has it if that can be known. */

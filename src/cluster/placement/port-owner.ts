@@ -4,7 +4,7 @@ import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { findListeningProcess } from '../../runtime/process/listening-process.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { findPortHolder, waysToRun } from '../topology/port-holder.js';
+import { findPortHolder, suggestPortConflictFixes } from '../topology/port-holder.js';
 import { sharesHostNetwork } from '../topology/vantage.js';
 
 const ENGINE_PROXY = 'docker-proxy';
@@ -50,7 +50,7 @@ export async function explainPortTaken(
   { cause, existing }: { readonly cause?: unknown; readonly existing?: EnsembleRecord | undefined } = {},
 ): Promise<ZkdError> {
   const { name, container } = await findPortOwner(engine, address, port);
-  const suggestions = existing ? waysToRun(existing, container) : [CHOOSE_FREE_PORTS];
+  const suggestions = existing ? suggestPortConflictFixes(existing, container) : [CHOOSE_FREE_PORTS];
   return new ZkdError('conflict', `Port ${address}:${port} is taken${name ? ` by ${name}` : ''}`, {
     cause,
     suggestions: name?.endsWith(NO_CONTAINER) ? ['sudo systemctl restart docker'] : suggestions,

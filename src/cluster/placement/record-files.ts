@@ -1,11 +1,11 @@
 /** Writes a changed record into the data volumes of an ensemble on one engine. */
 import type { Engine, FileEntry } from '../../engine/index.js';
-import { OWNER } from '../member/files.js';
+import { FILE_OWNER } from '../member/files.js';
 import { LABEL } from '../model/names.js';
 import { formatRecordFile, RECORD_FILE } from '../model/record-file.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { volumesOf } from '../observe/files/stored-record.js';
-import { removeVolumeAccess, withVolumeAccess, type MemberFolders } from '../observe/files/volume-access.js';
+import { removeAccessContainers, withVolumeAccess, type MemberFolders } from '../observe/files/volume-access.js';
 
 /**
  * Includes the volumes of members that have left, whose old record would count if no others were left. Returns whether
@@ -16,7 +16,7 @@ export async function writeRecordFiles(engine: Engine, record: EnsembleRecord): 
   const [containers, volumes] = await Promise.all([
     engine.listContainers({ ...labels, [LABEL.member]: true }),
     engine.listVolumes({ labels }),
-    removeVolumeAccess(engine, record.cluster),
+    removeAccessContainers(engine, record.cluster),
   ]);
   const write = (members: readonly MemberFolders[]): Promise<boolean> => writeToMembers(engine, record, members);
   const used = new Set(containers.flatMap((container) => Object.values(container.volumes)));
@@ -35,7 +35,7 @@ async function writeToMembers(
   record: EnsembleRecord,
   members: readonly MemberFolders[],
 ): Promise<boolean> {
-  const file: Omit<FileEntry, 'path'> = { content: formatRecordFile(record), mode: 0o600, ...OWNER };
+  const file: Omit<FileEntry, 'path'> = { content: formatRecordFile(record), mode: 0o600, ...FILE_OWNER };
   const results = await Promise.allSettled(
     members.map(({ container, root }) => engine.writeFiles(container, [{ ...file, path: `${root}${RECORD_FILE}` }])),
   );

@@ -2,10 +2,10 @@
 import type { SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { membershipOf, wantedMember, type MemberEntry } from '../model/members.js';
+import { membershipOf, desiredMember, type MemberEntry } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { withExposedKeys } from '../model/rotation.js';
-import { howToGiveUp, successorsOf } from '../topology/lost-hosts.js';
+import { suggestRemovingLostHosts, chooseReplacementHosts } from '../topology/lost-hosts.js';
 import { toMemberHost } from './choose-hosts.js';
 
 const membersAndJoiners = (record: EnsembleRecord): MemberEntry[] => [
@@ -22,9 +22,9 @@ export function buildSeedRecord(
   seedId: number,
   { hosts, renumber }: { readonly hosts: readonly SwarmHost[] | undefined; readonly renumber: boolean },
 ): EnsembleRecord {
-  const all = membersAndJoiners(record).map((entry) => wantedMember(record, entry));
+  const all = membersAndJoiners(record).map((entry) => desiredMember(record, entry));
   const gone = all.flatMap(({ host }) => (host && !hosts?.some(({ id }) => id === host.id) ? [host] : []));
-  const successors = successorsOf(gone, { record, hosts: hosts ?? [] });
+  const successors = chooseReplacementHosts(gone, { record, hosts: hosts ?? [] });
   let { nextId } = membershipOf(record);
   const placed = all
     .flatMap((member) => {
@@ -82,7 +82,7 @@ export function requireAvailableHosts(record: EnsembleRecord, hosts: readonly Sw
   if (unavailable.length === 0) return;
   const states = unavailable.map(({ name, obstacle }) => `${name} is ${obstacle}`).join(', ');
   throw new ZkdError('refused', `Members of ensemble "${record.cluster}" may come back with their data: ${states}`, {
-    suggestions: [cmd`docker node ls`, ...howToGiveUp({ record, hosts })],
+    suggestions: [cmd`docker node ls`, ...suggestRemovingLostHosts({ record, hosts })],
     details: { cluster: record.cluster, hosts: unavailable.map(({ name }) => name) },
   });
 }

@@ -2,7 +2,7 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { secretsFrom } from '../member/secrets.js';
+import { createSecrets } from '../member/secrets.js';
 import { formatKeys, keysSecretName } from '../model/keys.js';
 import { firstPort } from '../model/members.js';
 import { volumeName, OLD_FILES_LABEL } from '../model/names.js';
@@ -70,11 +70,11 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
 
   readCredentials: (record, containers, cache) => readSecretCredentials(engine, record, containers, cache),
   secrets: (record, containers) =>
-    secretsFrom(engine, record, {
-      withKeys: containers,
+    createSecrets(engine, record, {
+      keyContainers: containers,
       // The credential cannot be read, and the swarm keeps the first one.
-      withCredential: () => [],
-      async keep(keys) {
+      credentialContainers: () => [],
+      async storeKeys(keys) {
         const isFirst = await engine.swarm.createSecret(keysSecretName(record, keys.generation), formatKeys(keys));
         return isFirst ? keys : ((await findKeys(engine, record, [])) ?? keys);
       },

@@ -10,7 +10,7 @@ import { hasAlias } from '../model/alias.js';
 import { zooCfgKeyOf, type SettingDifference } from '../model/differences.js';
 import { isSecretKey } from '../model/further-settings.js';
 import { ignoredByFirstRelease, isOfFirstRelease } from '../model/ignored-settings.js';
-import { internalPortOf, membershipOf, type WantedMember } from '../model/members.js';
+import { internalPortOf, membershipOf, type DesiredMember } from '../model/members.js';
 import type { Security } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
@@ -18,9 +18,9 @@ import {
   checkSettings,
   formatSetting,
   SETTINGS,
-  settingsThat,
-  withGiven,
-  type GivenSettings,
+  settingsByChangePolicy,
+  mergeSettings,
+  type ExplicitSettings,
   type Settings,
 } from '../model/settings.js';
 import { digestAlgorithm } from '../model/server-settings.js';
@@ -28,7 +28,7 @@ import { securityChanges, type SecurityPlan } from './plan-security.js';
 
 /** Throws `refused` if one of the differences concerns a setting that is fixed at creation. */
 export function refuseImmutableChanges(name: string, found: readonly SettingDifference[]): void {
-  const flags = settingsThat('refuse').map((key) => SETTINGS[key].flag);
+  const flags = settingsByChangePolicy('refuse').map((key) => SETTINGS[key].flag);
   const immutable = found.filter(({ setting }) => flags.includes(setting));
   if (immutable.length === 0) return;
   const summary = immutable.map(({ setting, is, wanted }) => `${setting} is ${is}, not ${wanted}`).join('; ');
@@ -48,7 +48,7 @@ export function refuseImmutableChanges(name: string, found: readonly SettingDiff
  */
 export function imageDifference(
   current: EnsembleRecord,
-  explicitSettings: GivenSettings,
+  explicitSettings: ExplicitSettings,
   image: ImageChoice,
 ): SettingDifference[] {
   const isSameName = explicitSettings.image === current.image.wanted || explicitSettings.image === current.image.used;
@@ -76,12 +76,12 @@ export function changedRecord(
     ports,
     security,
   }: Pick<EnsembleRecord, 'image' | 'ports'> & {
-    readonly explicitSettings: GivenSettings;
+    readonly explicitSettings: ExplicitSettings;
     readonly security?: Security | undefined;
   },
 ): EnsembleRecord {
   if (found.length === 0 && isDeepStrictEqual(security, current.security)) return { ...current, image };
-  const settings = withGiven(current.settings, explicitSettings);
+  const settings = mergeSettings(current.settings, explicitSettings);
   checkSettings(settings);
   return { ...current, settings, image, ports, ...(security && { security }), revision: current.revision + 1 };
 }
@@ -97,7 +97,7 @@ export function describeSideEffects(current: EnsembleRecord, wanted: EnsembleRec
 /** Describes how a member differs from the record, for example `heap 256m -> 512m`. Empty if it is up to date. */
 export function describeMemberChanges(own: EnsembleRecord, wanted: EnsembleRecord, id: number): string[] {
   if (own.revision === wanted.revision) return [];
-  const changes = settingsThat('replace').flatMap((key): string[] => {
+  const changes = settingsByChangePolicy('replace').flatMap((key): string[] => {
     const is = formatSetting(key, own.settings[key]);
     const becomes = formatSetting(key, wanted.settings[key]);
     return is === becomes ? [] : [`${SETTINGS[key].flag} ${is} -> ${becomes}`];
@@ -120,7 +120,7 @@ export const changesServerList = (from: EnsembleRecord, to: EnsembleRecord, id: 
 
 /** A member whose container was created with other settings. */
 export interface OutdatedMember {
-  readonly member: WantedMember;
+  readonly member: DesiredMember;
   readonly changes: readonly string[];
   /**
    * The member's port changes, and the ensemble has more than one member, so the members' shared configuration changes
@@ -139,7 +139,7 @@ export interface OutdatedMember {
  */
 export function outdatedMembers(
   record: EnsembleRecord,
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   observed: ObservedEnsemble,
   { isGrowing = false, tls }: { readonly isGrowing?: boolean; readonly tls?: SecurityPlan | undefined } = {},
 ): OutdatedMember[] {

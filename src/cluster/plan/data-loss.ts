@@ -2,15 +2,20 @@
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatHex } from '../../zookeeper/index.js';
-import { nameMembers, quorumOf, type WantedMember } from '../model/members.js';
+import { formatMemberIds, quorumOf, type DesiredMember } from '../model/members.js';
 import { committedZxid, type Progress } from '../model/progress.js';
-import type { Unsaved } from '../health/checks/check-progress.js';
-import { NONE_EMPTIED, type Emptied, type EmptiedMember } from '../health/checks/emptied.js';
-import { describeLoss, describeProgress, lossCures, suggestBackup } from '../health/problems/progress-problems.js';
+import type { UnsavedMember } from '../health/checks/check-progress.js';
+import { NONE_EMPTIED, type EmptiedMembers, type EmptiedMember } from '../health/checks/emptied.js';
+import {
+  describeLoss,
+  describeProgress,
+  suggestLossRecovery,
+  suggestBackup,
+} from '../health/problems/progress-problems.js';
 
 export interface DataFindings {
-  readonly emptied?: Emptied;
-  readonly unsaved?: readonly Unsaved[];
+  readonly emptied?: EmptiedMembers;
+  readonly unsaved?: readonly UnsavedMember[];
 }
 
 const committedDetails = (progress: Progress | undefined): object =>
@@ -23,8 +28,8 @@ const committedDetails = (progress: Progress | undefined): object =>
  */
 export function refuseDataLoss(
   name: string,
-  members: readonly WantedMember[],
-  lost: readonly WantedMember[],
+  members: readonly DesiredMember[],
+  lost: readonly DesiredMember[],
   { emptied = NONE_EMPTIED, unsaved = [] }: DataFindings = {},
 ): void {
   const voters = members.filter(({ role }) => role === 'participant');
@@ -34,7 +39,7 @@ export function refuseDataLoss(
   const state = emptied.members.some(({ zxid }) => zxid !== undefined) ? 'is incomplete' : 'is gone';
   const others = lost.length < voters.length ? ', and the other voting members are no quorum' : '';
   const lines = [
-    `The data of ${nameMembers(ids)} of ensemble "${name}" ${state}${others}: starting without this data may lose acknowledged writes`,
+    `The data of ${formatMemberIds(ids)} of ensemble "${name}" ${state}${others}: starting without this data may lose acknowledged writes`,
     ...(progress && committedZxid(progress) > 0n ? [describeProgress(progress)] : []),
     ...emptied.members.map((member) => `member ${member.id}: ${describeFiles(member)}`),
   ];
@@ -43,7 +48,7 @@ export function refuseDataLoss(
   throw new ZkdError('refused', lines.join('\n  '), {
     suggestions: canRescue
       ? suggestRescue(name)
-      : ['Put the data volumes back, if you have a copy', ...lossCures(name)],
+      : ['Put the data volumes back, if you have a copy', ...suggestLossRecovery(name)],
     details: { membersWithoutData: ids, override: '--accept-data-loss', ...committedDetails(progress) },
   });
 }
@@ -68,7 +73,7 @@ export function refuseEarlierLoss(name: string, progress: Progress | undefined):
   if (!loss) return;
   const cause = `member ${loss.member}: ${describeLoss(loss, progress)}`;
   throw new ZkdError('refused', `Ensemble "${name}" has lost data\n  ${cause}`, {
-    suggestions: lossCures(name),
+    suggestions: suggestLossRecovery(name),
     details: { cluster: name, override: '--accept-data-loss', ...committedDetails(progress) },
   });
 }
@@ -77,7 +82,11 @@ export function refuseEarlierLoss(name: string, progress: Progress | undefined):
  * Returns the members whose files are set aside. If an emptied member has more data left than any other voter is known
  * to have, it keeps its files, and the others get their data from it. `intact`: the voters that have lost nothing.
  */
-export function chooseSetAside({ members, progress }: Emptied, intact: readonly number[], quorum: number): number[] {
+export function chooseSetAside(
+  { members, progress }: EmptiedMembers,
+  intact: readonly number[],
+  quorum: number,
+): number[] {
   const [best] = members
     .flatMap(({ id, zxid, hasGap }) => (zxid === undefined ? [] : [{ id, zxid, hasGap }]))
     .sort((a, b) => Number(a.hasGap) - Number(b.hasGap) || Number(b.zxid - a.zxid));

@@ -3,10 +3,10 @@
  * tree in place of its own, and nobody can tell in advance whether it will.
  */
 import { ZkdError } from '../../errors.js';
-import { nameMembers, quorumOf } from '../model/members.js';
-import { curesFor } from '../health/fixes/cures.js';
+import { formatMemberIds, quorumOf } from '../model/members.js';
+import { suggestFixes } from '../health/fixes/cures.js';
 import { isVoter, type MemberView } from '../health/member-view.js';
-import { judge } from '../health/readiness.js';
+import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';
 import type { Operation } from './operations.js';
 
@@ -25,10 +25,10 @@ const SYNCING_OPERATIONS: readonly Operation['kind'][] = [
  * That is so if a voter outside the trusted majority leads, or may be elected while they are down. Pure.
  */
 export function mayCopyDisputedData(members: readonly MemberView[], ids: readonly number[]): boolean {
-  const { dispute, leader, verdicts } = judge(members);
+  const { dispute, leader, evaluations } = evaluateReadiness(members);
   if (!dispute || leader === null) return false;
   const voters = members.filter(isVoter).map(({ id }) => id);
-  const staying = verdicts.filter(({ id, inSync }) => inSync && voters.includes(id) && !ids.includes(id));
+  const staying = evaluations.filter(({ id, inSync }) => inSync && voters.includes(id) && !ids.includes(id));
   const keepsLeader = !ids.includes(leader) && staying.length >= quorumOf(voters.length);
   const candidates = keepsLeader ? [leader] : staying.map(({ id }) => id);
   return candidates.some((id) => !dispute.trusted.includes(id));
@@ -49,13 +49,13 @@ export function refuseDisputedSync(view: EnsembleView, operations: readonly Oper
 /** Exit 12, with the differences and their fix. */
 export function disputedSyncError(view: EnsembleView, ids: readonly number[]): ZkdError {
   const { name } = view.observed;
-  const readiness = judge(view.members, { level: 'same-data' });
+  const readiness = evaluateReadiness(view.members, { level: 'same-data' });
   const causes = readiness.causes.filter(({ member }) => readiness.dispute?.groups.flat().includes(member));
   const members = [...new Set(ids)].sort((a, b) => a - b);
-  const risk = `${nameMembers(members)} could copy wrong data from the leader when starting`;
+  const risk = `${formatMemberIds(members)} could copy wrong data from the leader when starting`;
   const lines = causes.map(({ member, cause }) => `\n  member ${member}: ${cause}`);
   return new ZkdError('refused', `The members of ensemble "${name}" have different data, so ${risk}${lines.join('')}`, {
-    suggestions: curesFor(view, readiness),
+    suggestions: suggestFixes(view, readiness),
     details: { cluster: name, members, causes },
   });
 }

@@ -2,7 +2,7 @@
 import type { EngineEndpoint } from '../../engine/index.js';
 import { DEFAULT_SETTINGS } from '../model/settings.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { publishedBy, reachOf } from '../observe/reach.js';
+import { publishedEndpointOf, reachabilityOf } from '../observe/reach.js';
 import type { UpRequest } from './up-request.js';
 
 /**
@@ -19,7 +19,7 @@ export function findEngineName(
   // A new name replaces the containers, and an ephemeral ensemble would lose its data.
   if (record && (!writesUserFiles || record.settings.ephemeral)) return null;
   const settings = record?.settings ?? { ...DEFAULT_SETTINGS, ...explicitSettings };
-  const reach = reachOf({ endpoint, ownContainer }, publishedBy(name, settings));
+  const reach = reachabilityOf({ endpoint, ownContainer }, publishedEndpointOf(name, settings));
   if (reach.kind !== 'published') return null;
   const isInCertificate = [settings.bind, '127.0.0.1', ...settings.tlsName].includes(reach.host);
   return isInCertificate ? null : reach.host;

@@ -1,5 +1,5 @@
 /** Defines the operations of a plan. Each is one engine action or a wait. Pure. */
-import { nameMembers, type WantedMember } from '../model/members.js';
+import { formatMemberIds, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedMember } from '../observe/observe.js';
 
@@ -9,32 +9,32 @@ export type Operation = { readonly key: string; readonly after: readonly string[
   | { readonly kind: 'remove-network'; readonly name: string; readonly id: string }
   | {
       readonly kind: 'create-member';
-      readonly member: WantedMember;
+      readonly member: DesiredMember;
       readonly cause: string;
       /** Volumes that are removed first. */
       readonly discards?: readonly string[];
     }
   | {
       readonly kind: 'replace-member';
-      readonly member: WantedMember;
+      readonly member: DesiredMember;
       readonly old: ObservedMember;
       readonly cause: string;
     }
   | { readonly kind: 'remove-orphan'; readonly container: string; readonly id: string }
-  | { readonly kind: 'configure-member'; readonly member: WantedMember }
-  | { readonly kind: 'reconnect-member'; readonly member: WantedMember; readonly network: string }
-  | { readonly kind: 'start-member'; readonly member: WantedMember; readonly cause: string }
+  | { readonly kind: 'configure-member'; readonly member: DesiredMember }
+  | { readonly kind: 'reconnect-member'; readonly member: DesiredMember; readonly network: string }
+  | { readonly kind: 'start-member'; readonly member: DesiredMember; readonly cause: string }
   | {
       readonly kind: 'record-change';
       readonly record: EnsembleRecord;
       readonly what: 'the new settings' | 'which members join and leave' | 'the new members';
     }
   /** Starts a member that is not in the servers' configuration yet, and waits until it has their data. */
-  | { readonly kind: 'join-member'; readonly member: WantedMember }
+  | { readonly kind: 'join-member'; readonly member: DesiredMember }
   | {
       readonly kind: 'change-servers';
       readonly action: 'add' | 'remove';
-      readonly members: readonly WantedMember[];
+      readonly members: readonly DesiredMember[];
       /**
        * Ask the servers also if their list is right already. They then refuse what another zkd, whose change this one
        * calls off, has asked for at the same time.
@@ -42,10 +42,10 @@ export type Operation = { readonly key: string; readonly after: readonly string[
       readonly isOverriding: boolean;
     }
   /** Removes the container of a former member. Its data volumes stay. */
-  | { readonly kind: 'retire-member'; readonly member: WantedMember; readonly old: ObservedMember }
+  | { readonly kind: 'retire-member'; readonly member: DesiredMember; readonly old: ObservedMember }
   | {
       readonly kind: 'roll-member';
-      readonly member: WantedMember;
+      readonly member: DesiredMember;
       readonly old: ObservedMember;
       readonly changes: readonly string[];
       /**
@@ -57,7 +57,7 @@ export type Operation = { readonly key: string; readonly after: readonly string[
     }
   | {
       readonly kind: 'restart-member';
-      readonly member: WantedMember;
+      readonly member: DesiredMember;
       readonly old: ObservedMember;
       readonly isHealthy: boolean;
       readonly position: string;
@@ -67,32 +67,32 @@ export type Operation = { readonly key: string; readonly after: readonly string[
   /** Adds users to a running member. */
   | {
       readonly kind: 'reload-users';
-      readonly member: WantedMember;
+      readonly member: DesiredMember;
       readonly changes: readonly string[];
       /** The content of its trust store when the plan was made. */
       readonly trustStore: string;
     }
   /** Gives the record's users to a member that does not run, without waiting for it. */
-  | { readonly kind: 'withdraw-users'; readonly member: WantedMember; readonly old: ObservedMember }
-  | { readonly kind: 'unpause-member'; readonly member: WantedMember }
-  | { readonly kind: 'await-answer'; readonly members: readonly WantedMember[] }
+  | { readonly kind: 'withdraw-users'; readonly member: DesiredMember; readonly old: ObservedMember }
+  | { readonly kind: 'unpause-member'; readonly member: DesiredMember }
+  | { readonly kind: 'await-answer'; readonly members: readonly DesiredMember[] }
   | {
       readonly kind: 'await-quorum';
-      readonly members: readonly WantedMember[];
-      readonly before: readonly WantedMember[];
+      readonly members: readonly DesiredMember[];
+      readonly before: readonly DesiredMember[];
     }
 );
 
 /** The operations, and the ensemble they result in. */
 export interface OperationPlan {
   readonly record: EnsembleRecord;
-  readonly members: readonly WantedMember[];
+  readonly members: readonly DesiredMember[];
   /** The network to connect to: the ensemble's own or the one the user gave. */
   readonly network: string;
   readonly operations: readonly Operation[];
 }
 
-const formatMembers = (members: readonly WantedMember[]): string => nameMembers(members.map(({ id }) => id));
+const formatMembers = (members: readonly DesiredMember[]): string => formatMemberIds(members.map(({ id }) => id));
 
 /** Describes an operation. The text also identifies it in progress output. */
 export function formatOperation(operation: Operation, bind: string): string {

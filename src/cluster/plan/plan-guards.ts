@@ -7,7 +7,7 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { changesServerList, type OutdatedMember } from './change.js';
 import type { ClusterHealth } from './plan-roll.js';
 import { hasAlias } from '../model/alias.js';
-import { type WantedMember } from '../model/members.js';
+import { type DesiredMember } from '../model/members.js';
 import { networkName, VOLUME_KINDS, volumeName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -42,7 +42,7 @@ export function refuseUnfinishedRestore({ name, restore }: ObservedEnsemble): vo
 export function refusePortChange(
   name: string,
   record: EnsembleRecord,
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   observed: ObservedEnsemble,
 ): void {
   const before = observed.record;
@@ -68,7 +68,7 @@ export function refusePortChange(
  */
 export function refuseEphemeralLoss(
   name: string,
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   outdated: readonly OutdatedMember[],
   { healthy }: ClusterHealth,
 ): void {
@@ -92,7 +92,7 @@ export function refuseEphemeralLoss(
 export function refuseConflicts(
   name: string,
   { settings }: EnsembleRecord,
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   observed: ObservedEnsemble,
 ): void {
   const volumeNames = settings.ephemeral
@@ -114,7 +114,7 @@ export function refuseConflicts(
       details: { networks: observed.conflicts.networks },
     });
   }
-  if (settings.network !== null && observed.foreignNetwork === undefined) {
+  if (settings.network !== null && observed.externalNetwork === undefined) {
     throw new ZkdError('not-found', `Network "${settings.network}" does not exist`, {
       suggestions: [cmd`docker network create ${settings.network}`],
     });

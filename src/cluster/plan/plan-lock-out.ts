@@ -1,5 +1,5 @@
 /** Plans the removal of users from an ensemble in which some members are unavailable. Pure. */
-import { nameMembers, quorumOf, type WantedMember } from '../model/members.js';
+import { formatMemberIds, quorumOf, type DesiredMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
@@ -26,7 +26,7 @@ export function planLockOut(
 ): LockOutPlan {
   const members = membersOf({ ...observed, record: recordInUse(observed) });
   const lost = unreachableMembers(observed);
-  const isRunning = ({ id }: WantedMember): boolean =>
+  const isRunning = ({ id }: DesiredMember): boolean =>
     observed.members.get(id)?.container.state === 'running' && !lost.includes(id);
   const affected = members.filter(({ id }) => trusting.includes(id));
   const saved = saveUsers(observed, record);
@@ -55,14 +55,14 @@ function saveUsers(observed: ObservedEnsemble, record: EnsembleRecord): Operatio
   return [{ key: 'record-change', after: [], kind: 'record-change', record, what: 'the new settings' }];
 }
 
-function withdraw(member: WantedMember, observed: ObservedEnsemble, after: readonly string[]): Operation[] {
+function withdraw(member: DesiredMember, observed: ObservedEnsemble, after: readonly string[]): Operation[] {
   const old = observed.members.get(member.id);
   return old ? [{ key: `withdraw-${member.id}`, after, kind: 'withdraw-users', member, old }] : [];
 }
 
 function describeConsequences(
-  members: readonly WantedMember[],
-  restarted: readonly WantedMember[],
+  members: readonly DesiredMember[],
+  restarted: readonly DesiredMember[],
   { healthy }: ClusterHealth,
 ): Pick<LockOutPlan, 'questions' | 'implied'> {
   const voters = members.filter(({ role }) => role === 'participant').map(({ id }) => id);
@@ -71,7 +71,7 @@ function describeConsequences(
   if (needed.length === 0 || serving.length > quorumOf(voters.length)) return { questions: [], implied: [] };
   const implied = describeOutage(voters.length);
   if (implied.length > 0) return { questions: [], implied };
-  const down = nameMembers(voters.filter((id) => !healthy.has(id)));
-  const outage = `an outage: without ${down}, nothing can be read or written during the restart of ${nameMembers(needed)}`;
+  const down = formatMemberIds(voters.filter((id) => !healthy.has(id)));
+  const outage = `an outage: without ${down}, nothing can be read or written during the restart of ${formatMemberIds(needed)}`;
   return { questions: [outage], implied };
 }

@@ -3,7 +3,7 @@
  * their data, replace outdated members. Pure.
  */
 import { LABEL, networkName, volumeName } from '../model/names.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble, type ObservedMember } from '../observe/observe.js';
 import type { OutdatedMember } from './change.js';
@@ -15,7 +15,7 @@ import { reloadOperations, type UserUpdate } from './plan-users.js';
 export interface OperationRequest {
   readonly name: string;
   readonly record: EnsembleRecord;
-  readonly members: readonly WantedMember[];
+  readonly members: readonly DesiredMember[];
   readonly network: string;
   readonly observed: ObservedEnsemble;
   readonly outdated: readonly OutdatedMember[];
@@ -27,13 +27,13 @@ export interface OperationRequest {
 /** The state of the members, as all phases need it. */
 interface MemberStates extends OperationRequest {
   /** Voting members without container and data. */
-  readonly lost: readonly WantedMember[];
+  readonly lost: readonly DesiredMember[];
   /** Those of them that are restored only after the others have formed a quorum. */
-  readonly deferred: readonly WantedMember[];
+  readonly deferred: readonly DesiredMember[];
   /** Members whose container was created but never started. */
   readonly unstarted: ReadonlyMap<number, ObservedMember>;
   /** Members that need a new container before anything is started. */
-  readonly missing: readonly WantedMember[];
+  readonly missing: readonly DesiredMember[];
   /** Keys of the operations that must be done before a member is configured. */
   readonly beforeConfiguring: readonly string[];
 }
@@ -89,8 +89,9 @@ function createMembers(states: MemberStates): Operation[] {
   const { missing, unstarted, observed } = states;
   const [first] = missing;
   const reservation = first ? [`create-${first.id}`] : [];
-  const create = (member: WantedMember): Operation => createMember(states, member, member === first ? [] : reservation);
-  const configure = (member: WantedMember): Operation => configureMember(states, member);
+  const create = (member: DesiredMember): Operation =>
+    createMember(states, member, member === first ? [] : reservation);
+  const configure = (member: DesiredMember): Operation => configureMember(states, member);
   const operations =
     unstarted.size > 0
       ? [...missing.map(create), ...missing.map(configure)]
@@ -106,7 +107,7 @@ function createMembers(states: MemberStates): Operation[] {
 
 function createMember(
   { name, lost, unstarted, observed }: MemberStates,
-  member: WantedMember,
+  member: DesiredMember,
   after: readonly string[],
 ): Operation {
   const key = `create-${member.id}`;
@@ -124,13 +125,13 @@ function causeOfCreation(observed: ObservedEnsemble): string {
   return isNeverStarted(observed) ? 'not created yet' : 'container is gone';
 }
 
-function configureMember({ beforeConfiguring }: MemberStates, member: WantedMember): Operation {
+function configureMember({ beforeConfiguring }: MemberStates, member: DesiredMember): Operation {
   const key = `configure-${member.id}`;
   const after = new Set([`create-${member.id}`, ...beforeConfiguring.filter((other) => other !== key)]);
   return { key, after: [...after], kind: 'configure-member', member };
 }
 
-const startNew = (member: WantedMember, after: readonly string[]): Operation => ({
+const startNew = (member: DesiredMember, after: readonly string[]): Operation => ({
   key: `start-${member.id}`,
   after: [...new Set([...after, `configure-${member.id}`])],
   kind: 'start-member',
@@ -146,7 +147,7 @@ function startMembers(states: MemberStates, created: readonly Operation[]): Oper
   const { members, observed, unstarted, lost, deferred } = states;
   const existing = keysOf(created.filter(({ kind }) => kind !== 'remove-orphan'));
   const dataWaits = awaitData(states, existing);
-  const start = (member: WantedMember): Operation[] => {
+  const start = (member: DesiredMember): Operation[] => {
     const existingMember = observed.members.get(member.id);
     if (existingMember && !unstarted.has(member.id)) return repairMember(states, member, existingMember, existing);
     return [startNew(member, [...existing, ...(lost.includes(member) ? keysOf(dataWaits) : [])])];
@@ -174,7 +175,7 @@ function awaitData(
 
 function repairMember(
   { network, outdated, deferred }: MemberStates,
-  member: WantedMember,
+  member: DesiredMember,
   existingMember: ObservedMember,
   after: readonly string[],
 ): Operation[] {
@@ -236,7 +237,7 @@ function networkOperations({ record, observed }: MemberStates, after: readonly s
 /**
  * Voting members that would start without data: they have no container, and the data or transaction log volume is gone.
  */
-function votersWithoutData(members: readonly WantedMember[], observed: ObservedEnsemble): WantedMember[] {
+function votersWithoutData(members: readonly DesiredMember[], observed: ObservedEnsemble): DesiredMember[] {
   if (observed.record === undefined || isNeverStarted(observed)) return [];
   return members.filter(({ id, role }) => {
     if (role === 'observer' || observed.members.has(id)) return false;
@@ -248,7 +249,7 @@ function votersWithoutData(members: readonly WantedMember[], observed: ObservedE
  * Returns a transaction log volume without a matching data volume. ZooKeeper refuses to start with it ("No snapshot
  * found, but there are log entries").
  */
-function findOrphanedLogVolumes(name: string, { id }: WantedMember, observed: ObservedEnsemble): string[] {
+function findOrphanedLogVolumes(name: string, { id }: DesiredMember, observed: ObservedEnsemble): string[] {
   const { volumes } = observed;
   const isOrphaned =
     !volumes.has(volumeKey(id, 'data')) && volumes.has(volumeKey(id, 'datalog')) && !isNeverStarted(observed);

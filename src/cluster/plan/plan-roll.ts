@@ -4,7 +4,7 @@
  * then observers and followers, the leader last. Pure.
  */
 import type { OutdatedMember } from './change.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation } from './operations.js';
 
@@ -18,7 +18,7 @@ export interface ClusterHealth {
 }
 
 /** Sorts members for a roll: stopped ones, unhealthy ones, observers, followers, the leader. */
-export function sortForRoll<T extends { readonly member: WantedMember }>(
+export function sortForRoll<T extends { readonly member: DesiredMember }>(
   items: readonly T[],
   { members }: Pick<ObservedEnsemble, 'members'>,
   { leader, healthy, late = [] }: ClusterHealth,
@@ -32,7 +32,7 @@ export function sortForRoll<T extends { readonly member: WantedMember }>(
   return [...items].sort((a, b) => rank(a) - rank(b) || a.member.id - b.member.id);
 }
 
-const positionOf = (member: WantedMember, { leader, healthy }: ClusterHealth): string => {
+const positionOf = (member: DesiredMember, { leader, healthy }: ClusterHealth): string => {
   if (!healthy.has(member.id)) return 'unhealthy';
   if (member.id === leader) return 'leader';
   return member.role === 'observer' ? 'observer' : 'follower';
@@ -94,7 +94,7 @@ export function orphanOperations({ orphans }: ObservedEnsemble, after: readonly 
 
 /** Plans restarts of existing members, after leftovers of a killed roll are removed. */
 export function restartOperations(
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   observed: ObservedEnsemble,
   health: ClusterHealth,
 ): Operation[] {
@@ -125,8 +125,8 @@ export function restartOperations(
  * unavailable while one is replaced.
  */
 export function describeRollOutage(
-  members: readonly WantedMember[],
-  rolled: readonly { readonly member: WantedMember }[],
+  members: readonly DesiredMember[],
+  rolled: readonly { readonly member: DesiredMember }[],
   { healthy }: ClusterHealth,
 ): string[] {
   const voters = members.filter(({ role }) => role === 'participant');

@@ -2,9 +2,9 @@
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 import { memberIds } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { keyChanges, keyStateOf, nextKeyState, usersBeyondChain } from '../model/rotation.js';
+import { describeKeyChanges, keyStateOf, nextKeyState, usersBeyondChain } from '../model/rotation.js';
 import type { KeyState, Security } from '../model/security.js';
-import { lostHosts } from '../topology/lost-hosts.js';
+import { findLostHosts } from '../topology/lost-hosts.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { oldCaWarnings } from '../observe/security/rotation.js';
 import { describeOutage } from './plan-roll.js';
@@ -67,7 +67,7 @@ function remainingStates(state: KeyState, isRequested: boolean): KeyState[] {
 }
 
 function hasLostHost(record: EnsembleRecord, observed: ObservedEnsemble): boolean {
-  return lostHosts(observed).some(({ member }) => memberIds(record).includes(member.id));
+  return findLostHosts(observed).some(({ member }) => memberIds(record).includes(member.id));
 }
 
 function describeLockout(security: Security): string[] {
@@ -92,6 +92,6 @@ function withWait(stage: Stage, record: EnsembleRecord): Stage {
 
 function formatSteps([from, to, ...later]: readonly KeyState[], isContinuation: boolean): string[] {
   if (!from || !to) return [];
-  const line = `${isContinuation ? 'then ' : ''}restart each member: ${keyChanges(from, to).join(', ')}`;
+  const line = `${isContinuation ? 'then ' : ''}restart each member: ${describeKeyChanges(from, to).join(', ')}`;
   return [line, ...formatSteps([to, ...later], true)];
 }

@@ -2,8 +2,8 @@
 import { ZkdError } from '../../errors.js';
 import { membershipOf } from '../model/members.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
-import { keyChanges, keyStateOf } from '../model/rotation.js';
-import { TLS_STEPS, userChanges, isDue, type Security, type TlsStep } from '../model/security.js';
+import { describeKeyChanges, keyStateOf } from '../model/rotation.js';
+import { TLS_STEPS, describeUserChanges, isRenewalDue, type Security, type TlsStep } from '../model/security.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { planUserUpdates, withRemovals, type UserUpdate } from './plan-users.js';
 import type { UpRequest } from './up-request.js';
@@ -99,11 +99,11 @@ export function securityChanges({ security: own }: EnsembleRecord, { security, s
   const { hasFileAccess } = topologyOf(settings);
   return [
     ...(own?.step === security.step ? [] : [STEP_DESCRIPTIONS[security.step]]),
-    ...(settings.ephemeral ? [] : keyChanges(keyStateOf(own), keyStateOf(security))),
+    ...(settings.ephemeral ? [] : describeKeyChanges(keyStateOf(own), keyStateOf(security))),
     ...(own
       ? security.engineNames.filter((name) => !own.engineNames.includes(name)).map((name) => `tls-name ${name}`)
       : []),
-    ...(hasFileAccess ? [] : userChanges(own?.users ?? [], security.users)),
+    ...(hasFileAccess ? [] : describeUserChanges(own?.users ?? [], security.users)),
   ];
 }
 
@@ -142,7 +142,7 @@ export function buildSecurityPlan(
   { members, outdatedTrust, withOldKeys, questions }: SecurityInput,
 ): SecurityPlan {
   const due = members.filter(
-    ({ health }) => hasBadCertificate(health) || (health.expiresAt && isDue(health.expiresAt)),
+    ({ health }) => hasBadCertificate(health) || (health.expiresAt && isRenewalDue(health.expiresAt)),
   );
   const restarts = new Map([
     ...withOldKeys.map((id) => [id, 'rotate the keys'] as const),

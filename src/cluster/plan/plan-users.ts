@@ -1,7 +1,7 @@
 /** Plans how a change of the users reaches each member: by a reload of its trust store, or by a restart. Pure. */
-import type { WantedMember } from '../model/members.js';
-import { speaksTls, type Security, type User } from '../model/security.js';
-import { settingWarning } from '../model/server-settings.js';
+import type { DesiredMember } from '../model/members.js';
+import { usesTls, type Security, type User } from '../model/security.js';
+import { findSettingWarning } from '../model/server-settings.js';
 import type { MemberView } from '../health/member-view.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { findCertificate, missingUsers, removedIds, unreachableMembers } from '../observe/security/trust.js';
@@ -27,7 +27,7 @@ export function planUserUpdates(
     const removals = removedIds(security, trust).map((id) => describeRemoval(observed, id));
     const view = views.find(({ id }) => id === trust.id);
     // Only a restart ends the connections of a removed user.
-    const mayReload = removals.length === 0 && speaksTls(observed.record) && view !== undefined && canReload(view);
+    const mayReload = removals.length === 0 && usesTls(observed.record) && view !== undefined && canReload(view);
     const reloadFrom = mayReload ? trust.reloadable : undefined;
     return [trust.id, { changes: [...additions, ...removals], ...(reloadFrom !== undefined && { reloadFrom }) }];
   });
@@ -42,12 +42,12 @@ function describeRemoval(observed: ObservedEnsemble, id: string): string {
 /** Only a server that serves clients can show that it has reloaded. */
 function canReload({ health: { status } }: MemberView): boolean {
   if (!status?.mode || !status.version) return false;
-  return settingWarning('client.certReload', status.version) === undefined;
+  return findSettingWarning('client.certReload', status.version) === undefined;
 }
 
 /** Plans the reloads of those of these members that need no restart. */
 export function reloadOperations(
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   updates: ReadonlyMap<number, UserUpdate> | undefined,
 ): Operation[] {
   return members.flatMap((member): Operation[] => {

@@ -11,8 +11,15 @@ import {
   outdatedMembers,
   refuseImmutableChanges,
 } from './change.js';
-import { differences, type SettingDifference } from '../model/differences.js';
-import { firstPort, membershipOf, quorumOf, wantedMember, wantedMembers, type Places } from '../model/members.js';
+import { findDifferences, type SettingDifference } from '../model/differences.js';
+import {
+  firstPort,
+  membershipOf,
+  quorumOf,
+  desiredMember,
+  desiredMembers,
+  type MemberLocations,
+} from '../model/members.js';
 import { networkName } from '../model/names.js';
 import { isNeverStarted, type ObservedEnsemble } from '../observe/observe.js';
 import { formatOperation, type Operation, type OperationPlan } from './operations.js';
@@ -21,7 +28,7 @@ import { planOperations } from './plan-operations.js';
 import { ensembleExistsError, refuseEphemeralLoss, refusePortChange, refuseConflicts } from './plan-guards.js';
 import { describeRollOutage, type ClusterHealth } from './plan-roll.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { DEFAULT_SETTINGS, SETTINGS, checkSettings, withGiven, type GivenSettings } from '../model/settings.js';
+import { DEFAULT_SETTINGS, SETTINGS, checkSettings, mergeSettings, type ExplicitSettings } from '../model/settings.js';
 import type { Consequence } from './consequence.js';
 import { checkPlainExposure, type SecurityPlan } from './plan-security.js';
 
@@ -29,12 +36,12 @@ export interface PlanRequest {
   readonly name: string;
   /** `run` creates a new ensemble; `up` creates or updates one. */
   readonly mode: 'up' | 'run';
-  readonly explicitSettings: GivenSettings;
+  readonly explicitSettings: ExplicitSettings;
   readonly acceptDataLoss: boolean;
   /** Further members are going to join. */
   readonly isGrowing?: boolean;
   /** Identity, ports and image of a new ensemble. For an existing one, its ports and image after the change. */
-  readonly creation: Places & Pick<EnsembleRecord, 'ensemble' | 'image' | 'owner'>;
+  readonly creation: MemberLocations & Pick<EnsembleRecord, 'ensemble' | 'image' | 'owner'>;
   readonly tls?: SecurityPlan | undefined;
   /** Health of the members; needed only if members are replaced. */
   readonly health?: ClusterHealth;
@@ -65,7 +72,7 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
   const record = observed.record
     ? changedRecord(observed.record, found, { explicitSettings, ...request.creation, security: request.tls?.security })
     : newRecord(request);
-  const members = wantedMembers(record);
+  const members = desiredMembers(record);
   // No client depends on the ports of an ensemble that was never started.
   const started = isNeverStarted(observed) ? undefined : observed.record;
   refuseAliasRemoval(started, record);
@@ -99,7 +106,7 @@ export function planEnsemble(request: PlanRequest, observed: ObservedEnsemble): 
     warnings: [
       ...(observed.record ? describeSideEffects(observed.record, record) : checkEvenSize(record.settings.size)),
       ...checkPlainExposure(observed.record, record),
-      ...(isCreation ? checkComposeNetwork(name, observed.foreignNetwork) : []),
+      ...(isCreation ? checkComposeNetwork(name, observed.externalNetwork) : []),
     ],
   };
 }
@@ -118,7 +125,7 @@ function startChangingMembers(record: EnsembleRecord, { members: existing }: Obs
     key: `start-${entry.id}`,
     after: [],
     kind: 'start-member',
-    member: wantedMember(record, entry),
+    member: desiredMember(record, entry),
     cause: 'the others may need it for a quorum',
   }));
 }
@@ -130,7 +137,7 @@ const allDifferences = (
   existing: EnsembleRecord,
   observed: ObservedEnsemble,
 ): SettingDifference[] => [
-  ...differences(explicitSettings, existing),
+  ...findDifferences(explicitSettings, existing),
   ...imageDifference(existing, explicitSettings, creation.image),
   ...(isNeverStarted(observed) && typeof explicitSettings.clientPort !== 'number'
     ? portDifference(existing, creation)
@@ -151,11 +158,11 @@ export function needsHealth(request: PlanRequest, observed: ObservedEnsemble): b
     ...request.creation,
     security: request.tls?.security,
   });
-  return outdatedMembers(record, wantedMembers(record), observed, request).length > 0;
+  return outdatedMembers(record, desiredMembers(record), observed, request).length > 0;
 }
 
 function newRecord({ name, explicitSettings, creation, tls }: PlanRequest): EnsembleRecord {
-  const settings = withGiven(DEFAULT_SETTINGS, explicitSettings);
+  const settings = mergeSettings(DEFAULT_SETTINGS, explicitSettings);
   checkSettings(settings);
   return {
     cluster: name,

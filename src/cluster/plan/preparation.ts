@@ -3,10 +3,10 @@
  * memory, and sets data aside that members must not start with. The other stages are planned for the state that these
  * will leave.
  */
-import { nameCut, type Cut } from '../model/fault.js';
-import { nameMembers } from '../model/members.js';
+import { describePartition, type Partition } from '../model/fault.js';
+import { formatMemberIds } from '../model/members.js';
 import { DATA_KINDS, VOLUME_KINDS } from '../model/names.js';
-import type { ProgressCheck, Unsaved } from '../health/checks/check-progress.js';
+import type { ProgressCheck, UnsavedMember } from '../health/checks/check-progress.js';
 import { volumeKey, type ObservedEnsemble } from '../observe/observe.js';
 import type { Rebuild } from './plan-rebuild.js';
 import { formatSetAside, planSetAside, type SetAsidePlan } from './plan-set-aside.js';
@@ -16,11 +16,11 @@ import type { UpRequest } from './up-request.js';
 
 export interface Preparation {
   /** The fault that is ended. */
-  readonly cut?: Cut | undefined;
+  readonly cut?: Partition | undefined;
   readonly rebuild?: Rebuild | undefined;
   readonly removals: readonly SetAsidePlan[];
   /** The members that write the data in their memory to disk first. That takes a quorum. */
-  readonly unsaved?: readonly Unsaved[];
+  readonly unsaved?: readonly UnsavedMember[];
   /** The ensemble has already started with less data, and the user accepts that. */
   readonly acceptsLoss?: boolean;
   /** What was found in the running members. It differs each time. */
@@ -56,13 +56,13 @@ export function buildPreparation(
   };
 }
 
-export const formatSaving = (unsaved: readonly Unsaved[]): string =>
-  `write the data in the memory of ${nameMembers(unsaved.map(({ id }) => id))} to disk`;
+export const formatSaving = (unsaved: readonly UnsavedMember[]): string =>
+  `write the data in the memory of ${formatMemberIds(unsaved.map(({ id }) => id))} to disk`;
 
 /** Formats the stages as lines of the plan. Empty if there is nothing to do. */
 export function formatPreparation({ cut, removals, moved, unsaved = [], acceptsLoss }: Preparation): string[] {
   return [
-    ...(cut ? [`end the ${nameCut(cut)}`] : []),
+    ...(cut ? [`end the ${describePartition(cut)}`] : []),
     ...(acceptsLoss ? ['accept that the ensemble has lost data'] : []),
     ...(unsaved.length > 0 ? [formatSaving(unsaved)] : []),
     ...removals.map(formatSetAside),

@@ -4,9 +4,9 @@
  */
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { nameMembers, quorumOf } from '../model/members.js';
+import { formatMemberIds, quorumOf } from '../model/members.js';
 import { hasTimedOut, isVoter, type MemberView } from '../health/member-view.js';
-import { judge } from '../health/readiness.js';
+import { evaluateReadiness } from '../health/readiness.js';
 
 export interface QuorumRisk {
   readonly name: string;
@@ -26,7 +26,9 @@ const GERUNDS = { stop: 'Stopping', restart: 'Restarting', rm: 'Removing' } as c
  * serve is protected, and only those that are proven to be in sync are counted on.
  */
 export function findQuorumLoss({ name, members, affected, command }: QuorumRisk): ZkdError | undefined {
-  const voters = judge(members).verdicts.filter(({ id }) => members.some((one) => one.id === id && isVoter(one)));
+  const voters = evaluateReadiness(members).evaluations.filter(({ id }) =>
+    members.some((one) => one.id === id && isVoter(one)),
+  );
   const serving = voters.filter(({ serves }) => serves !== false).map(({ id }) => id);
   const remaining = voters.filter(({ id, inSync }) => inSync === true && !affected.includes(id));
   const needed = quorumOf(voters.length);
@@ -34,7 +36,7 @@ export function findQuorumLoss({ name, members, affected, command }: QuorumRisk)
     return undefined;
   const ids = [...new Set(affected)];
   const slow = members.filter((member) => hasTimedOut(member) && !affected.includes(member.id)).map(({ id }) => id);
-  const timeouts = slow.length > 0 ? `. No answer in time from ${nameMembers(slow)}` : '';
+  const timeouts = slow.length > 0 ? `. No answer in time from ${formatMemberIds(slow)}` : '';
   return new ZkdError(
     'refused',
     `${GERUNDS[command]} member${ids.length > 1 ? 's' : ''} ${ids.join(', ')} would take the quorum of ensemble "${name}" away: ` +

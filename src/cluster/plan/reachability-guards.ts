@@ -1,7 +1,13 @@
 /** Rejects plans whose result zkd could not verify, because it cannot reach the members. */
 import type { Settings } from '../model/settings.js';
-import { outOfReach, publishedBy, reachOf, sayHowToReach, unreachable } from '../observe/reach.js';
-import type { Vantage } from '../topology/vantage.js';
+import {
+  describeUnreachable,
+  publishedEndpointOf,
+  reachabilityOf,
+  unreachableNewEnsembleError,
+  unreachableError,
+} from '../observe/reach.js';
+import type { ClientLocation } from '../topology/vantage.js';
 import type { Plan } from './plan.js';
 import type { UpRequest } from './up-request.js';
 
@@ -12,26 +18,26 @@ import type { UpRequest } from './up-request.js';
 export function refuseUnreachableCreation(
   { name, explicitSettings, wait }: UpRequest,
   settings: Settings,
-  { endpoint, ownContainer }: Vantage,
+  { endpoint, ownContainer }: ClientLocation,
 ): string[] {
-  const reach = reachOf({ endpoint, ownContainer }, publishedBy(name, settings));
+  const reach = reachabilityOf({ endpoint, ownContainer }, publishedEndpointOf(name, settings));
   if (reach.kind !== 'none') return [];
   const isBindMissing = endpoint.remoteHost !== null && explicitSettings.bind === undefined;
-  if (isBindMissing || wait) throw sayHowToReach(name, reach, { endpoint, ownContainer });
-  return [`Its members ${outOfReach(reach)}`];
+  if (isBindMissing || wait) throw unreachableNewEnsembleError(name, reach, { endpoint, ownContainer });
+  return [`Its members ${describeUnreachable(reach)}`];
 }
 
 /** Refuses to change an existing ensemble that zkd cannot reach, if the change has to wait for its members. */
 export function refuseUnreachableChange(
   { name, wait }: Pick<UpRequest, 'name' | 'wait'>,
   plan: Plan,
-  vantage: Vantage,
+  vantage: ClientLocation,
 ): void {
-  const reach = reachOf(vantage, publishedBy(name, plan.record.settings));
+  const reach = reachabilityOf(vantage, publishedEndpointOf(name, plan.record.settings));
   const mustProbe =
     wait ||
     plan.operations.some(({ kind }) =>
       ['await-answer', 'await-quorum', 'roll-member', 'restart-member'].includes(kind),
     );
-  if (reach.kind === 'none' && mustProbe) throw unreachable(name, reach);
+  if (reach.kind === 'none' && mustProbe) throw unreachableError(name, reach);
 }

@@ -5,10 +5,16 @@
 import type { SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
-import { membershipOf, wantedMembers, type MemberEntry, type Membership, type Places } from '../model/members.js';
+import {
+  membershipOf,
+  desiredMembers,
+  type MemberEntry,
+  type Membership,
+  type MemberLocations,
+} from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { withExposedKeys } from '../model/rotation.js';
-import { lostHosts } from '../topology/lost-hosts.js';
+import { findLostHosts } from '../topology/lost-hosts.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import { toMemberHost } from '../placement/choose-hosts.js';
 import { refuseDataLoss } from './data-loss.js';
@@ -16,7 +22,7 @@ import type { UpRequest } from './up-request.js';
 
 export interface HostReplacement {
   readonly next: Membership;
-  readonly places: Places;
+  readonly places: MemberLocations;
 }
 
 /**
@@ -78,13 +84,13 @@ export function planReinstalledHost(
   observed: ObservedEnsemble,
 ): { readonly id: number; readonly record: EnsembleRecord } | undefined {
   const { name, record, hosts = [] } = observed;
-  const lost = lostHosts(observed);
+  const lost = findLostHosts(observed);
   const own = lost.find(({ host }) => host.name === replaceHost?.from && host.name === replaceHost.to);
   if (!record || !own) return undefined;
   const host = toMemberHost(requireFreeHost(record, hosts, own.host.name, false));
   refuseDataLoss(
     name,
-    wantedMembers(record),
+    desiredMembers(record),
     lost.map(({ member }) => member).filter(({ role }) => role === 'participant'),
   );
   const { id } = own.member;

@@ -5,23 +5,23 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   membershipOf,
-  wantedMember,
-  wantedMembers,
+  desiredMember,
+  desiredMembers,
   type MemberEntry,
   type Membership,
-  type Places,
+  type MemberLocations,
   type Role,
-  type WantedMember,
+  type DesiredMember,
 } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { withExposedKeys } from '../model/rotation.js';
-import type { GivenSettings } from '../model/settings.js';
+import type { ExplicitSettings } from '../model/settings.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation, OperationPlan } from './operations.js';
 
 /** The numbers of members that the user gave. */
-export type RequestedSize = Pick<GivenSettings, 'size' | 'observers'>;
+export type RequestedSize = Pick<ExplicitSettings, 'size' | 'observers'>;
 
 /**
  * Decides which members join and which leave; undefined if all is as it should be. `listed`: the ids in the
@@ -68,7 +68,11 @@ export function changeMembership(
 }
 
 /** The record with this membership; its size counts only those that stay members throughout a change. */
-function withMembership(record: EnsembleRecord, membership: Membership, { ports, hosts }: Places): EnsembleRecord {
+function withMembership(
+  record: EnsembleRecord,
+  membership: Membership,
+  { ports, hosts }: MemberLocations,
+): EnsembleRecord {
   const count = (role: Role): number => membership.members.filter((member) => member.role === role).length;
   const settings = { ...record.settings, size: count('participant'), observers: count('observer') };
   return { ...record, settings, ports, ...(hosts && { hosts }), membership, revision: record.revision + 1 };
@@ -80,9 +84,9 @@ export interface ResizePlan extends OperationPlan {
   /** The ensemble after the change. */
   readonly result: EnsembleRecord;
   /** Members in the servers' configuration that the change removes, and that no earlier `up` has begun to remove. */
-  readonly removed: readonly WantedMember[];
+  readonly removed: readonly DesiredMember[];
   /** The only voter runs in standalone mode, and has to restart before others can join. */
-  readonly restarted: WantedMember | undefined;
+  readonly restarted: DesiredMember | undefined;
 }
 
 export interface ResizeRequest {
@@ -90,7 +94,7 @@ export interface ResizeRequest {
   readonly record: EnsembleRecord;
   readonly next: Membership;
   /** Those of joining members. */
-  readonly places: Places;
+  readonly places: MemberLocations;
   readonly listed: ReadonlySet<number>;
   readonly isStandalone: boolean;
 }
@@ -117,10 +121,10 @@ export function planResize({ observed, record, next, places, listed, isStandalon
     ports: ofMembers(all.ports),
     hosts: all.hosts && ofMembers(all.hosts),
   });
-  const members = wantedMembers(planned);
+  const members = desiredMembers(planned);
   const [joining, leaving] = [next.joining, next.leaving].map((some) =>
-    [...some].sort(byId).map((entry) => wantedMember(planned, entry)),
-  ) as [WantedMember[], WantedMember[]];
+    [...some].sort(byId).map((entry) => desiredMember(planned, entry)),
+  ) as [DesiredMember[], DesiredMember[]];
   const restarted = isStandalone && joining.length > 0 ? members[0] : undefined;
   const saved: Operation[] = isSaved
     ? []
@@ -130,7 +134,7 @@ export function planResize({ observed, record, next, places, listed, isStandalon
   // Another zkd may still be working on the change that this one calls off.
   const isOverriding = !isSaved && !isStandalone && before.joining.length + before.leaving.length > 0;
   const isReturning = ({ id }: MemberEntry): boolean => isOverriding && before.leaving.some((other) => other.id === id);
-  const returning = next.members.filter(isReturning).map((entry) => wantedMember(planned, entry));
+  const returning = next.members.filter(isReturning).map((entry) => desiredMember(planned, entry));
   const added = planServerChange(
     'add',
     [...returning, ...joining],
@@ -145,7 +149,7 @@ export function planResize({ observed, record, next, places, listed, isStandalon
   );
   const retired = leaving.flatMap((member) => planRetirement(member, observed, keysOf(removed)));
   const operations = [...prepared, ...joined, ...added, ...removed, ...retired];
-  const isConsented = ({ id }: WantedMember): boolean => before.leaving.some((other) => other.id === id);
+  const isConsented = ({ id }: DesiredMember): boolean => before.leaving.some((other) => other.id === id);
   return {
     record: planned,
     members,
@@ -160,7 +164,7 @@ export function planResize({ observed, record, next, places, listed, isStandalon
   };
 }
 
-function planRestart(member: WantedMember | undefined, { members }: ObservedEnsemble, after: string[]): Operation[] {
+function planRestart(member: DesiredMember | undefined, { members }: ObservedEnsemble, after: string[]): Operation[] {
   const old = member && members.get(member.id);
   if (!old) return [];
   const position = 'the only voter, so that others can join';
@@ -169,7 +173,7 @@ function planRestart(member: WantedMember | undefined, { members }: ObservedEnse
 
 /** Creates and starts a member that is not in the servers' configuration yet. */
 function planJoin(
-  member: WantedMember,
+  member: DesiredMember,
   { members }: ObservedEnsemble,
   listed: ReadonlySet<number>,
   after: string[],
@@ -190,13 +194,13 @@ function planJoin(
 
 const planServerChange = (
   action: 'add' | 'remove',
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   after: string[],
   isOverriding: boolean,
 ): Operation[] =>
   members.length === 0 ? [] : [{ key: action, after, kind: 'change-servers', action, members, isOverriding }];
 
-function planRetirement(member: WantedMember, { members }: ObservedEnsemble, after: string[]): Operation[] {
+function planRetirement(member: DesiredMember, { members }: ObservedEnsemble, after: string[]): Operation[] {
   const existing = members.get(member.id);
   return existing ? [{ key: `retire-${member.id}`, after, kind: 'retire-member', member, old: existing }] : [];
 }

@@ -1,7 +1,7 @@
 /** Plans the stage of `up` in which members join and leave. */
 import { findLeader } from '../health/leader.js';
 import type { EnsembleView } from '../health/view.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 import { refuseConflicts } from './plan-guards.js';
 import { planResize, type ResizePlan, type ResizeRequest } from './resize-plan.js';
 import type { UpRequest } from './up-request.js';
@@ -29,7 +29,7 @@ export function buildResize(
     : { ...plan, questions: describeConsequences(plan), lost: [] };
 }
 
-const membersToCreate = ({ operations }: ResizePlan): WantedMember[] =>
+const membersToCreate = ({ operations }: ResizePlan): DesiredMember[] =>
   operations.flatMap((operation) => (operation.kind === 'create-member' ? [operation.member] : []));
 
 /** The ids in the configuration that the servers use; undefined if none tells. */

@@ -6,7 +6,7 @@ import { isUp } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { noSuchMember } from '../observe/choose-members.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 import { networkName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { Operation, OperationPlan } from './operations.js';
@@ -16,7 +16,7 @@ import { membersOf, recordInUse } from '../observe/addresses.js';
 export interface StartPlan {
   readonly plan: OperationPlan;
   /** The requested members, in the requested order. */
-  readonly chosen: readonly WantedMember[];
+  readonly chosen: readonly DesiredMember[];
 }
 
 /**
@@ -25,13 +25,13 @@ export interface StartPlan {
  */
 export function planStart(observed: ObservedEnsemble, record: EnsembleRecord, ids: readonly number[]): StartPlan {
   const members = membersOf({ ...observed, record: recordInUse(observed) });
-  const find = (id: number): WantedMember => {
+  const find = (id: number): DesiredMember => {
     const member = members.find((other) => other.id === id);
     if (!member) throw noSuchMember(observed, id);
     return member;
   };
   const chosen = ids.length === 0 ? members : [...new Set(ids)].map(find);
-  const stateOf = ({ id }: WantedMember): string => observed.members.get(id)?.container.state ?? 'gone';
+  const stateOf = ({ id }: DesiredMember): string => observed.members.get(id)?.container.state ?? 'gone';
   const gone = chosen.filter((member) => ['gone', 'removing'].includes(stateOf(member)));
   if (gone.length > 0) throw missingContainersError(observed.name, gone, 'not-found');
   const unstarted = chosen.filter((member) => stateOf(member) === 'created');
@@ -45,7 +45,7 @@ export function planStart(observed: ObservedEnsemble, record: EnsembleRecord, id
   };
 }
 
-function operationFor(member: WantedMember, observed: ObservedEnsemble, network: string): Operation[] {
+function operationFor(member: DesiredMember, observed: ObservedEnsemble, network: string): Operation[] {
   const existing = observed.members.get(member.id);
   const base = { key: `start-${member.id}`, after: [], member };
   if (existing?.container.state === 'paused') return [{ ...base, kind: 'unpause-member' }];
@@ -68,7 +68,7 @@ const formatMembers = (members: readonly { readonly id: number }[]): string =>
 
 export function missingContainersError(
   name: string,
-  members: readonly WantedMember[],
+  members: readonly DesiredMember[],
   code: 'not-found' | 'conflict',
 ): ZkdError {
   const what = members.length > 1 ? 'The containers of' : 'The container of';
@@ -99,12 +99,12 @@ export function neverStartedError(name: string, members: readonly { readonly id:
 }
 
 function refuseMissingNetwork(
-  { name, networks, foreignNetwork }: ObservedEnsemble,
+  { name, networks, externalNetwork }: ObservedEnsemble,
   { settings }: EnsembleRecord,
   network: string,
 ): void {
   const isExternal = settings.network !== null;
-  if (isExternal ? foreignNetwork : networks.length > 0) return;
+  if (isExternal ? externalNetwork : networks.length > 0) return;
   throw new ZkdError('not-found', `Network "${network}" of ensemble "${name}" is gone`, {
     suggestions: [isExternal ? cmd`docker network create ${network}` : cmd`zkd cluster up ${name}`],
     details: { cluster: name, network },

@@ -1,12 +1,12 @@
 /** Rejects changes that would end a server whose data is only in its memory. */
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { nameMembers } from '../model/members.js';
+import { formatMemberIds } from '../model/members.js';
 import type { Preparation } from './preparation.js';
 import type { UpPlan } from './stages.js';
 
 export const onlyInMemoryError = (name: string, ids: readonly number[], suggestions: readonly Suggestion[]): ZkdError =>
-  new ZkdError('refused', `The data of ${nameMembers(ids)} of ensemble "${name}" is only in memory`, {
+  new ZkdError('refused', `The data of ${formatMemberIds(ids)} of ensemble "${name}" is only in memory`, {
     suggestions,
     details: { cluster: name, unsaved: ids },
   });

@@ -1,7 +1,7 @@
 /** Decides which members have files that must be set aside, and whether the other members can pass their data on. */
 import type { ProgressCheck } from '../health/checks/check-progress.js';
-import type { Emptied } from '../health/checks/emptied.js';
-import { lostVoters } from '../health/checks/examine.js';
+import type { EmptiedMembers } from '../health/checks/emptied.js';
+import { findLostVoters } from '../health/checks/examine.js';
 import { hasQuorum } from '../health/checks/member-files.js';
 import type { EnsembleView } from '../health/view.js';
 import { quorumOf } from '../model/members.js';
@@ -27,7 +27,7 @@ const hasOwnData = (observed: ObservedEnsemble): boolean => !observed.restore &&
 interface DataInput {
   readonly view: EnsembleView;
   readonly running: ProgressCheck;
-  readonly emptied: Emptied;
+  readonly emptied: EmptiedMembers;
 }
 
 /** Chooses the members whose files are set aside. Throws `refused` if data would be lost without the user's consent. */
@@ -40,7 +40,7 @@ export function evaluateData(
   const acceptedLoss = [running.progress, emptied.progress].find((progress) => progress?.loss);
   if (!acceptDataLoss) refuseEarlierLoss(name, acceptedLoss);
   const found = { running, acceptedLoss, hasQuorum: hasQuorum(view) };
-  const lost = [...emptied.members.map(({ id }) => id), ...lostVoters(view)];
+  const lost = [...emptied.members.map(({ id }) => id), ...findLostVoters(view)];
   const members = membersOf(observed);
   const voters = members.filter(({ role }) => role === 'participant');
   const withoutData = voters.filter(({ id }) => lost.includes(id));

@@ -1,7 +1,7 @@
 /** Orders all that `up` does into stages that run one after the other. */
 import { memberIds, membershipOf } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { lostHosts } from '../topology/lost-hosts.js';
+import { findLostHosts } from '../topology/lost-hosts.js';
 import type { Operation } from './operations.js';
 import { describeOutage } from './plan-roll.js';
 import { formatRemainingTlsSteps } from './plan-security.js';
@@ -46,7 +46,7 @@ export function buildStages(
 ): UpPlan {
   const { record } = observed;
   // Lost hosts are replaced one by one, so the others are not waited for.
-  const skipped = request.replaceHost ? lostHosts(observed).map(({ member }) => member.id) : [];
+  const skipped = request.replaceHost ? findLostHosts(observed).map(({ member }) => member.id) : [];
   const awaited = request.wait ? except(skipped, memberIds(plan.record)) : undefined;
   const first = { kind: 'members', plan, awaited, mayChangePorts } as const;
   if (!record || !resize) return { stages: [first], lines: formatPlan(plan), warnings: plan.warnings };

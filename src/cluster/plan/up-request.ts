@@ -1,13 +1,13 @@
 /** The request of `up` and `run`. */
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { UserCertificate } from '../model/security.js';
-import type { GivenSettings } from '../model/settings.js';
+import type { ExplicitSettings } from '../model/settings.js';
 import type { PullPolicy } from '../../images/index.js';
 
 export interface UpRequest {
   readonly name: string;
   readonly mode: 'up' | 'run';
-  readonly explicitSettings: GivenSettings;
+  readonly explicitSettings: ExplicitSettings;
   /** The first port of a new ensemble if none is given and these ports are free; 2181 if absent. */
   readonly preferredPort?: number | undefined;
   readonly pull: PullPolicy;

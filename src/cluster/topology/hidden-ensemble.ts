@@ -14,16 +14,16 @@ export async function assertNotHidden(
   const hasOverlayNetwork = networks.some(
     ({ labels, driver }) => labels[LABEL.cluster] === name && driver === 'overlay',
   );
-  if (hasOverlayNetwork) await refuseWorker(engine, name);
-  const hasSwarmVolume = volumes.some((volume) => isOfSwarmMember(name, volume.name));
-  if (hasSwarmVolume) await refuseLocked(engine, name);
+  if (hasOverlayNetwork) await assertIsManager(engine, name);
+  const hasSwarmVolume = volumes.some((volume) => isSwarmMemberVolume(name, volume.name));
+  if (hasSwarmVolume) await assertSwarmUnlocked(engine, name);
 }
 
 /**
  * A worker of a swarm has the network of an ensemble there, but does not know its members. New ones of the same name
  * would join that network, and disturb the others.
  */
-async function refuseWorker(engine: Engine, name: string): Promise<void> {
+async function assertIsManager(engine: Engine, name: string): Promise<void> {
   try {
     await engine.swarm.listHosts();
   } catch (error) {
@@ -36,10 +36,10 @@ async function refuseWorker(engine: Engine, name: string): Promise<void> {
 }
 
 /** On its host, such a volume has a random end. */
-const isOfSwarmMember = (cluster: string, volume: string): boolean =>
+const isSwarmMemberVolume = (cluster: string, volume: string): boolean =>
   /\.[0-9a-f]{8}$/.test(volume) && parseVolumeName(cluster, volume.slice(0, -9)) !== undefined;
 
-async function refuseLocked(engine: Engine, name: string): Promise<void> {
+async function assertSwarmUnlocked(engine: Engine, name: string): Promise<void> {
   await engine.swarm.listHosts().catch((cause: unknown) => {
     if (!hasReason(cause, 'swarm-locked')) return;
     throw new ZkdError('refused', `Ensemble "${name}" may be on the swarm, which is locked`, {

@@ -4,22 +4,22 @@ import { resolveHost } from '../../runtime/resolve-host.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 
 /** A name server that does not answer must not hold up a command. */
-const LONGEST_LOOKUP_MS = 2000;
+const LOOKUP_TIMEOUT_MS = 2000;
 
 /** Empty if no name server answers in time. */
-const addressesOf = async (host: string): Promise<string[]> =>
-  (await waitAtMost(LONGEST_LOOKUP_MS, resolveHost(host))) ?? [];
+const resolveAddresses = async (host: string): Promise<string[]> =>
+  (await waitAtMost(LOOKUP_TIMEOUT_MS, resolveHost(host))) ?? [];
 
 /** Whether this machine knows a host by its name. */
 export const resolvesTo = async (name: string, address: string): Promise<boolean> =>
-  (await addressesOf(name)).includes(address);
+  (await resolveAddresses(name)).includes(address);
 
 /**
  * Resolves a host name, because /etc/hosts accepts only addresses. Returns the name if that fails, so that the user
  * sees what is missing.
  */
-export async function ipOf(host: string): Promise<string> {
+export async function resolveIp(host: string): Promise<string> {
   if (isIP(host) !== 0) return host;
-  const [address = host] = await addressesOf(host);
+  const [address = host] = await resolveAddresses(host);
   return address;
 }

@@ -21,13 +21,13 @@ const CONF = posix.dirname(TLS_FILE.users);
 
 const RELOAD_SETTING = /^client\.certReload=true$/m;
 
-export function trustByLabels({ id, container }: MemberContainer): MemberTrust {
+export function readTrustFromLabels({ id, container }: MemberContainer): MemberTrust {
   const ids = (readRecord(container.labels)?.security?.users ?? []).map((user) => user.id);
   return { id, listed: ids, loaded: ids };
 }
 
 /** Undefined if the container has just been removed. */
-export async function trustByFiles(
+export async function readTrustFromFiles(
   engine: Engine,
   { id, container }: MemberContainer,
 ): Promise<MemberTrust | undefined> {

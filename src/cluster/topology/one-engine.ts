@@ -3,15 +3,21 @@ import type { ContainerSummary, Engine } from '../../engine/index.js';
 import { isLoopback } from '../../runtime/loopback.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { hasAlias } from '../model/alias.js';
-import { wantedMembers, type WantedMember } from '../model/members.js';
+import { desiredMembers, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { ipOf } from './host-names.js';
-import { trustByFiles } from './member-trust.js';
+import { resolveIp } from './host-names.js';
+import { readTrustFromFiles } from './member-trust.js';
 import { findPortHolder } from './port-holder.js';
 import type { Topology } from './topology.js';
-import { attachedNetworks, sharesHostNetwork, type Published, type Reach, type Vantage } from './vantage.js';
+import {
+  attachedNetworks,
+  sharesHostNetwork,
+  type PublishedEndpoint,
+  type Reachability,
+  type ClientLocation,
+} from './vantage.js';
 
-const EVERYWHERE = '0.0.0.0';
+const ANY_ADDRESS = '0.0.0.0';
 
 export const ONE_ENGINE: Topology = {
   hasFileAccess: true,
@@ -22,7 +28,7 @@ export const ONE_ENGINE: Topology = {
   assertSupportsFaults: () => undefined,
 
   reachPublishedPorts,
-  canUseInternalAddresses: async (_record, reach) => reach.kind === 'internal',
+  canUseInternalAddresses: async (_record, reachability) => reachability.kind === 'internal',
   hostsEntry,
   findPortHolders,
   addressableContainers: (containers) => containers,
@@ -31,46 +37,46 @@ export const ONE_ENGINE: Topology = {
   certificateNamesFor: (engineName) => [engineName],
   readStoredKeys: async () => undefined,
   // Labels cannot change, so only the files show the users that were added or removed without a restart.
-  readTrust: trustByFiles,
+  readTrust: readTrustFromFiles,
 };
 
-function reachPublishedPorts(vantage: Vantage, { network, bind }: Published): Reach {
-  const { endpoint, ownContainer } = vantage;
+function reachPublishedPorts(location: ClientLocation, { network, bind }: PublishedEndpoint): Reachability {
+  const { endpoint, ownContainer } = location;
   if (endpoint.remoteHost !== null) {
     if (!isLoopback(bind)) return { kind: 'published', host: endpoint.remoteHost };
     return {
       kind: 'none',
       host: bind,
-      why: `its port is published on ${bind} of ${endpoint.remoteHost} only`,
+      reason: `its port is published on ${bind} of ${endpoint.remoteHost} only`,
       remedy: null,
     };
   }
-  if (sharesHostNetwork(vantage)) return { kind: 'published', host: bind === EVERYWHERE ? '127.0.0.1' : bind };
-  const own = ownContainer?.name ?? '';
-  const gateway = attachedNetworks(vantage).find((found) => found.gateway !== undefined)?.gateway;
+  if (sharesHostNetwork(location)) return { kind: 'published', host: bind === ANY_ADDRESS ? '127.0.0.1' : bind };
+  const ownName = ownContainer?.name ?? '';
+  const gateway = attachedNetworks(location).find((found) => found.gateway !== undefined)?.gateway;
   if (!isLoopback(bind) && gateway !== undefined)
-    return { kind: 'published', host: bind === EVERYWHERE ? gateway : bind };
+    return { kind: 'published', host: bind === ANY_ADDRESS ? gateway : bind };
   return {
     kind: 'none',
-    host: bind === EVERYWHERE ? '127.0.0.1' : bind,
-    why: `zkd runs in container "${own}", which is not on network "${network}"`,
-    remedy: cmd`docker network connect ${network} ${own}`,
+    host: bind === ANY_ADDRESS ? '127.0.0.1' : bind,
+    reason: `zkd runs in container "${ownName}", which is not on network "${network}"`,
+    remedy: cmd`docker network connect ${network} ${ownName}`,
   };
 }
 
-async function hostsEntry(record: EnsembleRecord, reach: Reach): Promise<string> {
-  if (reach.kind === 'internal') return '';
+async function hostsEntry(record: EnsembleRecord, reachability: Reachability): Promise<string> {
+  if (reachability.kind === 'internal') return '';
   // With an alias, the members' names belong to port 2181. On the host, that may be the port of another ensemble.
   if (hasAlias(record.settings)) return '';
-  const address = await ipOf(reach.host);
-  const names = wantedMembers(record).map(({ container }) => container);
+  const address = await resolveIp(reachability.host);
+  const names = desiredMembers(record).map(({ container }) => container);
   return `${address} ${names.join(' ')}`;
 }
 
 async function findPortHolders(
   engine: Engine,
   record: EnsembleRecord,
-  stopped: readonly WantedMember[],
+  stopped: readonly DesiredMember[],
 ): Promise<Map<number, ContainerSummary>> {
   const holders = new Map<number, ContainerSummary>();
   if (stopped.length === 0) return holders;

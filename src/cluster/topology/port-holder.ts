@@ -1,18 +1,18 @@
 /** Finds out which container has a port of the engine's host, and what to do if an ensemble needs it. Pure. */
 import type { ContainerSummary } from '../../engine/index.js';
-import { wantedMembers } from '../model/members.js';
+import { desiredMembers } from '../model/members.js';
 import { LABEL } from '../model/names.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { cmd, type Advice } from '../../runtime/text/suggestion.js';
 
-const EVERYWHERE = '0.0.0.0';
+const ANY_ADDRESS = '0.0.0.0';
 
 export function findPortHolder(
   containers: readonly ContainerSummary[],
   address: string,
   port: number,
 ): ContainerSummary | undefined {
-  const overlaps = (other: string): boolean => other === address || other === EVERYWHERE || address === EVERYWHERE;
+  const overlaps = (other: string): boolean => other === address || other === ANY_ADDRESS || address === ANY_ADDRESS;
   return containers.find(({ ports }) =>
     ports.some((binding) => binding.hostPort === port && overlaps(binding.hostAddress)),
   );
@@ -22,9 +22,9 @@ export function findPortHolder(
  * Suggests how an ensemble that exists can run again. Several members can get other ports only while all of them run,
  * and an ephemeral one would lose its data.
  */
-export function waysToRun(record: EnsembleRecord, holder: ContainerSummary | undefined): Advice[] {
+export function suggestPortConflictFixes(record: EnsembleRecord, holder: ContainerSummary | undefined): Advice[] {
   const { cluster, settings } = record;
-  if (wantedMembers(record).length === 1 && !settings.ephemeral)
+  if (desiredMembers(record).length === 1 && !settings.ephemeral)
     return [cmd`zkd cluster up ${cluster} --client-port PORT`];
   const up = cmd`zkd cluster up ${cluster}`;
   if (!holder) return [up];

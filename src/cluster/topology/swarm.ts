@@ -2,10 +2,10 @@
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { keysSecretName, parseKeys } from '../model/keys.js';
-import { wantedMembers } from '../model/members.js';
+import { desiredMembers } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { resolvesTo } from './host-names.js';
-import { trustByLabels } from './member-trust.js';
+import { readTrustFromLabels } from './member-trust.js';
 import { readSwarmSecret } from './swarm-secrets.js';
 import type { MemberFilter, Topology } from './topology.js';
 
@@ -24,7 +24,7 @@ export const SWARM: Topology = {
   },
 
   // Each member is published at the address of its own host, which takes precedence over `bind`.
-  reachPublishedPorts: (_vantage, { bind }) => ({ kind: 'published', host: bind }),
+  reachPublishedPorts: (_location, { bind }) => ({ kind: 'published', host: bind }),
   canUseInternalAddresses: canResolveHostNames,
   hostsEntry: async () => '',
   // The engine does not list the containers of other hosts.
@@ -40,7 +40,7 @@ export const SWARM: Topology = {
     return parseKeys(secret);
   },
   // A member's files are part of its service, so the labels of the service describe them.
-  readTrust: async (_engine, member) => trustByLabels(member),
+  readTrust: async (_engine, member) => readTrustFromLabels(member),
 };
 
 async function findLocalMembers(engine: Engine, record: EnsembleRecord): Promise<MemberFilter> {
@@ -48,7 +48,7 @@ async function findLocalMembers(engine: Engine, record: EnsembleRecord): Promise
   const swarmHosts = await engine.swarm.listHosts();
   const localHost = swarmHosts.find(({ isHere }) => isHere);
   const isLocal: MemberFilter = ({ id }) => hosts[id]?.id === localHost?.id;
-  if (wantedMembers(record).some(isLocal)) return isLocal;
+  if (desiredMembers(record).some(isLocal)) return isLocal;
   const names = Object.values(hosts).map(({ name }) => name);
   throw new ZkdError('refused', `No member of ensemble "${cluster}" is on the host of this engine`, {
     suggestions: [`Give the engine of one of these hosts with --docker-host: ${names.join(', ')}`],

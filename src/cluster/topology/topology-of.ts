@@ -1,8 +1,8 @@
 /** Selects the topology of an ensemble. */
-import type { GivenSettings } from '../model/settings.js';
+import type { ExplicitSettings } from '../model/settings.js';
 import { ONE_ENGINE } from './one-engine.js';
 import { SWARM } from './swarm.js';
 import type { Topology } from './topology.js';
 
-export const topologyOf = (settings: Pick<GivenSettings, 'swarm'> | undefined): Topology =>
+export const topologyOf = (settings: Pick<ExplicitSettings, 'swarm'> | undefined): Topology =>
   settings?.swarm ? SWARM : ONE_ENGINE;

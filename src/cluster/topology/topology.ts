@@ -4,10 +4,10 @@
  */
 import type { ContainerSummary, Engine, SwarmHost } from '../../engine/index.js';
 import type { Keys } from '../model/keys.js';
-import type { WantedMember } from '../model/members.js';
+import type { DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { MemberContainer, MemberTrust } from './member-trust.js';
-import type { Published, Reach, Vantage } from './vantage.js';
+import type { PublishedEndpoint, Reachability, ClientLocation } from './vantage.js';
 
 export type MemberFilter = (member: { readonly id: number }) => boolean;
 
@@ -25,16 +25,16 @@ export interface Topology {
   assertSupportsFaults(cluster: string): void;
 
   /** Determines how zkd reaches the members when it does not run on the ensemble's network. */
-  reachPublishedPorts(vantage: Vantage, published: Published): Reach;
+  reachPublishedPorts(location: ClientLocation, published: PublishedEndpoint): Reachability;
   /** Returns whether clients on this machine can connect to the members by their internal addresses. */
-  canUseInternalAddresses(record: EnsembleRecord, reach: Reach): Promise<boolean>;
+  canUseInternalAddresses(record: EnsembleRecord, reachability: Reachability): Promise<boolean>;
   /** Returns the line for /etc/hosts that resolves the members' names on this machine, or '' if none is needed. */
-  hostsEntry(record: EnsembleRecord, reach: Reach): Promise<string>;
+  hostsEntry(record: EnsembleRecord, reachability: Reachability): Promise<string>;
   /** Finds the containers that have taken the ports of stopped members. The keys are member ids. */
   findPortHolders(
     engine: Engine,
     record: EnsembleRecord,
-    stopped: readonly WantedMember[],
+    stopped: readonly DesiredMember[],
   ): Promise<ReadonlyMap<number, ContainerSummary>>;
   /** Returns the names of the members' containers, or undefined if the engine does not report their IP addresses. */
   addressableContainers(containers: readonly string[]): readonly string[] | undefined;

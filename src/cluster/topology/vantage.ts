@@ -3,14 +3,14 @@ import type { ContainerDetails, EngineEndpoint } from '../../engine/index.js';
 import type { Advice } from '../../runtime/text/suggestion.js';
 
 /** Where zkd and the engine run. */
-export interface Vantage {
+export interface ClientLocation {
   readonly endpoint: EngineEndpoint;
   /** The container in which zkd itself runs, if any. */
   readonly ownContainer: ContainerDetails | undefined;
 }
 
 /** Where an ensemble is available. */
-export interface Published {
+export interface PublishedEndpoint {
   /** The network its members are on. */
   readonly network: string;
   /** The host address on which its ports are published. */
@@ -18,7 +18,7 @@ export interface Published {
   readonly swarm?: boolean;
 }
 
-export type Reach =
+export type Reachability =
   /** By the members' own names. */
   | { readonly kind: 'internal' }
   /** On their published ports, at this host. */
@@ -27,12 +27,12 @@ export type Reach =
    * Not reachable. `host` is the address for others; `remedy` is a command that makes the members reachable, if there
    * is one.
    */
-  | { readonly kind: 'none'; readonly host: string; readonly why: string; readonly remedy: Advice | null };
+  | { readonly kind: 'none'; readonly host: string; readonly reason: string; readonly remedy: Advice | null };
 
 /**
  * Whether this process shares the network of the engine's host, and so can use the addresses and ports published there.
  */
-export function sharesHostNetwork({ endpoint, ownContainer }: Vantage): boolean {
+export function sharesHostNetwork({ endpoint, ownContainer }: ClientLocation): boolean {
   return (
     endpoint.remoteHost === null &&
     (ownContainer === undefined || ownContainer.networks.some(({ name }) => name === 'host'))
@@ -40,6 +40,6 @@ export function sharesHostNetwork({ endpoint, ownContainer }: Vantage): boolean 
 }
 
 /** Returns the networks on which zkd's own container has an address. Empty if zkd does not run in a container. */
-export function attachedNetworks({ ownContainer }: Vantage): ContainerDetails['networks'] {
+export function attachedNetworks({ ownContainer }: ClientLocation): ContainerDetails['networks'] {
   return ownContainer?.networks.filter(({ address }) => address !== '') ?? [];
 }

@@ -31,7 +31,7 @@ If other containers use the network, nothing is removed (exit 12); --force disco
 
   async run(): Promise<RemovalResult> {
     const parsed = await this.parse(ClusterDown);
-    const name = await this.clusterName(parsed, { mustBeSaid: true });
+    const name = await this.clusterName(parsed, { requiresExplicitName: true });
     const context = await this.actionContext(parsed.flags);
     const { volumes, force, 'dry-run': dryRun } = parsed.flags;
     const { show } = this.changeOptions;

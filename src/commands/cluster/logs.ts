@@ -106,11 +106,11 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     const context = {
       engine: await this.engine(flags),
       signal,
-      onEngine: (isThere: boolean) =>
+      onEngineAvailability: (isThere: boolean) =>
         this.printInfo(
           isThere ? 'The container engine is available again' : 'The container engine is unavailable: waiting for it',
         ),
-      onNothing: () => this.printInfo(`Ensemble "${request.name}" has no containers with a log`),
+      onNoContainers: () => this.printInfo(`Ensemble "${request.name}" has no containers with a log`),
     };
     const print = async (): Promise<void> => {
       for await (const lines of readLogs(request, context)) {

@@ -30,7 +30,7 @@ Refused while a quorum can still return (exit 12): then "cluster up" repairs the
 
   async run(): Promise<RescueResult> {
     const parsed = await this.parse(ClusterRescue);
-    const name = await this.clusterName(parsed, { mustBeSaid: true });
+    const name = await this.clusterName(parsed, { requiresExplicitName: true });
     const { yes, timeout, 'dry-run': dryRun } = parsed.flags;
     const result = await rescue({ name, timeoutMs: timeout, yes, dryRun }, await this.upContext(parsed.flags));
     this.printReport(renderRescue(name, result, this.layout));

@@ -33,7 +33,7 @@ If members chosen with --member are needed for a healthy quorum, the command ref
 
   async run(): Promise<RestartResult> {
     const parsed = await this.parse(ClusterRestart);
-    const name = await this.clusterName(parsed, { mustBeSaid: true });
+    const name = await this.clusterName(parsed, { requiresExplicitName: true });
     const context = await this.actionContext(parsed.flags);
     const { member, force, timeout } = parsed.flags;
     const result = await restartMembers({ name, members: repeatedValues(member), force, timeoutMs: timeout }, context);

@@ -10,7 +10,7 @@ import { mergeExplicitSettings, settingFlags } from '../../cli/flags/settings.js
 import { timeoutFlag, waitFlag } from '../../cli/flags/wait.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderUp } from '../../cli/render/cluster.js';
-import { saidName } from '../../cluster/index.js';
+import { explicitName } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -81,7 +81,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
   async run(): Promise<RestoreResult> {
     const { args, flags } = await this.parse(ClusterRestore);
     const { from, argument } = this.#source(args, flags);
-    const name = saidName({ argument, flag: flags.cluster, isFlagTyped: this.isExplicit('cluster') });
+    const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
 
     const result = await restore(
       {

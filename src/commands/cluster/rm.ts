@@ -34,7 +34,7 @@ export default class ClusterRm extends ClusterCommand<RemovalResult> {
 
   async run(): Promise<RemovalResult> {
     const parsed = await this.parse(ClusterRm);
-    const name = await this.clusterName(parsed, { mustBeSaid: true });
+    const name = await this.clusterName(parsed, { requiresExplicitName: true });
     const context = await this.actionContext(parsed.flags);
     const { member, force, volumes, 'dry-run': dryRun } = parsed.flags;
     const result = await removeContainers(

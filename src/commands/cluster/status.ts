@@ -11,7 +11,7 @@ import {
   type StatusScreen,
 } from '../../cli/terminal/status-screen.js';
 import {
-  checkServers,
+  checkExternalServers,
   checkStatus,
   hasTimedOut,
   watchStatus,
@@ -68,7 +68,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     const probe = this.context.queryServer;
     const check: Check = async (after) =>
       servers
-        ? checkServers(servers, { probe, after })
+        ? checkExternalServers(servers, { probe, after })
         : checkStatus(await this.engine(parsed.flags), name, probe, after);
     if (watch) return this.#watch(check, interval);
     const { status: result, view } = await check();

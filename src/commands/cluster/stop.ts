@@ -34,7 +34,7 @@ Safe to repeat: if the members are already stopped, the command succeeds.`;
 
   async run(): Promise<ActionResult> {
     const parsed = await this.parse(ClusterStop);
-    const name = await this.clusterName(parsed, { mustBeSaid: true });
+    const name = await this.clusterName(parsed, { requiresExplicitName: true });
     const context = await this.actionContext(parsed.flags);
     const { member, force } = parsed.flags;
     const result = await stopMembers({ name, members: repeatedValues(member), force }, context);

@@ -1,6 +1,6 @@
 import { string as stringArg } from '@oclif/core/args';
 import { boolean, custom, string } from '@oclif/core/flags';
-import { readInside, readUserFolder, SETTINGS } from '../../cluster/index.js';
+import { readInternalAccess, readUserFolder, SETTINGS } from '../../cluster/index.js';
 import { appSettings, connectEnvFlag, instanceFlags, replicasFlag, type AppFlagValues } from '../../cli/flags/app.js';
 import { containerFlags } from '../../cli/flags/container.js';
 import type { EngineFlagValues } from '../../cli/flags/engine.js';
@@ -209,7 +209,7 @@ With --connect, you have to give --network, too.`;
       return { network: given, connect, ensemble: connect, owner: { root: flags.root } };
     }
     this.setTargetName(`ensemble "${cluster}"`);
-    const { id: ensembleId, ...inside } = await readInside(engine, cluster);
+    const { id: ensembleId, ...inside } = await readInternalAccess(engine, cluster);
     const owner = { cluster, ensembleId, root: flags.root };
     if (given === undefined || given === inside.network) return { ...inside, ensemble: cluster, owner };
     throw new ZkdError('usage', `Ensemble "${cluster}" is on network "${inside.network}", not on "${given}"`);

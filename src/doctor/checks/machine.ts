@@ -1,5 +1,5 @@
 /** Checks of disks, memory and file descriptors. Pure. */
-import { MEMORY_BESIDE_HEAP } from '../../cluster/index.js';
+import { NON_HEAP_MEMORY_BYTES } from '../../cluster/index.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { Disk } from '../server-facts.js';
@@ -89,7 +89,7 @@ export const memory = eachServer((server) => {
     return warn(`${formatSize(total - free)} of a heap of ${formatSize(most)} are in use`, largerHeap);
   if (!container || heap === undefined) return needsContainer(server);
   const message = `a heap of ${formatSize(heap)}, and ${limit === 0 ? 'no limit' : `a limit of ${formatSize(limit)}`}`;
-  return limit > 0 && heap > 0.75 * limit && limit - heap < MEMORY_BESIDE_HEAP
+  return limit > 0 && heap > 0.75 * limit && limit - heap < NON_HEAP_MEMORY_BYTES
     ? warn(`${message}: the engine may kill it`, largerLimit)
     : pass(message);
 });

@@ -4,8 +4,8 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { listUsers } from '../../../src/cluster/index.js';
-import { cutLabels } from '../../../src/cluster/model/fault.js';
-import { cutName } from '../../../src/cluster/model/names.js';
+import { partitionLabels } from '../../../src/cluster/model/fault.js';
+import { partitionContainerName } from '../../../src/cluster/model/names.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { runCommand, runJson } from '../../support/run-command.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
@@ -120,8 +120,17 @@ describe('a rejected command', () => {
   it('heal ends no partition if the container of a member is gone', async () => {
     const world = await runningWorld();
     await world.rm({ members: [3], force: true });
-    const labels = cutLabels('zk', { kind: 'isolate', target: '1', members: [1], until: '2099-01-01T00:00:00.000Z' });
-    const cut = await world.engine.createContainer({ name: cutName('zkd-zk-1'), image: TEST_IMAGE, labels });
+    const labels = partitionLabels('zk', {
+      kind: 'isolate',
+      target: '1',
+      members: [1],
+      until: '2099-01-01T00:00:00.000Z',
+    });
+    const cut = await world.engine.createContainer({
+      name: partitionContainerName('zkd-zk-1'),
+      image: TEST_IMAGE,
+      labels,
+    });
     await world.engine.startContainer(cut);
     const before = await world.inventory();
     expect((await runCommand('cluster:heal', ['zk'], world)).exitCode).toBe(3);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { renderJunit } from '../../../src/cli/render/drill.js';
 import { longestGap, notRun } from '../../../src/cluster/drill/scenarios.js';
 import { listClusters } from '../../../src/cluster/index.js';
-import { describeSelf, type ProcessOwner } from '../../../src/cluster/observe/process-owner.js';
+import { describeCurrentProcess, type ProcessOwner } from '../../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { runCommand, runJson } from '../../support/run-command.js';
 import { createWorld } from '../../support/worlds/ensemble-world.js';
@@ -70,7 +70,7 @@ it.each<[string, Partial<ProcessOwner> | undefined, string[]]>([
   ['is not named', undefined, ['zk']],
 ])('a run beside an ensemble whose owner %s', async (_, owner, left) => {
   const world = createWorld();
-  await world.up(owner ? { owner: JSON.stringify({ ...(await describeSelf(world.engine)), ...owner }) } : {});
+  await world.up(owner ? { owner: JSON.stringify({ ...(await describeCurrentProcess(world.engine)), ...owner }) } : {});
   const argv = ['--size', '1', '--', '/bin/sh', '-c', '[ "$ZKD_CLUSTER" != zk ] && exit 5'];
   expect(await runCommand('cluster:run', argv, world, { env: { ZKD_CLUSTER: 'zk' } })).toMatchObject({
     exitCode: 5,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import type { GivenSettings } from '../../../src/cluster/index.js';
+import type { ExplicitSettings } from '../../../src/cluster/index.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { runCommand, runJson } from '../../support/run-command.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
@@ -17,7 +17,7 @@ beforeEach(async () => {
   return () => rm(folder, { recursive: true });
 });
 
-async function worldWith(explicitSettings: GivenSettings): Promise<World> {
+async function worldWith(explicitSettings: ExplicitSettings): Promise<World> {
   const world = createWorld();
   await world.up({ explicitSettings, timeoutMs: 20_000 });
   return world;
@@ -26,7 +26,7 @@ async function worldWith(explicitSettings: GivenSettings): Promise<World> {
 const inspect = (world: World) => runCommand('cluster:inspect', ['zk'], world);
 
 describe('cluster inspect', () => {
-  it.each<GivenSettings>([
+  it.each<ExplicitSettings>([
     {},
     { size: 1, growable: true, ephemeral: true, restart: 'no', clientPort: 3000, subnet: '172.30.0.0/24' },
     { observers: 1, heapBytes: 100 * 1024 ** 2 + 1024, memoryBytes: 1024 ** 3, cpus: 0.5, tickTimeMs: 500 },

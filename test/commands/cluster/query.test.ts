@@ -40,7 +40,7 @@ describe('cluster query', () => {
   });
 
   it('exits with 6 if no member answers', async () => {
-    world.members.tell('zkd-zk-1', { silence: 'silent' });
+    world.members.tell('zkd-zk-1', { probeFailure: 'silent' });
     expect(await query('srvr zk --member 1')).toMatchObject({ exitCode: 6, stdout: '' });
   });
 

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { describeSelf } from '../../../src/cluster/observe/process-owner.js';
+import { describeCurrentProcess } from '../../../src/cluster/observe/process-owner.js';
 import { ZkdError } from '../../../src/errors.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
@@ -166,7 +166,7 @@ describe('cluster up', () => {
   });
 
   it('tells why an ensemble does not become ready, and that what was made is gone: exit 7', async () => {
-    world.zooKeeper.tell('zkd-zk-2', { silence: 'port-closed' });
+    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'port-closed' });
     const { stderr, exitCode, stdout } = await runCommand('cluster:up', ['--timeout', '200ms'], world);
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
     expect(stderr).toContain('Failed while waiting until the ensemble is ready');
@@ -184,7 +184,7 @@ describe('cluster up', () => {
   });
 
   it('does not wait with --no-wait', async () => {
-    world.zooKeeper.tell('zkd-zk-1', { silence: 'silent' });
+    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
     expect((await runCommand('cluster:up', ['--no-wait', '--size', '1'], world)).exitCode).toBe(0);
   });
 
@@ -218,7 +218,7 @@ describe('cluster up', () => {
     ['SIGINT', 130, 'interrupted'],
     ['SIGTERM', 143, 'terminated'],
   ] as const)('cleans up at %s and ends with %i', async (name, exitCode, code) => {
-    world.zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' });
+    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
     // A listener stays a turn longer than it listens.
     await setImmediate();
     const before = process.listeners(name);
@@ -265,7 +265,7 @@ describe('cluster run with a command, beside an abandoned ensemble with the same
     runCommand('cluster:run', ['zk', '--client-port', '2181', ...flags, '--', 'true'], world);
 
   beforeEach(async () => {
-    await world.up({ owner: JSON.stringify({ ...(await describeSelf(world.engine)), pid: 2 ** 30 }) });
+    await world.up({ owner: JSON.stringify({ ...(await describeCurrentProcess(world.engine)), pid: 2 ** 30 }) });
   });
 
   it.each([

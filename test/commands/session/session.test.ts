@@ -126,7 +126,7 @@ describe('session ls', () => {
   });
 
   it('ends with 9 where a member does not tell, and says which', async () => {
-    world.members.tell('zkd-zk-2', { silence: 'silent' });
+    world.members.tell('zkd-zk-2', { probeFailure: 'silent' });
     const { exitCode, stderr, stdout } = await world.run('session:ls', []);
     expect([exitCode, stderr]).toEqual([
       9,

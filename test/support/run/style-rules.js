@@ -22,7 +22,7 @@ const GLOSSARY = {
   outlast: 'retry',
   patience: 'timeout',
   refusal: 'rejection',
-  silence: 'probe failure',
+  probeFailure: 'probe failure',
   story: 'scenario',
   talk: 'info',
   trouble: 'error',

@@ -63,7 +63,10 @@ export async function runPlainServers(
 }
 
 /** By id: the status, a colon, the message and the cures. */
-export async function findings(args: readonly string[], options?: ZkdOptions): Promise<Record<string, string>> {
+export async function readDoctorFindings(
+  args: readonly string[],
+  options?: ZkdOptions,
+): Promise<Record<string, string>> {
   const { stdout, stderr, exitCode } = await zkd(['doctor', ...args, '--json'], options);
   const { checks } = JSON.parse(stdout) as { checks?: CheckResult[] };
   expect(exitCode, stdout + stderr).toBe(checks?.some(({ status }) => status === 'fail') ? 10 : 0);
@@ -72,5 +75,5 @@ export async function findings(args: readonly string[], options?: ZkdOptions): P
   );
 }
 
-export const matching = (patterns: Readonly<Record<string, RegExp>>): object =>
+export const objectMatching = (patterns: Readonly<Record<string, RegExp>>): object =>
   Object.fromEntries(Object.entries(patterns).map(([id, pattern]) => [id, expect.stringMatching(pattern) as string]));

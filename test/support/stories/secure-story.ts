@@ -7,7 +7,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { issueKeys, issueMember, issueUser } from '../../../src/cluster/member/certificates.js';
 import { TLS_FILE, type Identity } from '../../../src/cluster/model/keys.js';
 import { DAY_MS } from '../../../src/cluster/model/security.js';
-import { demandKeys } from '../../../src/cluster/observe/security/keys.js';
+import { requireKeys } from '../../../src/cluster/observe/security/keys.js';
 import { observe } from '../../../src/cluster/observe/observe.js';
 import { readTlsFiles } from '../../../src/connection/tls-files.js';
 import { findPemBlocks } from '../../../src/runtime/text/pem.js';
@@ -142,7 +142,7 @@ export function testSecuring(image: string, size: 1 | 3): void {
   it('refuses plain clients and words, and clients with no, another or an expired certificate', async () => {
     const { ca } = await tlsOf('shop');
     const showing = ({ key, certificate }: Identity) => ({ ca, key: Buffer.from(key), cert: Buffer.from(certificate) });
-    const keys = await demandKeys(ensembles.engine, await observe(ensembles.engine, name));
+    const keys = await requireKeys(ensembles.engine, await observe(ensembles.engine, name));
     const others = [
       (await issueKeys(name)).client,
       (await issueUser('shop', DAY_MS)).identity,

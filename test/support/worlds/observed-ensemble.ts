@@ -21,7 +21,7 @@ export interface Observation {
   readonly oldVolumes?: boolean;
   /** Networks of ours; one where absent and there is a record. */
   readonly networks?: readonly string[];
-  readonly foreignNetwork?: string;
+  readonly externalNetwork?: string;
   readonly conflicts?: Partial<ObservedEnsemble['conflicts']>;
 }
 
@@ -109,8 +109,8 @@ export function observedEnsemble({
     networks: (observation.networks ?? (record && record.settings.network === null ? ['net-1'] : [])).map((id) =>
       network('zkd-zk', id),
     ),
-    foreignNetwork:
-      observation.foreignNetwork === undefined ? undefined : network(observation.foreignNetwork, 'foreign'),
+    externalNetwork:
+      observation.externalNetwork === undefined ? undefined : network(observation.externalNetwork, 'foreign'),
     volumes: new Map(
       keys
         .filter(([id, kind]) => !lostVolumes.includes(volumeKey(id, kind)))

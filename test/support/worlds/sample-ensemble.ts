@@ -1,15 +1,15 @@
 /**
  * An ensemble as data, for tests of pure code: whole values to start from, changed where a test is about the change.
  */
-import { wantedMembers, type WantedMember } from '../../../src/cluster/model/members.js';
+import { desiredMembers, type DesiredMember } from '../../../src/cluster/model/members.js';
 import { consecutivePorts } from '../../../src/cluster/placement/port-choice.js';
 import type { EnsembleRecord } from '../../../src/cluster/model/record.js';
-import { DEFAULT_SETTINGS, type GivenSettings } from '../../../src/cluster/model/settings.js';
+import { DEFAULT_SETTINGS, type ExplicitSettings } from '../../../src/cluster/model/settings.js';
 
 export const IMAGE_ID = 'sha256:0123';
 
 /** The record of ensemble `zk`: three voters from port 2181 on, where nothing else is given. */
-export function sampleRecord(given: GivenSettings = {}, firstPort = 2181): EnsembleRecord {
+export function sampleRecord(given: ExplicitSettings = {}, firstPort = 2181): EnsembleRecord {
   const settings = { ...DEFAULT_SETTINGS, ...given };
   return {
     cluster: 'zk',
@@ -21,4 +21,4 @@ export function sampleRecord(given: GivenSettings = {}, firstPort = 2181): Ensem
   };
 }
 
-export const sampleMembers = (record: EnsembleRecord): WantedMember[] => wantedMembers(record);
+export const sampleMembers = (record: EnsembleRecord): DesiredMember[] => desiredMembers(record);

@@ -1,14 +1,14 @@
 import { describe, expect, it, vi } from 'vitest';
 import { withTlsDiagnosis } from '../../../src/connection/tls-mismatch.js';
 import { ZkdError } from '../../../src/errors.js';
-import type { Silence } from '../../../src/reasons.js';
+import type { ProbeFailure } from '../../../src/reasons.js';
 import type { FourLetterProbe } from '../../../src/zookeeper/index.js';
 
 const PLAIN = { host: 'zk', port: 2181 };
 const WITH_TLS = { ...PLAIN, tls: {} };
 const OPTIONS = { timeoutMs: 1 };
 
-function fail(reason: Silence, tlsProblem?: string): never {
+function fail(reason: ProbeFailure, tlsProblem?: string): never {
   throw new ZkdError('zookeeper-unavailable', reason, { details: { reason, ...(tlsProblem && { tlsProblem }) } });
 }
 

@@ -24,14 +24,14 @@ import type { EnsembleView } from '../view.js';
 import { topologyOf } from '../../topology/topology-of.js';
 
 /** A member whose data is complete in the memory of its server only. */
-export interface Unsaved {
+export interface UnsavedMember {
   readonly id: number;
-  readonly leads: boolean;
+  readonly isLeader: boolean;
   readonly missing: readonly string[];
 }
 
 export interface ProgressCheck {
-  readonly unsaved: readonly Unsaved[];
+  readonly unsaved: readonly UnsavedMember[];
   /** The record as it is now; it has the `loss`, if there is one. Undefined if zkd can keep none. */
   readonly progress: Progress | undefined;
   /** The record that all these containers have already, if they have the same. */
@@ -53,60 +53,63 @@ interface CheckedMember extends RunningMember {
   readonly hasGap: boolean;
 }
 
-const NOTHING: ProgressCheck = { unsaved: [], progress: undefined, containers: [] };
+const EMPTY_CHECK: ProgressCheck = { unsaved: [], progress: undefined, containers: [] };
 const ENGINE_TIMEOUT_MS = 10_000;
 const SERVING_MODES: readonly unknown[] = ['leader', 'follower', 'observer', 'standalone'];
 
 /** No command fails or hangs because of the record. */
-const ifPossible = <T>(work: Promise<T>): Promise<T | undefined> =>
+const attempt = <T>(work: Promise<T>): Promise<T | undefined> =>
   unlessAborted(work, AbortSignal.timeout(ENGINE_TIMEOUT_MS)).catch(() => undefined);
 
 const zxidOf = ({ health: { status } }: MemberView): bigint | undefined =>
   SERVING_MODES.includes(status?.mode) ? (status?.zxid ?? undefined) : undefined;
 
-/** Changes nothing. `forgets`: the user has accepted a loss, so the record starts again from the present data. */
+/** Changes nothing. `acceptsLoss`: the user has accepted a loss, so the record starts again from the present data. */
 export async function checkProgress(
   engine: Engine,
   { observed, members }: EnsembleView,
-  { forgets = false } = {},
+  { acceptsLoss = false } = {},
 ): Promise<ProgressCheck> {
   const { record, restore } = observed;
-  if (!record) return NOTHING;
-  const running = (await Promise.all(members.map((view) => listMember(engine, view)))).flat();
-  if (running.length === 0) return NOTHING;
+  if (!record) return EMPTY_CHECK;
+  const running = (await Promise.all(members.map((view) => listMemberFiles(engine, view)))).flat();
+  if (running.length === 0) return EMPTY_CHECK;
   const copies = running.map(({ files }) => files.progress);
   const stored = latestProgress(copies, record) ?? emptyProgress(record.ensemble, 0);
   const isReplaced = members.some((view) => isSuperseded(stored, epochOf(zxidOf(view) ?? 0n)));
-  const known = forgets || restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
+  const known = acceptsLoss || restore || isReplaced ? emptyProgress(record.ensemble, stored.revision) : stored;
   const checked = await Promise.all(running.map((member) => checkStarts(engine, member, known, isStandalone(record))));
-  const progress = advance(known, checked, findLoss(checked, members));
+  const progress = advanceProgress(known, checked, findLoss(checked, members));
   const unsaved = checked.flatMap((member) => findUnsaved(member, progress.loss !== undefined));
-  const isKept = topologyOf(record.settings).hasFileAccess && !copies.some(isNewerProgress);
+  const canBeStored = topologyOf(record.settings).hasFileAccess && !copies.some(isNewerProgress);
   return {
     unsaved,
-    progress: isKept ? progress : undefined,
+    progress: canBeStored ? progress : undefined,
     stored: new Set(copies).size === 1 ? stored : undefined,
     containers: running.map(({ container }) => container),
   };
 }
 
 /** Writes the record to all running members. Never rejects. */
-export async function saveProgress(engine: Engine, { progress, containers }: ProgressCheck = NOTHING): Promise<void> {
+export async function saveProgress(
+  engine: Engine,
+  { progress, containers }: ProgressCheck = EMPTY_CHECK,
+): Promise<void> {
   if (!progress) return;
   const file = { path: PROGRESS_FILE, content: formatProgress(progress), mode: 0o644, uid: 0, gid: 0 };
-  await Promise.all(containers.map((container) => ifPossible(engine.writeFiles(container, [file]))));
+  await Promise.all(containers.map((container) => attempt(engine.writeFiles(container, [file]))));
 }
 
 /** Like {@link saveProgress}, for commands that change nothing else: a write takes as long as all their queries. */
-export async function refreshProgress(engine: Engine, check: ProgressCheck = NOTHING): Promise<void> {
+export async function refreshProgress(engine: Engine, check: ProgressCheck = EMPTY_CHECK): Promise<void> {
   const { stored, progress } = check;
   if (!stored || !progress || !isMinorUpdate(stored, progress)) await saveProgress(engine, check);
 }
 
-async function listMember(engine: Engine, view: MemberView): Promise<RunningMember[]> {
+async function listMemberFiles(engine: Engine, view: MemberView): Promise<RunningMember[]> {
   const container = view.observed?.container;
   if (container?.state !== 'running' || container.trouble !== undefined || view.change) return [];
-  const files = await ifPossible(listRunningFiles(engine, container.id));
+  const files = await attempt(listRunningFiles(engine, container.id));
   return files ? [{ view, container: container.id, files }] : [];
 }
 
@@ -115,24 +118,24 @@ async function checkStarts(
   engine: Engine,
   member: RunningMember,
   known: Progress,
-  isAlone: boolean,
+  isStandaloneServer: boolean,
 ): Promise<CheckedMember> {
   const { view, container, files } = member;
   const recorded = known.members[view.id];
   const committed = committedZxid(known);
   if (committed === 0n || recorded?.process === files.process)
     return { ...member, recorded, loss: undefined, hasGap: recorded?.hasGap === true };
-  const starts = (await ifPossible(readLaterStarts(engine, container, known.recordedAt))) ?? [];
+  const starts = (await attempt(readLaterStarts(engine, container, known.recordedAt))) ?? [];
   const hasGap = starts.at(-1)?.hasMismatch === true && missingFiles(files, recorded).length > 0;
-  const short = starts.filter((start) => start.zxid < committed);
+  const incompleteStarts = starts.filter((start) => start.zxid < committed);
   // A leader has all committed transactions, unless they were lost.
-  const led = short.find(({ role }) => isAlone || role === 'leading');
-  const leads = isAlone || view.health.status?.mode === 'leader';
+  const startAsLeader = incompleteStarts.find(({ role }) => isStandaloneServer || role === 'leading');
+  const leads = isStandaloneServer || view.health.status?.mode === 'leader';
   const isBehind = leads && (zxidOf(view) ?? committed) < committed;
-  const zxid = led ? formatHex(led.zxid < 0n ? 0n : led.zxid) : null;
-  const loss = led || isBehind ? { member: view.id, zxid } : undefined;
+  const zxid = startAsLeader ? formatHex(startAsLeader.zxid < 0n ? 0n : startAsLeader.zxid) : null;
+  const loss = startAsLeader || isBehind ? { member: view.id, zxid } : undefined;
   // What it has got from a leader may be in other files than before.
-  const hasCaughtUp = short.some(({ role }) => role === 'following');
+  const hasCaughtUp = incompleteStarts.some(({ role }) => role === 'following');
   return { ...member, recorded: hasCaughtUp ? undefined : recorded, loss, hasGap };
 }
 
@@ -143,17 +146,17 @@ function findLoss(checked: readonly CheckedMember[], members: readonly MemberVie
   return checked.find(({ loss }) => loss)?.loss ?? (first && { member: first.view.id, zxid: null });
 }
 
-function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: boolean): Unsaved[] {
+function findUnsaved({ view, files, recorded, hasGap }: CheckedMember, isLost: boolean): UnsavedMember[] {
   if (hasGap) return [];
   // A new leader may write its newest snapshot again, under the same name.
   const hasServed = recorded?.process === files.process && !files.isWritingSnapshot;
   const hasData = zxidOf(view) !== undefined || hasServed || files.deletedLogs.length > 0;
   const missing = hasData ? missingFiles(files, isLost ? undefined : recorded) : [];
-  return missing.length > 0 ? [{ id: view.id, leads: view.health.status?.mode === 'leader', missing }] : [];
+  return missing.length > 0 ? [{ id: view.id, isLeader: view.health.status?.mode === 'leader', missing }] : [];
 }
 
 /** Returns the next revision of the record. It does not advance past a loss. Pure. */
-function advance(known: Progress, checked: readonly CheckedMember[], found: Loss | undefined): Progress {
+function advanceProgress(known: Progress, checked: readonly CheckedMember[], found: Loss | undefined): Progress {
   const revision = known.revision + 1;
   const loss = known.loss ?? found;
   if (loss) return { ...known, revision, loss };

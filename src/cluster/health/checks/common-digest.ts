@@ -25,7 +25,7 @@ export function parseDigests(text: string): Digest[] {
  */
 export async function withDigests(
   members: readonly MemberView[],
-  reach: (member: MemberView) => Promise<Address | undefined>,
+  resolveAddress: (member: MemberView) => Promise<Address | undefined>,
   earlier: readonly MemberView[] | undefined,
   options: ViewOptions,
 ): Promise<readonly MemberView[]> {
@@ -35,7 +35,7 @@ export async function withDigests(
   const before = mismatching.map((member) => earlier?.find(({ id }) => id === member.id));
   const isUnchanged = mismatching.every(({ health }, index) => before[index]?.health.mismatches === health.mismatches);
   const read = async (): Promise<Digest[] | undefined> => {
-    const addresses = await Promise.all([leader, ...mismatching].map(reach));
+    const addresses = await Promise.all([leader, ...mismatching].map(resolveAddress));
     return addresses.every((address) => address !== undefined) ? readAtNextZxid(leader, addresses, options) : undefined;
   };
   const digests = isUnchanged ? before.map((member) => member?.digest) : await read();
@@ -57,9 +57,10 @@ async function readAtNextZxid(
   // A write through a member succeeds only after that member has applied all earlier ones.
   await writeInTurns(followers, (address) => options.probe.roundTrip(address, options));
   const histories = (await readHistories(followers, options)) ?? [];
-  const at = (zxid: bigint): Digest[] => histories.flatMap((history) => history.filter((one) => one.zxid === zxid));
-  const common = histories[0]?.findLast(({ zxid }) => zxid > since && at(zxid).length === followers.length);
-  return common && at(common.zxid);
+  const digestsAt = (zxid: bigint): Digest[] =>
+    histories.flatMap((history) => history.filter((digest) => digest.zxid === zxid));
+  const common = histories[0]?.findLast(({ zxid }) => zxid > since && digestsAt(zxid).length === followers.length);
+  return common && digestsAt(common.zxid);
 }
 
 /** Writes empty transactions until the leader has reached the zxid, or makes no progress. */

@@ -1,7 +1,7 @@
 /** Decides which voting members have less data in their files than they are known to have had. */
 import { epochOf } from '../../../zookeeper/index.js';
-import { quorumOf, wantedMembers } from '../../model/members.js';
-import { INITIALIZE } from '../../model/names.js';
+import { quorumOf, desiredMembers } from '../../model/members.js';
+import { INITIALIZE_FILE } from '../../model/names.js';
 import {
   isSuperseded,
   latestProgress,
@@ -27,20 +27,20 @@ export interface EmptiedMember {
   readonly hasGap: boolean;
 }
 
-export interface Emptied {
+export interface EmptiedMembers {
   readonly members: readonly EmptiedMember[];
   /** The record that they were compared with. */
   readonly progress: Progress | undefined;
 }
 
-export const NONE_EMPTIED: Emptied = { members: [], progress: undefined };
+export const NONE_EMPTIED: EmptiedMembers = { members: [], progress: undefined };
 
-interface Examined extends VoterFiles {
+interface ExaminedVoter extends VoterFiles {
   readonly recorded: MemberProgress | undefined;
   readonly state: 'complete' | 'incomplete' | 'no-snapshot' | 'no-log';
 }
 
-export async function examineVoters(voters: readonly VoterFiles[], record: EnsembleRecord): Promise<Emptied> {
+export async function examineVoters(voters: readonly VoterFiles[], record: EnsembleRecord): Promise<EmptiedMembers> {
   const read = await Promise.all(
     voters.map(async (voter) => {
       const [copy = '', epoch] = await Promise.all([voter.files.read(PROGRESS_FILE), voter.files.epoch()]);
@@ -52,8 +52,8 @@ export async function examineVoters(voters: readonly VoterFiles[], record: Ensem
     record,
   );
   const progress = stored && !read.some(({ epoch }) => isSuperseded(stored, epoch)) ? stored : undefined;
-  const examined = await Promise.all(read.map(({ voter, epoch }) => examine(voter, epoch, progress)));
-  const quorum = quorumOf(wantedMembers(record).filter(({ role }) => role === 'participant').length);
+  const examined = await Promise.all(read.map(({ voter, epoch }) => examineVoter(voter, epoch, progress)));
+  const quorum = quorumOf(desiredMembers(record).filter(({ role }) => role === 'participant').length);
   const found = await Promise.all(
     examined.map(async (voter): Promise<EmptiedMember[]> => {
       if (!(await isEmptied(voter, examined, quorum))) return [];
@@ -65,24 +65,24 @@ export async function examineVoters(voters: readonly VoterFiles[], record: Ensem
   return { members: found.flat().sort((a, b) => a.id - b.id), progress };
 }
 
-async function examine(voter: VoterFiles, epoch: number, progress: Progress | undefined): Promise<Examined> {
+async function examineVoter(voter: VoterFiles, epoch: number, progress: Progress | undefined): Promise<ExaminedVoter> {
   const { id, files } = voter;
   const recorded = progress?.members[id];
-  const is = (state: Examined['state']): Examined => ({ ...voter, recorded, state });
+  const withState = (state: ExaminedVoter['state']): ExaminedVoter => ({ ...voter, recorded, state });
   if (progress && recorded && !(await files.reaches(recorded))) {
     // A restored member has its epoch in its log before it has it in its epoch file.
     const isRestored = isSuperseded(progress, epochOf((await files.data()).zxid));
-    return is(isRestored ? 'complete' : 'incomplete');
+    return withState(isRestored ? 'complete' : 'incomplete');
   }
-  if (!recorded && !(await files.hasSnapshot())) return is('no-snapshot');
-  if (!recorded?.logs.length && !(await files.hasLog())) return is('no-log');
+  if (!recorded && !(await files.hasSnapshot())) return withState('no-snapshot');
+  if (!recorded?.logs.length && !(await files.hasLog())) return withState('no-log');
   // A snapshot that is newer than the record covers it, but not what was written afterwards.
-  if (recorded && (await files.missesLastLog(recorded.logs.at(-1)))) return is('incomplete');
+  if (recorded && (await files.isLastLogMissing(recorded.logs.at(-1)))) return withState('incomplete');
   const hasUnrecordedEpoch = epoch > epochOf(BigInt(recorded?.zxid ?? 0));
-  return is(hasUnrecordedEpoch && (await files.missesEpoch(epoch)) ? 'incomplete' : 'complete');
+  return withState(hasUnrecordedEpoch && (await files.isEpochLogMissing(epoch)) ? 'incomplete' : 'complete');
 }
 
-async function isEmptied(voter: Examined, all: readonly Examined[], quorum: number): Promise<boolean> {
+async function isEmptied(voter: ExaminedVoter, all: readonly ExaminedVoter[], quorum: number): Promise<boolean> {
   const { files, isStarting = false } = voter;
   switch (voter.state) {
     case 'complete':
@@ -91,7 +91,7 @@ async function isEmptied(voter: Examined, all: readonly Examined[], quorum: numb
       return !(await wasOnlyBehind(voter, all, quorum));
     case 'no-snapshot': {
       const wasWritten = all.some(({ state }) => state === 'complete' || state === 'incomplete');
-      return wasWritten || !(isStarting || (await files.has(INITIALIZE))) || (await files.hasLog());
+      return wasWritten || !(isStarting || (await files.has(INITIALIZE_FILE))) || (await files.hasLog());
     }
     // No member has a log before the first write, nor has one that has just received a snapshot.
     case 'no-log':
@@ -101,8 +101,8 @@ async function isEmptied(voter: Examined, all: readonly Examined[], quorum: numb
 
 /** A follower can apply a transaction before it has logged it. That is harmless if a quorum has logged it. */
 async function wasOnlyBehind(
-  { files, recorded }: Examined,
-  all: readonly Examined[],
+  { files, recorded }: ExaminedVoter,
+  all: readonly ExaminedVoter[],
   quorum: number,
 ): Promise<boolean> {
   if (!recorded) return false;

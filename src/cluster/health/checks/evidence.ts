@@ -1,58 +1,71 @@
 /** Reads from the engine why a member is in trouble. Failures to read are ignored: there is then less to say. */
 import type { Engine, LogLine } from '../../../engine/index.js';
-import { MYID } from '../../model/names.js';
-import { hasCrashedLately } from '../problems/container-problems.js';
-import { logProblem } from '../problems/log-problems.js';
+import { MYID_FILE } from '../../model/names.js';
+import { hasCrashedRecently } from '../problems/container-problems.js';
+import { findLogProblem } from '../problems/log-problems.js';
 import { analyzeLog } from '../log/analyze.js';
 import { LOADING_FRAME } from '../log/load-crash.js';
 import { hasRoundTrip, type Evidence, type MemberView } from '../member-view.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleView } from '../view.js';
 
-const LOG_TAIL = 60;
-const LOG_LINES_READ = 20_000;
+const LOG_TAIL_LINES = 60;
+const MAX_LOG_LINES = 20_000;
 /** Stack frames, and lines caused by zkd's own queries. They would hide everything else. */
 const NOISE =
   /^\s+at \S+\(|(?:ServerCnxn|FourLetterCommands)\b.*(?:Processing \w+ command from|The list of (?:known|enabled) four letter word commands)/;
 /** A refused connection that is older was not zkd's. */
-const JUST_NOW_MS = 10_000;
+const RECENT_REJECTION_MS = 10_000;
 /** A server reserves so much for each transaction log. */
-const ROOM_KIB = 64 * 1024;
+const MIN_FREE_KIB = 64 * 1024;
 
-const isInTrouble = (member: MemberView): boolean =>
-  member.health.silence !== null || !hasRoundTrip(member) || hasCrashedLately(member);
+const needsEvidence = (member: MemberView): boolean =>
+  member.health.probeFailure !== null || !hasRoundTrip(member) || hasCrashedRecently(member);
 
 /** zkd sets no limit of connections unless the user asks for one. */
-export const mayBeAtLimit = ({ record }: ObservedEnsemble, { health, roundTrip }: MemberView): boolean =>
-  (health.silence === 'closed' || roundTrip?.outcome === 'closed') &&
+export const mayBeAtConnectionLimit = ({ record }: ObservedEnsemble, { health, roundTrip }: MemberView): boolean =>
+  (health.probeFailure === 'closed' || roundTrip?.outcome === 'closed') &&
   Object.keys(record?.settings.set ?? {}).some((key) => /max(Client)?Cnxns$/.test(key));
 
-export async function gatherEvidence(engine: Engine, view: EnsembleView, isMeant = isInTrouble): Promise<EnsembleView> {
+export async function gatherEvidence(
+  engine: Engine,
+  view: EnsembleView,
+  isSelected = needsEvidence,
+): Promise<EnsembleView> {
   const members = await Promise.all(
     view.members.map(async (member) =>
-      member.observed && !member.evidence && isMeant(member)
-        ? { ...member, evidence: await evidenceOf(engine, member.observed) }
+      member.observed && !member.evidence && isSelected(member)
+        ? { ...member, evidence: await readEvidence(engine, member.observed) }
         : member,
     ),
   );
   return { ...view, members };
 }
 
-async function evidenceOf(engine: Engine, member: ObservedMember): Promise<Evidence> {
+async function readEvidence(engine: Engine, member: ObservedMember): Promise<Evidence> {
   const { container, details } = member;
   const [lines, myid] = await Promise.all([
     readLog(engine, member).catch(() => []),
-    engine.readFile(container.id, MYID).catch(() => undefined),
+    engine.readFile(container.id, MYID_FILE).catch(() => undefined),
   ]);
-  const tail = (some: readonly LogLine[]): string[] => some.slice(-LOG_TAIL).map(({ line }) => line);
+  const tail = (logLines: readonly LogLine[]): string[] => logLines.slice(-LOG_TAIL_LINES).map(({ line }) => line);
   const startedAt = Date.parse(details?.startedAt ?? '');
   const lastCrash = details?.restarts ? tail(lines.filter(({ time }) => Date.parse(time) < startedAt)) : [];
   const nowMs = await engine.readClock().catch(() => undefined);
   const { findings } = analyzeLog(lines, { nowMs });
-  const isAtLimit = findings.some(({ kind, ageMs = Infinity }) => kind === 'connection-limit' && ageMs < JUST_NOW_MS);
-  const wasFull = logProblem(lastCrash)?.cure.by === 'room';
-  const hasRoom = wasFull && (await findsRoom(engine, container.id).catch(() => false));
-  return { logTail: tail(lines), lastCrash, findings, myid: myid?.toString('utf8').trim() ?? null, isAtLimit, hasRoom };
+  const isAtConnectionLimit = findings.some(
+    ({ kind, ageMs = Infinity }) => kind === 'connection-limit' && ageMs < RECENT_REJECTION_MS,
+  );
+  const wasFull = findLogProblem(lastCrash)?.remedy.action === 'room';
+  const hasFreeSpace = wasFull && (await checkFreeSpace(engine, container.id).catch(() => false));
+  return {
+    logTail: tail(lines),
+    lastCrash,
+    findings,
+    myid: myid?.toString('utf8').trim() ?? null,
+    isAtConnectionLimit,
+    hasFreeSpace,
+  };
 }
 
 async function readLog(engine: Engine, { container, details }: ObservedMember): Promise<LogLine[]> {
@@ -61,13 +74,13 @@ async function readLog(engine: Engine, { container, details }: ObservedMember): 
   // them: the cause is the same.
   const since =
     details?.startedAt && !details.restarts ? { since: Math.floor(Date.parse(details.startedAt) / 1000) } : {};
-  for await (const line of engine.logs(container.id, { tail: LOG_LINES_READ, ...since }))
+  for await (const line of engine.logs(container.id, { tail: MAX_LOG_LINES, ...since }))
     if (!NOISE.test(line.line) || LOADING_FRAME.test(line.line)) lines.push(line);
   return lines;
 }
 
-async function findsRoom(engine: Engine, id: string): Promise<boolean> {
+async function checkFreeSpace(engine: Engine, id: string): Promise<boolean> {
   const { stdout } = await engine.exec(id, { command: ['df', '-Pk', '/data', '/datalog'] });
   const free = Array.from(stdout.toString().matchAll(/(\d+) +\d+% /g), ([, kib]) => Number(kib));
-  return free.length > 0 && free.every((kib) => kib >= ROOM_KIB);
+  return free.length > 0 && free.every((kib) => kib >= MIN_FREE_KIB);
 }

@@ -1,17 +1,17 @@
 /** Everything that can be found out about the members, for a report or a decision about their data. */
 import type { Engine } from '../../../engine/index.js';
-import { evidentProblem } from '../problems/container-problems.js';
+import { findProblemInEvidence } from '../problems/container-problems.js';
 import { gatherEvidence } from './evidence.js';
 import { isHostGone } from '../../topology/lost-hosts.js';
-import { findEmptied, hasVolumes } from './member-files.js';
+import { findEmptiedMembers, hasVolumes } from './member-files.js';
 import { isVoter, type MemberView } from '../member-view.js';
 import type { EnsembleView } from '../view.js';
 
-/** Adds what logs and files say of members in trouble. `mayCreate`: see {@link findEmptied}. */
-export async function explainTrouble(engine: Engine, view: EnsembleView, mayCreate = false): Promise<EnsembleView> {
+/** Adds what logs and files say of members in trouble. `mayCreate`: see {@link findEmptiedMembers}. */
+export async function diagnoseMembers(engine: Engine, view: EnsembleView, mayCreate = false): Promise<EnsembleView> {
   const [{ members }, emptied] = await Promise.all([
     gatherEvidence(engine, view),
-    findEmptied(engine, view, mayCreate),
+    findEmptiedMembers(engine, view, mayCreate),
   ]);
   const marked = members.map((member) =>
     emptied.members.some(({ id }) => id === member.id)
@@ -22,14 +22,14 @@ export async function explainTrouble(engine: Engine, view: EnsembleView, mayCrea
 }
 
 /** Whether a member has files with which its server does not start. Pure. */
-export const isUnloadable = (member: MemberView): boolean => evidentProblem(member)?.cure.by === 'rebuild';
+export const isUnloadable = (member: MemberView): boolean => findProblemInEvidence(member)?.remedy.action === 'rebuild';
 
-/** Returns the voting members among {@link lostMembers}. Pure. */
-export const lostVoters = (view: EnsembleView): number[] =>
-  lostMembers({ ...view, members: view.members.filter(isVoter) });
+/** Returns the voting members among {@link findLostMembers}. Pure. */
+export const findLostVoters = (view: EnsembleView): number[] =>
+  findLostMembers({ ...view, members: view.members.filter(isVoter) });
 
 /** Returns the members whose data is gone, emptied, or cannot be loaded. Pure. */
-export function lostMembers({ observed, members }: EnsembleView): number[] {
+export function findLostMembers({ observed, members }: EnsembleView): number[] {
   const lost = members.filter((member) => {
     if (member.change || member.health.status?.mode) return false;
     if (isHostGone(observed, member.id)) return true;

@@ -4,7 +4,7 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import { containerName } from '../../model/names.js';
-import { quorumOf, wantedMembers } from '../../model/members.js';
+import { quorumOf, desiredMembers } from '../../model/members.js';
 import { committedZxid, latestProgress, PROGRESS_FILE, type Progress } from '../../model/progress.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
@@ -15,7 +15,7 @@ export async function readProgress(engine: Engine, record: EnsembleRecord): Prom
   if (!topologyOf(record.settings).hasFileAccess) return undefined;
   const read = (id: number): Promise<Buffer | undefined> =>
     engine.readFile(containerName(record.cluster, id), PROGRESS_FILE).catch(() => undefined);
-  const copies = await Promise.all(wantedMembers(record).map(({ id }) => read(id)));
+  const copies = await Promise.all(desiredMembers(record).map(({ id }) => read(id)));
   return latestProgress(
     copies.filter((copy) => copy !== undefined),
     record,
@@ -29,20 +29,20 @@ export async function findLateStarters(
   starting: readonly number[],
 ): Promise<number[]> {
   if (!record || restore) return [];
-  const voters = wantedMembers(record).flatMap(({ id, role }) => (role === 'participant' ? [id] : []));
+  const voters = desiredMembers(record).flatMap(({ id, role }) => (role === 'participant' ? [id] : []));
   const running = voters.filter((id) => members.get(id)?.container.state === 'running');
   const stopped = starting.filter((id) => members.get(id)?.container.state !== 'running');
   const quorum = quorumOf(voters.length);
   if (running.length >= quorum || running.length + stopped.length <= quorum) return [];
   const progress = await readProgress(engine, record);
-  return progress ? chooseLate(progress, stopped, voters, quorum - running.length) : [];
+  return progress ? chooseLateStarters(progress, stopped, voters, quorum - running.length) : [];
 }
 
 /**
  * Members that had fallen behind are likely to get a snapshot, and suspects must not be elected. But `needed` voters
  * have to start for a quorum: the trusted ones with the most recent data. Pure.
  */
-export function chooseLate(
+export function chooseLateStarters(
   progress: Progress,
   stopped: readonly number[],
   voters: readonly number[],

@@ -2,9 +2,9 @@
 import type { Engine } from '../../../engine/index.js';
 import { hasReason } from '../../../errors.js';
 import { quorumOf } from '../../model/members.js';
-import { DATA_KINDS, filesName, TEMPORARY_LABEL, VOLUME_KINDS, volumeName } from '../../model/names.js';
+import { DATA_KINDS, filesContainerName, TEMPORARY_LABEL, VOLUME_KINDS, volumeName } from '../../model/names.js';
 import { checkProgress } from './check-progress.js';
-import { examineVoters, NONE_EMPTIED, type Emptied, type VoterFiles } from './emptied.js';
+import { examineVoters, NONE_EMPTIED, type EmptiedMembers, type VoterFiles } from './emptied.js';
 import { isVoter, type MemberView } from '../member-view.js';
 import { isNeverStarted, volumeKey, type ObservedEnsemble } from '../../observe/observe.js';
 import { StoredFiles } from '../../observe/files/stored-files.js';
@@ -24,7 +24,11 @@ export function hasQuorum(view: EnsembleView): boolean {
  * Looks only if no quorum serves: one that does passes its data on. Volumes without a container are read through a
  * temporary one, if `mayCreate` allows that. On a swarm the files are on other hosts.
  */
-export async function findEmptied(engine: Engine, view: EnsembleView, mayCreate: boolean): Promise<Emptied> {
+export async function findEmptiedMembers(
+  engine: Engine,
+  view: EnsembleView,
+  mayCreate: boolean,
+): Promise<EmptiedMembers> {
   const { observed } = view;
   const { record } = observed;
   const voters = votersOf(view);
@@ -32,20 +36,20 @@ export async function findEmptied(engine: Engine, view: EnsembleView, mayCreate:
   if (hasQuorum(view) || observed.restore || isNeverStarted(observed)) return NONE_EMPTIED;
   // A server that has the data in its memory can still pass it on.
   const { unsaved } = await checkProgress(engine, view);
-  const own = voters.flatMap(({ id, observed: there, health }): VoterFiles[] => {
-    if (!there || unsaved.some((member) => member.id === id)) return [];
-    const isStarting = there.container.state === 'running' && health.silence !== 'not-serving';
-    return [{ id, files: new StoredFiles(engine, there.container.id, ''), isStarting }];
+  const withContainer = voters.flatMap(({ id, observed: observedMember, health }): VoterFiles[] => {
+    if (!observedMember || unsaved.some((member) => member.id === id)) return [];
+    const isStarting = observedMember.container.state === 'running' && health.probeFailure !== 'not-serving';
+    return [{ id, files: new StoredFiles(engine, observedMember.container.id, ''), isStarting }];
   });
-  const bare = voters
+  const withoutContainer = voters
     .map(({ id }) => id)
     .filter((id) => mayCreate && !observed.members.has(id) && hasVolumes(observed, id));
   try {
-    if (bare.length === 0) return await examineVoters(own, record);
-    const container = await createReader(engine, observed, bare);
-    const read = bare.map((id) => ({ id, files: new StoredFiles(engine, container, `/member-${id}`) }));
+    if (withoutContainer.length === 0) return await examineVoters(withContainer, record);
+    const container = await createReaderContainer(engine, observed, withoutContainer);
+    const read = withoutContainer.map((id) => ({ id, files: new StoredFiles(engine, container, `/member-${id}`) }));
     try {
-      return await examineVoters([...own, ...read], record);
+      return await examineVoters([...withContainer, ...read], record);
     } finally {
       await engine.removeContainer(container, { anonymousVolumes: true });
     }
@@ -59,14 +63,14 @@ export async function findEmptied(engine: Engine, view: EnsembleView, mayCreate:
 export const hasVolumes = ({ volumes }: ObservedEnsemble, id: number): boolean =>
   DATA_KINDS.every((kind) => volumes.has(volumeKey(id, kind)));
 
-async function createReader(
+async function createReaderContainer(
   engine: Engine,
   { name, record, volumes }: ObservedEnsemble,
   ids: readonly number[],
 ): Promise<string> {
   await removeFilesContainer(engine, name);
   return engine.createContainer({
-    name: filesName(name),
+    name: filesContainerName(name),
     image: record?.image.id ?? '',
     network: 'none',
     labels: { [TEMPORARY_LABEL]: name },

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
-import { wantedMember } from '../../model/members.js';
+import { desiredMember } from '../../model/members.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
 import { identifyLearners, type Learner } from '../../observe/servers/identify-learners.js';
 import { findLeader } from '../leader.js';
@@ -23,7 +23,7 @@ export interface NonMembers {
 }
 
 /** The counts are not read atomically, and include a member twice while its old connection is being closed. */
-const CONFIRM_AFTER_MS = 1000;
+const CONFIRM_DELAY_MS = 1000;
 
 type ServerList = ReadonlyMap<number, string>;
 
@@ -39,7 +39,7 @@ export async function confirmUnlisted(
 ): Promise<number> {
   const first = countUnlisted(counts, servers);
   if (first === 0) return 0;
-  await sleep(CONFIRM_AFTER_MS);
+  await sleep(CONFIRM_DELAY_MS);
   return Math.min(first, countUnlisted(await readCounts(), servers));
 }
 
@@ -64,14 +64,14 @@ export async function findNonMembers(
   const unlisted = await confirmUnlisted(counts, servers, () => readCountsAgain(engine, view, probe));
   if (unlisted === 0) return undefined;
   // Another zkd may have begun to add or remove a member since the containers were listed.
-  const later = await viewMembers(engine, await observe(engine, view.observed.name), probe);
-  const laterLeader = findLeader(later.members);
+  const laterView = await viewMembers(engine, await observe(engine, view.observed.name), probe);
+  const laterLeader = findLeader(laterView.members);
   if (laterLeader?.id !== leader.id || laterLeader.health.serversVersion !== leader.health.serversVersion)
     return undefined;
-  const members = [...view.members, ...later.members];
+  const members = [...view.members, ...laterView.members];
   const count = unlisted - countChanging(members, servers);
   if (count <= 0) return undefined;
-  return { count, learners: await identify(engine, later, leader, count) };
+  return { count, learners: await identifyNonMembers(engine, laterView, leader, count) };
 }
 
 /**
@@ -94,13 +94,13 @@ function readCountsAgain(
 ): Promise<(LearnerCounts | undefined)[]> {
   const { record } = observed;
   const readCounts = async ({ health }: MemberView): Promise<LearnerCounts | undefined> => {
-    const address = record && health.learners && (await addressOf(engine, observed, wantedMember(record, health)));
+    const address = record && health.learners && (await addressOf(engine, observed, desiredMember(record, health)));
     return address && (await probeMember({ id: health.id, role: health.role, address }, probe, ['mntr'])).learners;
   };
   return Promise.all(members.map(readCounts));
 }
 
-async function identify(
+async function identifyNonMembers(
   engine: Engine,
   { observed, members }: EnsembleView,
   leader: MemberView,
@@ -131,15 +131,15 @@ function describeLearner({ id, address, container }: Learner): string {
 }
 
 /** The advice for servers that zkd did not make. It cannot know whether somebody is adding a server to them. */
-export const STOP_UNLESS_JOINING =
+export const STOP_NON_MEMBER_ADVICE =
   'Unless it is being added, stop it. The leader\'s log has its id, in a line with "not in the current config"';
 
 /** Suggests how to end it. A plain ensemble cannot reject a server, so that server has to be stopped. */
 export function suggestLockOut({ count, learners = [] }: NonMembers, { name, record }: ObservedEnsemble): Suggestion {
-  const them = count === 1 ? 'it' : 'them';
-  if (record?.security) return advice`To lock ${them} out: ${cmd`zkd cluster up ${name} --rotate-keys`}`;
+  const pronoun = count === 1 ? 'it' : 'them';
+  if (record?.security) return advice`To lock ${pronoun} out: ${cmd`zkd cluster up ${name} --rotate-keys`}`;
   const containers = learners.flatMap(({ container }) => container ?? []);
-  if (containers.length === count) return advice`To stop ${them}: ${cmd`docker stop ${containers}`}`;
+  if (containers.length === count) return advice`To stop ${pronoun}: ${cmd`docker stop ${containers}`}`;
   const stopAdvice = topologyOf(record?.settings).suggestStoppingNonMembers(name, count);
   return `${stopAdvice}: an ensemble without --secure accepts every server that reaches it`;
 }

@@ -4,7 +4,7 @@ import type { ProgressCheck } from './check-progress.js';
 import { describeCluster, type Member } from '../status/describe.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
 import type { MemberView } from '../member-view.js';
-import { proveMembers } from './prove.js';
+import { verifyMembers } from './prove.js';
 import type { EnsembleView, ViewOptions } from '../view.js';
 import { addressOf, membersOf } from '../../observe/addresses.js';
 
@@ -28,5 +28,5 @@ export async function compareIfMismatched(engine: Engine, view: EnsembleView, pr
     return address ? Boolean((await probeMember({ ...member, address }, probe, ['mntr'])).mismatches) : false;
   };
   if (!(await Promise.all(view.members.map(hasMismatch))).includes(true)) return [];
-  return [...describeCluster(await proveMembers(engine, view, probe), engine.endpoint, []).members];
+  return [...describeCluster(await verifyMembers(engine, view, probe), engine.endpoint, []).members];
 }

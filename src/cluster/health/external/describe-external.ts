@@ -6,12 +6,12 @@ import { describeServer, type Member } from '../status/describe.js';
 import { findIdentityCause, type EnsembleIdentity, type ExternalMember } from './external-identity.js';
 import { findLeader } from '../leader.js';
 import { hasRoundTrip } from '../member-view.js';
-import { judge, type MemberVerdict } from '../readiness.js';
+import { evaluateReadiness, type MemberEvaluation } from '../readiness.js';
 import type { StatusCheck, StatusResult } from '../status/status.js';
 import type { CauseKind } from '../problems/problem.js';
 
 /** The result for a member that was not compared with the others. */
-function evaluateAlone({ server, view }: ExternalMember): MemberVerdict {
+function evaluateAlone({ server, view }: ExternalMember): MemberEvaluation {
   const commits = hasRoundTrip(view);
   const inSync = server.isBalanced && commits;
   return { id: view.id, serves: commits || null, inSync, sameData: null, problem: undefined };
@@ -25,12 +25,12 @@ export function describeExternal(
   identity: EnsembleIdentity,
 ): Pick<StatusCheck, 'status' | 'causeKinds'> {
   const views = ensemble.map(({ view }) => view);
-  const { verdicts } = judge(views);
+  const { evaluations } = evaluateReadiness(views);
   const leader = findLeader(views);
   const causeKinds = new Map<number, CauseKind>();
   const members = all.map((member): Member => {
     const { id, health } = member.view;
-    const evaluation = verdicts.find((one) => one.id === id);
+    const evaluation = evaluations.find((one) => one.id === id);
     const identityCause = findIdentityCause(member, identity);
     if (identityCause === undefined && evaluation?.problem?.kind) causeKinds.set(id, evaluation.problem.kind);
     return {
@@ -38,7 +38,7 @@ export function describeExternal(
       container: '',
       containerId: null,
       role: health.role,
-      state: health.silence === null || health.silence === 'not-serving' ? 'running' : 'unknown',
+      state: health.probeFailure === null || health.probeFailure === 'not-serving' ? 'running' : 'unknown',
       restarts: -1,
       address: member.server.name,
       internalAddress: member.server.name,
@@ -49,8 +49,8 @@ export function describeExternal(
     };
   });
   const causes = members.flatMap(({ id, error }) => (error === null ? [] : [{ member: id, cause: error }]));
-  const listing = leader ?? [...views, ...all.map(({ view }) => view)].find(({ health }) => health.servers);
-  const roles = listing?.health.servers?.values() ?? members.map(({ role }) => role);
+  const memberWithList = leader ?? [...views, ...all.map(({ view }) => view)].find(({ health }) => health.servers);
+  const roles = memberWithList?.health.servers?.values() ?? members.map(({ role }) => role);
   const connect = connection.servers.map(formatServer).join();
   const status: StatusResult = {
     cluster: {

@@ -2,7 +2,7 @@
 import type { DistinctServer } from '../../../connection/index.js';
 import type { RoundTrip } from '../../../zookeeper/index.js';
 import { hasRoundTrip, type MemberView } from '../member-view.js';
-import { checkWriteOrder, groupByEnsemble, type Write } from '../../observe/servers/verify-ensemble.js';
+import { checkWriteOrder, groupByEnsemble, type WriteProbe } from '../../observe/servers/verify-ensemble.js';
 
 export interface ExternalMember {
   readonly server: DistinctServer;
@@ -28,19 +28,19 @@ const SLOW_WRITE_MS = 1000;
  * Tries again if a server behind the balancer closes the connection, as one without a quorum does. A server that is
  * down may cause a timeout, so one timeout is tolerated too.
  */
-export async function writeThroughAny(balancer: DistinctServer, write: Write): Promise<RoundTrip> {
+export async function writeThroughBalancer(balancer: DistinctServer, write: WriteProbe): Promise<RoundTrip> {
   let timeouts = 0;
   for (let count = 1; ; count += 1) {
-    const trip = await write(balancer);
-    if (trip.outcome === 'silent') timeouts += 1;
-    if (trip.outcome === 'done' || timeouts > 1 || count === BALANCER_WRITES) return trip;
+    const roundTrip = await write(balancer);
+    if (roundTrip.outcome === 'silent') timeouts += 1;
+    if (roundTrip.outcome === 'done' || timeouts > 1 || count === BALANCER_WRITES) return roundTrip;
   }
 }
 
 const isSlow = ({ view: { roundTrip } }: ExternalMember): boolean =>
   roundTrip?.outcome === 'done' && (roundTrip.writeMs ?? 0) > SLOW_WRITE_MS;
 
-export async function verifyIdentity(members: readonly ExternalMember[], write: Write): Promise<EnsembleIdentity> {
+export async function verifyIdentity(members: readonly ExternalMember[], write: WriteProbe): Promise<EnsembleIdentity> {
   const committing = members.filter(({ view }) => hasRoundTrip(view));
   const mixed: string[] = [];
   const unreliable: string[] = [];

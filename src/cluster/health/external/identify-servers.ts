@@ -3,8 +3,13 @@ import type { Connection, DistinctServer } from '../../../connection/index.js';
 import { pause } from '../../../runtime/async/pause.js';
 import { WorkPool } from '../../../runtime/async/work-pool.js';
 import { parseServerConfiguration, type Address } from '../../../zookeeper/index.js';
-import { notAsked, probeMember, type MemberHealth, type ProbeOptions } from '../../observe/servers/probe-member.js';
-import { WRITE_FACTOR } from '../checks/prove.js';
+import {
+  unprobedHealth,
+  probeMember,
+  type MemberHealth,
+  type ProbeOptions,
+} from '../../observe/servers/probe-member.js';
+import { WRITE_TIMEOUT_FACTOR } from '../checks/prove.js';
 
 export interface ProbedServer {
   readonly server: DistinctServer;
@@ -19,7 +24,7 @@ export interface IdentifiedServer extends ProbedServer {
 
 /** Time for all members to apply a reconfiguration. */
 const RECONFIGURATION_MS = 300;
-const AFTER_FAILURE_MS = 1000;
+const TIMEOUT_AFTER_FAILURE_MS = 1000;
 
 /** `earlier`: servers of a previous check, for which no session is opened again. */
 export async function probeServers(
@@ -38,7 +43,10 @@ export async function probeServers(
     const membership = { servers: known?.servers ?? null, serverId: known?.serverId ?? null };
     // Behind a balancer, only the list of members is the same for whoever answers.
     if (server.isBalanced)
-      return { server, health: { ...notAsked(0, 'participant'), silence: null, servers: membership.servers } };
+      return {
+        server,
+        health: { ...unprobedHealth(0, 'participant'), probeFailure: null, servers: membership.servers },
+      };
     return { server, health: { ...health, ...membership } };
   };
   const probed = await Promise.all(servers.map(probe));
@@ -55,12 +63,12 @@ function createSessionReader(
   connection: Connection,
   options: ProbeOptions,
 ): (address: Address) => Promise<Membership | undefined> {
-  const turns = new WorkPool(1);
-  let timeoutMs = options.timeoutMs * WRITE_FACTOR;
+  const pool = new WorkPool(1);
+  let timeoutMs = options.timeoutMs * WRITE_TIMEOUT_FACTOR;
   return (address) =>
-    turns.run(async () => {
+    pool.run(async () => {
       const membership = await readBySession(connection, address, { ...options, timeoutMs });
-      if (!membership) timeoutMs = AFTER_FAILURE_MS;
+      if (!membership) timeoutMs = TIMEOUT_AFTER_FAILURE_MS;
       return membership;
     });
 }
@@ -83,23 +91,23 @@ async function readBySession(
 }
 
 /** Returns the `server.N` lines that any of the servers lists. */
-export const listedBy = (servers: readonly ProbedServer[]): Map<number, string> =>
+export const listedServers = (servers: readonly ProbedServer[]): Map<number, string> =>
   new Map(servers.flatMap(({ health }) => [...(health.servers ?? [])]));
 
 /** Returns the addresses of a name that do not answer, although no member is missing. */
 export function findUnusedAddresses(probed: readonly ProbedServer[]): ProbedServer[] {
   const unused = probed.filter(
-    ({ server, health }) => server.mayBeUnused && !health.status && health.silence !== 'not-serving',
+    ({ server, health }) => server.mayBeUnused && !health.status && health.probeFailure !== 'not-serving',
   );
   const others = probed.filter((one) => !unused.includes(one));
   const isStandalone = others.some(({ health }) => health.status?.mode === 'standalone');
-  const size = isStandalone ? 1 : listedBy(others).size;
+  const size = isStandalone ? 1 : listedServers(others).size;
   return size === 0 ? [] : unused.slice(Math.max(size - others.length, 0));
 }
 
 /** A server that does not report its id gets one that is left: that of its host's line, or else the lowest. */
 export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
-  const listed = listedBy(probed);
+  const listed = listedServers(probed);
   const reported = probed.map(({ health }) => health.serverId);
   const taken = new Set(reported);
   const identify = ({ server, health }: ProbedServer, index: number): IdentifiedServer => {
@@ -107,10 +115,11 @@ export function assignIds(probed: readonly ProbedServer[]): IdentifiedServer[] {
     if (serverId !== null && reported.indexOf(serverId) === index)
       return { server, health, id: serverId, isGuess: false };
     const { host, port } = server.address;
-    const likeness = (line: string): number => Number(line.startsWith(`${host}:`)) + Number(line.endsWith(`:${port}`));
+    const similarity = (line: string): number =>
+      Number(line.startsWith(`${host}:`)) + Number(line.endsWith(`:${port}`));
     const [best] = [...listed]
       .filter(([id]) => !taken.has(id))
-      .sort(([a, one], [b, other]) => likeness(other) - likeness(one) || a - b);
+      .sort(([a, one], [b, other]) => similarity(other) - similarity(one) || a - b);
     // Among the addresses of members, a balancer must not take the id of one that is missing.
     const isExtra = server.isBalanced && probed.some((other) => !other.server.isBalanced);
     let id = isExtra ? Math.max(probed.length - 1, ...listed.keys()) + 1 : (best?.[0] ?? 1);

@@ -1,7 +1,7 @@
 /** What can be done about a member's problem. `cures.ts` turns it into commands. */
-export type Cure =
+export type Remedy =
   | {
-      readonly by:
+      readonly action:
         | 'up'
         | 'restart'
         | 'rebuild'
@@ -13,5 +13,5 @@ export type Cure =
         | 'logs'
         | 'nothing';
     }
-  | { readonly by: 'maxbuffer'; readonly bytes: number }
-  | { readonly by: 'disconnect'; readonly networks: readonly string[] };
+  | { readonly action: 'maxbuffer'; readonly bytes: number }
+  | { readonly action: 'disconnect'; readonly networks: readonly string[] };

@@ -3,13 +3,13 @@ import { formatBytes } from '../../../runtime/text/quantities.js';
 import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { quorumOf } from '../../model/members.js';
 import { containerName } from '../../model/names.js';
-import { DEFAULT_SETTINGS, MEMORY_BESIDE_HEAP } from '../../model/settings.js';
-import type { Cure } from './cure.js';
+import { DEFAULT_SETTINGS, NON_HEAP_MEMORY_BYTES } from '../../model/settings.js';
+import type { Remedy } from './cure.js';
 import { suggestChoice } from './dispute-choice.js';
-import { lostVoters } from '../checks/examine.js';
-import { activeCut } from '../../observe/faults.js';
+import { findLostVoters } from '../checks/examine.js';
+import { activePartition } from '../../observe/faults.js';
 import { suggestLastResort } from './last-resort.js';
-import { howToGiveUp, howToReplace, lostHosts } from '../../topology/lost-hosts.js';
+import { suggestRemovingLostHosts, suggestReplacingLostHosts, findLostHosts } from '../../topology/lost-hosts.js';
 import { bufferSizeFor } from '../log/pattern.js';
 import { isVoter } from '../member-view.js';
 import { isNeverStarted } from '../../observe/observe.js';
@@ -17,49 +17,54 @@ import type { ReadinessResult } from '../readiness.js';
 import type { EnsembleView } from '../view.js';
 
 /** In the order in which to run them. */
-export function curesFor(view: EnsembleView, readiness: ReadinessResult): Suggestion[] {
+export function suggestFixes(view: EnsembleView, readiness: ReadinessResult): Suggestion[] {
   const { observed, members } = view;
   const { name } = observed;
-  if (activeCut(observed)) return [cmd`zkd cluster heal ${name}`];
+  if (activePartition(observed)) return [cmd`zkd cluster heal ${name}`];
   if (readiness.ready) return [];
   if (observed.restore && !observed.restore.isFilled) return ['Run the same "zkd cluster restore" again'];
   const voters = members.filter((member) => isVoter(member) && !member.change).length;
-  const left = voters - (isNeverStarted(observed) ? 0 : lostVoters(view).length);
-  if (left === 0) return suggestLastResort(view);
-  if (left < quorumOf(voters)) return [cmd`zkd cluster rescue ${name}`];
-  const away = lostHosts(observed).filter(({ member }) => readiness.causes.some((cause) => cause.member === member.id));
-  const down = away.filter(({ member, isGone }) => !isGone && member.role === 'participant');
-  if (left - down.length < quorumOf(voters)) return [...howToGiveUp(observed), cmd`zkd cluster rescue ${name}`];
+  const votersLeft = voters - (isNeverStarted(observed) ? 0 : findLostVoters(view).length);
+  if (votersLeft === 0) return suggestLastResort(view);
+  if (votersLeft < quorumOf(voters)) return [cmd`zkd cluster rescue ${name}`];
+  const lost = findLostHosts(observed).filter(({ member }) =>
+    readiness.causes.some((cause) => cause.member === member.id),
+  );
+  const down = lost.filter(({ member, isGone }) => !isGone && member.role === 'participant');
+  if (votersLeft - down.length < quorumOf(voters))
+    return [...suggestRemovingLostHosts(observed), cmd`zkd cluster rescue ${name}`];
   // Other fixes start members, which has to wait until the members agree.
   const disputed = readiness.dispute?.groups.flat();
-  const ofMembers = readiness.verdicts
-    .filter(({ id }) => away.every(({ member }) => member.id !== id))
-    .flatMap(({ id, problem }) => (problem ? [{ id, cure: problem.cure }] : []))
+  const memberFixes = readiness.evaluations
+    .filter(({ id }) => lost.every(({ member }) => member.id !== id))
+    .flatMap(({ id, problem }) => (problem ? [{ id, remedy: problem.remedy }] : []))
     .filter(({ id }) => disputed?.includes(id) ?? true)
     // These need the other members.
-    .sort((a, b) => LATE.indexOf(a.cure.by) - LATE.indexOf(b.cure.by))
-    .flatMap(({ id, cure }) => commandsFor(cure, id, view, readiness));
-  const cures = [...ofMembers, ...howToReplace(away, observed)];
-  return cures.length > 0 ? uniqueSuggestions(cures) : [cmd`zkd cluster logs ${name} --tail 50`];
+    .sort((a, b) => LAST_ACTIONS.indexOf(a.remedy.action) - LAST_ACTIONS.indexOf(b.remedy.action))
+    .flatMap(({ id, remedy }) => suggestCommands(remedy, id, view, readiness));
+  const fixes = [...memberFixes, ...suggestReplacingLostHosts(lost, observed)];
+  return fixes.length > 0 ? uniqueSuggestions(fixes) : [cmd`zkd cluster logs ${name} --tail 50`];
 }
 
-const LATE: readonly Cure['by'][] = ['restart', 'other-leader', 'rebuild', 'logs'];
+const LAST_ACTIONS: readonly Remedy['action'][] = ['restart', 'other-leader', 'rebuild', 'logs'];
 
-function commandsFor(
-  cure: Cure,
+function suggestCommands(
+  remedy: Remedy,
   id: number,
   view: EnsembleView,
-  { leader, verdicts, dispute }: ReadinessResult,
+  { leader, evaluations, dispute }: ReadinessResult,
 ): Suggestion[] {
   const { name, record } = view.observed;
   const { size, heapBytes, memoryBytes } = record?.settings ?? DEFAULT_SETTINGS;
   const up = (...flags: string[]): Advice => cmd`zkd cluster up ${name} ${flags}`;
   // With one or two voters, a change is a short outage.
   const change = (...flags: string[]): Advice[] => [up(...flags, ...(size > 2 ? [] : ['--yes']))];
-  const memory = ['--memory', formatBytes(2 * (memoryBytes ?? heapBytes + MEMORY_BESIDE_HEAP))];
+  const memory = ['--memory', formatBytes(2 * (memoryBytes ?? heapBytes + NON_HEAP_MEMORY_BYTES))];
   // Together, because each waits until all other members are well.
-  const rebuilds = verdicts.flatMap((one) => (one.problem?.cure.by === 'rebuild' ? ['--rebuild', String(one.id)] : []));
-  switch (cure.by) {
+  const rebuilds = evaluations.flatMap((one) =>
+    one.problem?.remedy.action === 'rebuild' ? ['--rebuild', String(one.id)] : [],
+  );
+  switch (remedy.action) {
     case 'up':
       return [up()];
     case 'restart':
@@ -77,9 +82,9 @@ function commandsFor(
     case 'memory':
       return change(...memory);
     case 'maxbuffer':
-      return change('--set', `jute.maxbuffer=${bufferSizeFor(cure.bytes)}`);
+      return change('--set', `jute.maxbuffer=${bufferSizeFor(remedy.bytes)}`);
     case 'disconnect':
-      return cure.networks.map((network) => cmd`docker network disconnect ${network} ${containerName(name, id)}`);
+      return remedy.networks.map((network) => cmd`docker network disconnect ${network} ${containerName(name, id)}`);
     case 'logs':
       return [cmd`zkd cluster logs ${name} --member ${id} --tail 50`];
     case 'nothing':

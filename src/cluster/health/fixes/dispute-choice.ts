@@ -1,7 +1,7 @@
 /** Suggests what to do if members differ and no majority shows who is right. Pure. */
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
-import { nameMembers } from '../../model/members.js';
-import { speaksTls } from '../../model/security.js';
+import { formatMemberIds } from '../../model/members.js';
+import { usesTls } from '../../model/security.js';
 import type { Dispute } from '../problems/data-agreement.js';
 import { isVoter } from '../member-view.js';
 import type { EnsembleView } from '../view.js';
@@ -15,20 +15,20 @@ export function suggestChoice(view: EnsembleView, dispute: Dispute): Advice[] {
   const choices = dispute.groups.filter(hasVoter).map((kept) => {
     const rebuilds = all.filter((id) => !kept.includes(id)).flatMap((id) => ['--rebuild', id]);
     const command = cmd`zkd cluster up ${name} ${rebuilds} --accept-data-loss`;
-    return advice`To keep the data of ${nameMembers(kept)}: ${command}`;
+    return advice`To keep the data of ${formatMemberIds(kept)}: ${command}`;
   });
   return [...suggestComparison(view, dispute), ...choices];
 }
 
 function suggestComparison({ observed, members }: EnsembleView, { groups }: Dispute): Advice[] {
-  const examples = groups.flatMap(([id]) => members.filter((member) => member.id === id));
+  const representatives = groups.flatMap(([id]) => members.filter((member) => member.id === id));
   // A connection string does not lead to the keys of a secure ensemble.
-  if (speaksTls(observed.record))
-    return examples.map(({ id }) => {
+  if (usesTls(observed.record))
+    return representatives.map(({ id }) => {
       const command = cmd`zkd cluster shell ${observed.name} --member ${id}`;
       return advice`To look at the data of member ${id}: ${command}`;
     });
-  const [first, ...others] = examples;
+  const [first, ...others] = representatives;
   return others.flatMap(({ id, address }) => {
     if (!first?.address || !address) return [];
     const command = cmd`zkd znode diff / / --connect ${first.address} --to-connect ${address}`;

@@ -1,21 +1,21 @@
 /** Suggests how to continue when no voting member has usable data. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { containerName, DATA_KINDS, volumeTarget } from '../../model/names.js';
-import { isUnloadable, lostMembers } from '../checks/examine.js';
+import { isUnloadable, findLostMembers } from '../checks/examine.js';
 import { isVoter } from '../member-view.js';
-import { lossCures } from '../problems/progress-problems.js';
+import { suggestLossRecovery } from '../problems/progress-problems.js';
 import type { EnsembleView } from '../view.js';
 import { topologyOf } from '../../topology/topology-of.js';
 
 /** Leaves room for the suffix within the longest name of an ensemble. */
-const NAME_CHARACTERS_KEPT = 27;
+const MAX_BASE_NAME_LENGTH = 27;
 
 /** Suggests a rescue if an observer may still have the data, and a restore otherwise. */
 export function suggestLastResort(view: EnsembleView): Suggestion[] {
-  const lost = lostMembers(view);
+  const lost = findLostMembers(view);
   const hasObserver = view.members.some((member) => !isVoter(member) && !member.change && !lost.includes(member.id));
   if (hasObserver) return [cmd`zkd cluster rescue ${view.observed.name}`];
-  return view.members.some(isUnloadable) ? suggestRestore(view) : lossCures(view.observed.name);
+  return view.members.some(isUnloadable) ? suggestRestore(view) : suggestLossRecovery(view.observed.name);
 }
 
 /** Suggests a restore from a backup, or from the intact part of files that a server cannot load. */
@@ -24,14 +24,14 @@ export function suggestRestore({ observed: { name, record }, members }: Ensemble
   const damaged = members.find(isUnloadable);
   if (!damaged || !topologyOf(record?.settings).hasFileAccess) return [fromBackup];
   const container = containerName(name, damaged.id);
-  const places = DATA_KINDS.flatMap((kind) => ['--from-container', `${container}:${volumeTarget(kind)}`]);
+  const sourceFlags = DATA_KINDS.flatMap((kind) => ['--from-container', `${container}:${volumeTarget(kind)}`]);
   // The damaged files are removed only after a second ensemble runs with what is left of them.
-  const copy = `${name.slice(0, NAME_CHARACTERS_KEPT)}-copy`;
-  const recover = cmd`zkd cluster restore ${copy} ${places} --size 1 --image ${record?.image.used ?? ''} --accept-data-loss`;
-  const putBack = cmd`zkd cluster restore ${name} --from-cluster ${copy} --replace --accept-data-loss`;
+  const copy = `${name.slice(0, MAX_BASE_NAME_LENGTH)}-copy`;
+  const recover = cmd`zkd cluster restore ${copy} ${sourceFlags} --size 1 --image ${record?.image.used ?? ''} --accept-data-loss`;
+  const copyBack = cmd`zkd cluster restore ${name} --from-cluster ${copy} --replace --accept-data-loss`;
   return [
     fromBackup,
     advice`Without a backup, load what is intact into a second ensemble: ${recover}`,
-    advice`Check its data, then: ${putBack}`,
+    advice`Check its data, then: ${copyBack}`,
   ];
 }

@@ -1,14 +1,14 @@
 /** The log patterns of a server that does not listen where its clients and peers expect it. */
-import { detail, plainAddress, type LogFix, type PatternRow } from './pattern.js';
+import { formatDetail, simplifyAddress, type LogFix, type PatternRow } from './pattern.js';
 
-const CHECK_OWN_LINE: LogFix = {
+const CHECK_SERVER_LINE: LogFix = {
   general:
     'Check that myid is the number of its own server.N line. Behind NAT or a proxy, set quorumListenOnAllIPs=true',
   image:
     'Check that ZOO_MY_ID and /data/myid match its own entry in ZOO_SERVERS. Behind NAT or a Service, add quorumListenOnAllIPs=true to ZOO_CFG_EXTRA',
 };
 /** Before 3.6, the message has no address. */
-const LISTENING = String.raw`(?:Exception while listening(?: to address)?|Couldn't bind to) ?(?<address>[^\s(]+)?.*\n`;
+const LISTEN_FAILED = String.raw`(?:Exception while listening(?: to address)?|Couldn't bind to) ?(?<address>[^\s(]+)?.*\n`;
 
 export const ADDRESS_ROWS: readonly PatternRow[] = [
   {
@@ -22,8 +22,8 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'port-in-use',
-    regex: new RegExp(`${LISTENING}.*Address (?:already )?in use`),
-    cause: ({ address }) => `the address for its peers is already in use${detail(plainAddress(address))}`,
+    regex: new RegExp(`${LISTEN_FAILED}.*Address (?:already )?in use`),
+    cause: ({ address }) => `the address for its peers is already in use${formatDetail(simplifyAddress(address))}`,
     fix: () => ({
       general:
         'Check that no other server has the same myid, and stop the process that has the port (ss -ltnp shows it)',
@@ -38,15 +38,16 @@ export const ADDRESS_ROWS: readonly PatternRow[] = [
   },
   {
     kind: 'address-not-local',
-    regex: new RegExp(`${LISTENING}.*(?:Cannot assign requested address|Address not available)`),
+    regex: new RegExp(`${LISTEN_FAILED}.*(?:Cannot assign requested address|Address not available)`),
     cause: ({ address }) =>
-      `it cannot listen on the address of its server.N line${detail(plainAddress(address))}, which is not one of this host: its myid may be that of another member`,
-    fix: () => CHECK_OWN_LINE,
+      `it cannot listen on the address of its server.N line${formatDetail(simplifyAddress(address))}, which is not one of this host: its myid may be that of another member`,
+    fix: () => CHECK_SERVER_LINE,
   },
   {
     kind: 'unresolved-name',
-    regex: new RegExp(`${LISTENING}.*Unresolved address`),
-    cause: ({ address }) => `the host name in its own server.N line does not resolve${detail(plainAddress(address))}`,
+    regex: new RegExp(`${LISTEN_FAILED}.*Unresolved address`),
+    cause: ({ address }) =>
+      `the host name in its own server.N line does not resolve${formatDetail(simplifyAddress(address))}`,
     fix: () => ({
       general:
         'Correct the name or its DNS record. In Kubernetes, set publishNotReadyAddresses: true on the headless Service',
@@ -75,7 +76,7 @@ export const UNREACHABLE_ROWS: readonly PatternRow[] = [
     regex: new RegExp(String.raw`election bind port: (?<address>\S*/${LOOPBACK}:\d+)`),
     requires: (lines) => lines.some((line) => REMOTE_PEER.test(line)),
     cause: ({ address }) =>
-      `its election port listens on loopback only${detail(plainAddress(address))}, where members on other hosts cannot reach it`,
+      `its election port listens on loopback only${formatDetail(simplifyAddress(address))}, where members on other hosts cannot reach it`,
     fix: () => ({
       general:
         'Make the name in its own server.N line resolve to its address on the network (see /etc/hosts), or set quorumListenOnAllIPs=true',

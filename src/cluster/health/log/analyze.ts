@@ -1,8 +1,8 @@
 /** Applies the table of log patterns to the log of one server, and keeps what is still true. Pure. */
 import { Redactor } from '../../model/redact.js';
-import type { Cure } from '../fixes/cure.js';
+import type { Remedy } from '../fixes/cure.js';
 import {
-  EXCEPTION,
+  EXCEPTION_LINE,
   showsElection,
   showsExit,
   showsServing,
@@ -17,7 +17,7 @@ import { FATAL_PATTERNS } from './fatal-patterns.js';
 import { INCIDENT_PATTERNS } from './incident-patterns.js';
 import type { LogFix, LogKind, LogPattern, LogScope } from './pattern.js';
 import { PEER_PATTERNS } from './peer-patterns.js';
-import { findSeries, type Series } from './series.js';
+import { findSeries, type MatchSeries } from './series.js';
 
 export const LOG_PATTERNS: readonly LogPattern[] = [...FATAL_PATTERNS, ...PEER_PATTERNS, ...INCIDENT_PATTERNS];
 
@@ -27,7 +27,7 @@ export interface LogFinding {
   /** Completes "member 1: ...". It quotes the log, without secrets. */
   readonly cause: string;
   readonly fix: LogFix;
-  readonly cure: Cure | undefined;
+  readonly remedy: Remedy | undefined;
   /** Whether this is why the server does not serve. */
   readonly explainsOutage: boolean;
   /** The id of the other member that it concerns. */
@@ -59,8 +59,8 @@ export const RECENT_LOG_MS = 600_000;
 /** A server without a quorum tries to reach its peers at least once a minute. */
 const RECENT_PEER_MS = 150_000;
 /** A server that serves fails to reach a peer for a moment whenever that peer restarts. */
-const LASTING_MS = 60_000;
-const MAX_FINDINGS_OF_KIND = 3;
+const MIN_PEER_FAULT_MS = 60_000;
+const MAX_FINDINGS_PER_KIND = 3;
 const MAX_QUOTE_LENGTH = 200;
 
 interface Log {
@@ -76,8 +76,8 @@ export function analyzeLog(lines: readonly LogInput[], options: AnalysisOptions 
   const nowMs = options.nowMs ?? entries.at(-1)?.timeMs ?? NaN;
   const log = { lines, entries, state, nowMs };
   const findings = [
-    ...findOutage(log).map((series) => describe(series, log, true)),
-    ...findIncidents(log).map((series) => describe(series, log, false)),
+    ...findOutage(log).map((series) => toFinding(series, log, true)),
+    ...findIncidents(log).map((series) => toFinding(series, log, false)),
   ];
   return { state, findings: withoutRepetitions(findings) };
 }
@@ -90,7 +90,7 @@ const selectSinceServing = (entries: readonly LogEntry[]): LogEntry[] =>
   entries.slice(entries.findLastIndex(showsServing) + 1);
 
 /** Returns why the server does not serve: a fatal fault, or else faults with its peers, or else an exception. */
-function findOutage({ lines, entries, state, nowMs }: Log): Series[] {
+function findOutage({ lines, entries, state, nowMs }: Log): MatchSeries[] {
   if (state === 'serving') {
     const persistent = FATAL_PATTERNS.filter(({ persistsInQuorum }) => persistsInQuorum);
     return findFatal(splitRuns(entries).at(-1) ?? [], lines, persistent);
@@ -111,18 +111,19 @@ function findOutage({ lines, entries, state, nowMs }: Log): Series[] {
 }
 
 /** Returns the recent faults that do not keep the server from serving. */
-function findIncidents({ entries, state, nowMs }: Log): Series[] {
+function findIncidents({ entries, state, nowMs }: Log): MatchSeries[] {
   const run = splitRuns(entries).at(-1) ?? [];
   const incidents = findSeries(INCIDENT_PATTERNS, selectRecent(run, nowMs));
   if (state === 'stopped' || state === 'not-serving') return incidents;
-  const isLasting = ({ first, last }: Series): boolean => last.entry.timeMs - first.entry.timeMs >= LASTING_MS;
+  const isLasting = ({ first, last }: MatchSeries): boolean =>
+    last.entry.timeMs - first.entry.timeMs >= MIN_PEER_FAULT_MS;
   // At level WARN, or in an excerpt, these faults are the only sign that the server has no quorum.
   const peers = findPeerFaults(selectSinceServing(run), nowMs).filter(
     (series) => state === undefined || isLasting(series),
   );
-  const findSurvived = (when: LogPattern['whileServing'], some: readonly LogEntry[]): Series[] => {
+  const findSurvived = (when: LogPattern['whileServing'], candidates: readonly LogEntry[]): MatchSeries[] => {
     const patterns = LOG_PATTERNS.filter(({ whileServing }) => whileServing === when);
-    return findSeries(patterns, selectRecent(some, nowMs));
+    return findSeries(patterns, selectRecent(candidates, nowMs));
   };
   return [...peers, ...findSurvived('any-run', entries), ...findSurvived('this-run', run), ...incidents];
 }
@@ -134,15 +135,15 @@ function selectFailedRuns(entries: readonly LogEntry[]): LogEntry[][] {
   return isStarting ? [last, previous] : [last];
 }
 
-function findFatal(run: readonly LogEntry[], lines: readonly LogInput[], patterns = FATAL_PATTERNS): Series[] {
+function findFatal(run: readonly LogEntry[], lines: readonly LogInput[], patterns = FATAL_PATTERNS): MatchSeries[] {
   const texts = lines.slice(run[0]?.lineIndex).map(({ line }) => line);
   return findSeries(patterns, run, ({ requires }) => requires?.(texts) ?? true);
 }
 
 /** Leaves out peers whose vote has arrived since. */
-function findPeerFaults(run: readonly LogEntry[], nowMs: number): Series[] {
+function findPeerFaults(run: readonly LogEntry[], nowMs: number): MatchSeries[] {
   const entries = selectRecent(run, nowMs, RECENT_PEER_MS);
-  const isResolved = ({ last: { captures, entry } }: Series): boolean => {
+  const isResolved = ({ last: { captures, entry } }: MatchSeries): boolean => {
     if (captures['peer'] === undefined) return false;
     const vote = new RegExp(
       String.raw`Notification: .*(?:n\.sid:${captures['peer']},| ${captures['peer']} \(n\.sid\))`,
@@ -159,17 +160,17 @@ const ROUTINE_EXCEPTION =
 const UNKNOWN_EXCEPTION: LogPattern = {
   kind: 'exception',
   scope: 'fatal',
-  regex: EXCEPTION,
+  regex: EXCEPTION_LINE,
   cause: ({ exception }) => `the last exception in its log is "${exception}"`,
   fix: () => ({ general: 'Read its log around that exception' }),
 };
 
 /** Returns the root cause of the last exception. One that ended the server takes precedence. */
-function findException(run: readonly LogEntry[]): Series[] {
+function findException(run: readonly LogEntry[]): MatchSeries[] {
   const rootCause = ({ text }: LogEntry): string | undefined =>
     text
       .split('\n')
-      .map((line) => EXCEPTION.exec(line)?.[1])
+      .map((line) => EXCEPTION_LINE.exec(line)?.[1])
       .findLast(Boolean);
   const thrown = run.filter(rootCause);
   const entry = thrown.findLast(showsExit) ?? thrown.findLast(({ text }) => !ROUTINE_EXCEPTION.test(text));
@@ -178,8 +179,8 @@ function findException(run: readonly LogEntry[]): Series[] {
   return [{ first: last, last, count: 1 }];
 }
 
-function describe(
-  { last: { pattern, captures, entry }, count }: Series,
+function toFinding(
+  { last: { pattern, captures, entry }, count }: MatchSeries,
   { entries, nowMs }: Log,
   explainsOutage: boolean,
 ): LogFinding {
@@ -190,7 +191,7 @@ function describe(
     scope: pattern.scope,
     cause: pattern.cause(quoted),
     fix: pattern.fix(quoted),
-    cure: pattern.cure?.(quoted),
+    remedy: pattern.remedy?.(quoted),
     explainsOutage,
     peer: captures['peer'] === undefined ? undefined : Number(captures['peer']),
     count,
@@ -211,8 +212,8 @@ function withoutRepetitions(findings: readonly LogFinding[]): LogFinding[] {
     const isRepeated = kept.some(
       ({ cause, peer }) => cause === finding.cause || (peer !== undefined && peer === finding.peer),
     );
-    const ofKind = kept.filter(({ kind }) => kind === finding.kind);
-    if (!isRepeated && ofKind.length < MAX_FINDINGS_OF_KIND) kept.push(finding);
+    const sameKind = kept.filter(({ kind }) => kind === finding.kind);
+    if (!isRepeated && sameKind.length < MAX_FINDINGS_PER_KIND) kept.push(finding);
   }
   return kept;
 }

@@ -1,13 +1,20 @@
 /** The log patterns of a server that cannot load its data. */
-import { CRASH, hasCrashedWhileLoading } from './load-crash.js';
-import { detail, isRealLength, raiseBufferSize, type LogFix, type LogKind, type PatternRow } from './pattern.js';
+import { CRASH_LINE, hasCrashedWhileLoading } from './load-crash.js';
+import {
+  formatDetail,
+  isPlausibleLength,
+  suggestLargerBuffer,
+  type LogFix,
+  type LogKind,
+  type PatternRow,
+} from './pattern.js';
 
-const hasGivenUp = (lines: readonly string[]): boolean =>
+const hasAbortedStart = (lines: readonly string[]): boolean =>
   lines.some((line) => /Unable to load database on disk|exiting abnormally/.test(line));
 
 /** A crash or a full disk leaves such a file when the server has only just created it. */
 const hasFailedOnLogHeader = (lines: readonly string[]): boolean =>
-  hasGivenUp(lines) && /FileHeader\.deserialize\(.*\n.*FileTxnLog/.test(lines.join('\n'));
+  hasAbortedStart(lines) && /FileHeader\.deserialize\(.*\n.*FileTxnLog/.test(lines.join('\n'));
 
 const REPLACE_DATA: LogFix = {
   general:
@@ -15,13 +22,13 @@ const REPLACE_DATA: LogFix = {
 };
 
 /** A server also reports files that it can do without, such as a damaged snapshot with an intact one before it. */
-const damage = (kind: LogKind, regex: RegExp, what: string, requires = hasGivenUp): PatternRow => ({
+const damageRow = (kind: LogKind, regex: RegExp, what: string, requires = hasAbortedStart): PatternRow => ({
   kind,
   regex,
   requires,
   cause: () => `it cannot load its data: ${what}`,
   fix: () => REPLACE_DATA,
-  cure: () => ({ by: 'rebuild' }),
+  remedy: () => ({ action: 'rebuild' }),
 });
 
 export const DATA_ROWS: readonly PatternRow[] = [
@@ -37,36 +44,40 @@ export const DATA_ROWS: readonly PatternRow[] = [
   {
     kind: 'transaction-too-large',
     regex: /Unreasonable length = (?<bytes>\d+)/,
-    accepts: isRealLength,
+    accepts: isPlausibleLength,
     cause: ({ bytes }) => `a transaction of ${bytes} bytes is larger than its jute.maxbuffer`,
-    fix: raiseBufferSize,
-    cure: ({ bytes }) => ({ by: 'maxbuffer', bytes: Number(bytes) }),
+    fix: suggestLargerBuffer,
+    remedy: ({ bytes }) => ({ action: 'maxbuffer', bytes: Number(bytes) }),
   },
-  damage(
+  damageRow(
     'epoch-files',
     /The (current|accepted) epoch, \w+,? is|Found .* in \S+Epoch/,
     'its epoch files do not fit its transactions',
   ),
   {
-    ...damage(
+    ...damageRow(
       'snapshots-missing',
       /(?<message>No snapshot found, but there are log entries|Not able to find valid snapshots)/,
       'its snapshots are damaged or missing',
     ),
-    cause: ({ message }) => `it cannot load its data: its snapshots are damaged or missing${detail(message)}`,
+    cause: ({ message }) => `it cannot load its data: its snapshots are damaged or missing${formatDetail(message)}`,
     fix: () => ({
       general: `Check that dataDir is the right folder. After an upgrade from 3.4, start once with snapshot.trust.empty=true. ${REPLACE_DATA.general}`,
     }),
   },
   // Since 3.9.4. Older servers start with the gap, and then their data differs.
-  damage('log-gap', /Committed proposal cached out of order/, 'its transaction log has a gap'),
-  damage('log-damaged', /CRC check failed|invalid magic number|Unreasonable length/, 'its transaction log is damaged'),
+  damageRow('log-gap', /Committed proposal cached out of order/, 'its transaction log has a gap'),
+  damageRow(
+    'log-damaged',
+    /CRC check failed|invalid magic number|Unreasonable length/,
+    'its transaction log is damaged',
+  ),
   {
-    ...damage('data-damaged', /EOFException/, 'a transaction log is shorter than its header', hasFailedOnLogHeader),
+    ...damageRow('data-damaged', /EOFException/, 'a transaction log is shorter than its header', hasFailedOnLogHeader),
     fix: () => ({
       general: `If the newest file log.* in dataLogDir/version-2 has less than 16 bytes, it has no transaction: move it aside. If it is an older one, transactions are lost. ${REPLACE_DATA.general}`,
     }),
   },
-  damage('data-damaged', /Unable to load database on disk/, 'its files are damaged'),
-  damage('data-damaged', CRASH, 'its server crashes while it reads the files', hasCrashedWhileLoading),
+  damageRow('data-damaged', /Unable to load database on disk/, 'its files are damaged'),
+  damageRow('data-damaged', CRASH_LINE, 'its server crashes while it reads the files', hasCrashedWhileLoading),
 ];

@@ -19,18 +19,19 @@ export interface LogEntry {
 const MAX_LINE_LENGTH = 1000;
 const MAX_ENTRY_LENGTH = 8000;
 
-const FRAME = /^\s+(?:at \S|\.\.\. \d+ )/;
-export const EXCEPTION = /^(?:Caused by: |Exception in thread "[^"]*" )?((?:[a-z]\w*\.)+[\w$]*(?:Exception|Error)\b.*)/;
-const isContinuation = (line: string): boolean => EXCEPTION.test(line) && !line.startsWith('Exception in thread');
+const STACK_FRAME = /^\s+(?:at \S|\.\.\. \d+ )/;
+export const EXCEPTION_LINE =
+  /^(?:Caused by: |Exception in thread "[^"]*" )?((?:[a-z]\w*\.)+[\w$]*(?:Exception|Error)\b.*)/;
+const isContinuation = (line: string): boolean => EXCEPTION_LINE.test(line) && !line.startsWith('Exception in thread');
 /** These quote settings, or paths that clients have chosen, so they can contain any text. */
-const QUOTING = /Got user-level KeeperException|environment:[\w.]+=/;
+const QUOTES_USER_TEXT = /Got user-level KeeperException|environment:[\w.]+=/;
 
 export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
   const entries: { text: string; lineIndex: number; timeMs: number }[] = [];
   for (const [lineIndex, { line, time }] of lines.entries()) {
-    if (FRAME.test(line)) continue;
+    if (STACK_FRAME.test(line)) continue;
     const text = line.slice(0, MAX_LINE_LENGTH).trimEnd();
-    if (QUOTING.test(text)) continue;
+    if (QUOTES_USER_TEXT.test(text)) continue;
     const last = entries.at(-1);
     const timeMs = time === undefined ? (last?.timeMs ?? NaN) : Date.parse(time);
     // Java prints an OutOfMemoryError without a message before it.
@@ -42,24 +43,24 @@ export function splitEntries(lines: readonly LogInput[]): LogEntry[] {
 }
 
 /** The start script writes the first line, and the server the second, at level INFO. */
-const SCRIPT_STARTS = /^Using config: /;
-const SERVER_STARTS = /Reading configuration from: /;
+const SCRIPT_START_LINE = /^Using config: /;
+const SERVER_START_LINE = /Reading configuration from: /;
 /** A standalone server logs "Using checkIntervalMs" when it is ready, and so does a leader. */
-const SERVES =
+const SERVING_LINE =
   /Peer state changed: \w+ - broadcast|Learner received UPTODATE|Have quorum of supporters|Using checkIntervalMs=/;
-const OPENS_SESSION = /Committing global session|Established session 0x/;
-const LEAVES_QUORUM = /(?<!set to) LOOKING(?: \(org\.apache\..*)?$|Notification time out|Peer state changed: looking/;
-const EXITS =
+const SESSION_LINE = /Committing global session|Established session 0x/;
+const ELECTION_LINE = /(?<!set to) LOOKING(?: \(org\.apache\..*)?$|Notification time out|Peer state changed: looking/;
+const EXIT_LINE =
   /exiting abnormally|Exiting JVM with code|Severe unrecoverable error|^Exception in thread "main"|Could not create the Java Virtual Machine|-XX:OnOutOfMemoryError="|insufficient memory for the Java/;
 
-export const showsServing = ({ text }: LogEntry): boolean => SERVES.test(text);
-export const showsExit = ({ text }: LogEntry): boolean => EXITS.test(text);
-export const showsElection = ({ text }: LogEntry): boolean => LEAVES_QUORUM.test(text);
+export const showsServing = ({ text }: LogEntry): boolean => SERVING_LINE.test(text);
+export const showsExit = ({ text }: LogEntry): boolean => EXIT_LINE.test(text);
+export const showsElection = ({ text }: LogEntry): boolean => ELECTION_LINE.test(text);
 
 /** Returns the entries of each start of the server, oldest first. There is always at least one run. */
 export function splitRuns(entries: readonly LogEntry[]): LogEntry[][] {
-  const hasScript = entries.some(({ text }) => SCRIPT_STARTS.test(text));
-  const start = hasScript ? SCRIPT_STARTS : SERVER_STARTS;
+  const hasScript = entries.some(({ text }) => SCRIPT_START_LINE.test(text));
+  const start = hasScript ? SCRIPT_START_LINE : SERVER_START_LINE;
   const runs: LogEntry[][] = [[]];
   for (const entry of entries) {
     if (start.test(entry.text)) runs.push([]);
@@ -72,21 +73,21 @@ export function splitRuns(entries: readonly LogEntry[]): LogEntry[][] {
 export type ServerState = 'serving' | 'not-serving' | 'stopped';
 
 /** A server that still logs so long after an exit was started again, at a log level that does not show it. */
-const EXIT_MS = 60_000;
+const MAX_EXIT_MS = 60_000;
 
 /** Returns the state of the server at the end of its log, or undefined if the log does not show it. */
 export function stateAtEnd(entries: readonly LogEntry[]): ServerState | undefined {
-  const isStart = ({ text }: LogEntry): boolean => SERVER_STARTS.test(text) || SCRIPT_STARTS.test(text);
+  const isStart = ({ text }: LogEntry): boolean => SERVER_START_LINE.test(text) || SCRIPT_START_LINE.test(text);
   const last = entries.findLast(
     (entry) => showsServing(entry) || showsElection(entry) || showsExit(entry) || isStart(entry),
   );
-  if (!last || SCRIPT_STARTS.test(last.text)) {
+  if (!last || SCRIPT_START_LINE.test(last.text)) {
     // The end of a long log may show nothing but the work for clients.
-    const later = entries.slice(last ? entries.lastIndexOf(last) : 0);
-    return later.some(({ text }) => OPENS_SESSION.test(text)) ? 'serving' : undefined;
+    const laterEntries = entries.slice(last ? entries.lastIndexOf(last) : 0);
+    return laterEntries.some(({ text }) => SESSION_LINE.test(text)) ? 'serving' : undefined;
   }
   if (showsServing(last)) return 'serving';
   if (!showsExit(last)) return 'not-serving';
   const sinceExitMs = (entries.at(-1)?.timeMs ?? NaN) - last.timeMs;
-  return sinceExitMs > EXIT_MS ? undefined : 'stopped';
+  return sinceExitMs > MAX_EXIT_MS ? undefined : 'stopped';
 }

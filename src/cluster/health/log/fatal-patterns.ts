@@ -1,9 +1,9 @@
 /** The log patterns of faults that keep a server from serving. The first one that matches is the cause. */
 import { ADDRESS_ROWS, UNREACHABLE_ROWS } from './address-patterns.js';
 import { DATA_ROWS } from './data-patterns.js';
-import { detail, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
+import { formatDetail, type LogFix, type LogPattern, type PatternRow } from './pattern.js';
 
-const IDENTITY: readonly PatternRow[] = [
+const IDENTITY_ROWS: readonly PatternRow[] = [
   {
     kind: 'id-not-listed',
     regex: /My id (?<id>-?\d+) not in the peer list/,
@@ -41,7 +41,7 @@ const IDENTITY: readonly PatternRow[] = [
   },
 ];
 
-const GIVE_ACCESS: LogFix = {
+const GRANT_WRITE_ACCESS: LogFix = {
   general: 'Make dataDir and dataLogDir, with all their files, writable for the user that runs the server',
   image:
     'Make the volumes /data and /datalog writable for the user of the container (by default 1000; fsGroup in Kubernetes)',
@@ -50,17 +50,17 @@ const GIVE_ACCESS: LogFix = {
 const SCRIPT_DENIED =
   /^(?:\S+: line \d+|mkdir|chown|chmod|cp|touch): (?<message>.*: (?:Permission denied|Operation not permitted|Read-only file system))$/;
 
-const FIND_GROWTH = 'Then run the doctor again, to see whether watches or znodes fill the heap';
+const CHECK_HEAP_USAGE = 'Then run the doctor again, to see whether watches or znodes fill the heap';
 
 /** They come before damage, because they also keep a server from loading data that is intact. */
-const SHORTAGES: readonly PatternRow[] = [
+const RESOURCE_ROWS: readonly PatternRow[] = [
   {
     kind: 'memory-full',
     regex:
       /OutOfMemoryError: (?<what>unable to create (?:new )?native thread|Direct buffer memory|Metaspace)|Cannot allocate memory|insufficient memory for the Java/,
-    cause: ({ what }) => `it is out of memory outside the Java heap${detail(what)}`,
+    cause: ({ what }) => `it is out of memory outside the Java heap${formatDetail(what)}`,
     fix: () => ({ general: 'Raise its limits of memory and of processes, or give it a smaller heap' }),
-    cure: () => ({ by: 'memory' }),
+    remedy: () => ({ action: 'memory' }),
     whileServing: 'any-run',
   },
   {
@@ -68,10 +68,10 @@ const SHORTAGES: readonly PatternRow[] = [
     regex: /\bOutOfMemoryError/,
     cause: () => 'it is out of memory: the Java heap is too small (OutOfMemoryError)',
     fix: () => ({
-      general: `Start Java with a larger -Xmx. ${FIND_GROWTH}`,
-      image: `Raise ZK_SERVER_HEAP. ${FIND_GROWTH}`,
+      general: `Start Java with a larger -Xmx. ${CHECK_HEAP_USAGE}`,
+      image: `Raise ZK_SERVER_HEAP. ${CHECK_HEAP_USAGE}`,
     }),
-    cure: () => ({ by: 'heap' }),
+    remedy: () => ({ action: 'heap' }),
     whileServing: 'any-run',
   },
   {
@@ -82,35 +82,36 @@ const SHORTAGES: readonly PatternRow[] = [
       general: 'Make room on the disk of the data, and set autopurge.purgeInterval=1 in zoo.cfg',
       image: 'Make room on the disk of the data, and set ZOO_AUTOPURGE_PURGEINTERVAL=1',
     }),
-    cure: () => ({ by: 'room' }),
+    remedy: () => ({ action: 'room' }),
     whileServing: 'any-run',
   },
   {
     kind: 'permissions',
     regex: /(?:Cannot write to|Unable to create) (?:data|snap) directory (?<path>\S+)/,
-    cause: ({ path }) => `it may not write its data: permission denied, or the file system is read-only${detail(path)}`,
-    fix: () => GIVE_ACCESS,
+    cause: ({ path }) =>
+      `it may not write its data: permission denied, or the file system is read-only${formatDetail(path)}`,
+    fix: () => GRANT_WRITE_ACCESS,
   },
   {
     kind: 'permissions',
     // A server goes on if it may not write other files, such as its own log.
     regex:
       /(?<path>\/\S*version-2[^\s:]*):? \(?(?:Permission denied|Operation not permitted)|IOException: Permission denied|AccessDeniedException/,
-    cause: ({ path }) => `it may not write its data: permission denied${detail(path)}`,
-    fix: () => GIVE_ACCESS,
+    cause: ({ path }) => `it may not write its data: permission denied${formatDetail(path)}`,
+    fix: () => GRANT_WRITE_ACCESS,
   },
   {
     kind: 'permissions',
     regex: SCRIPT_DENIED,
     // A script that goes on after such a line can do without the file.
     requires: (lines) => SCRIPT_DENIED.test(lines.findLast((line) => line.trim() !== '')?.trimEnd() ?? ''),
-    cause: ({ message }) => `its start script may not write a file${detail(message)}`,
-    fix: () => GIVE_ACCESS,
+    cause: ({ message }) => `its start script may not write a file${formatDetail(message)}`,
+    fix: () => GRANT_WRITE_ACCESS,
   },
   {
     kind: 'read-only-disk',
     regex: /(?:(?<path>\/\S*version-2[^\s:]*):? \(?|IOException: )Read-only file system/,
-    cause: ({ path }) => `it may not write its data: the file system is read-only${detail(path)}`,
+    cause: ({ path }) => `it may not write its data: the file system is read-only${formatDetail(path)}`,
     fix: () => ({ general: 'Mount the disk of the data for writing; the kernel log says if errors made it read-only' }),
   },
   {
@@ -125,36 +126,36 @@ const SHORTAGES: readonly PatternRow[] = [
   },
 ];
 
-const CORRECT_CONFIGURATION: LogFix = {
+const FIX_CONFIGURATION: LogFix = {
   general: 'Correct zoo.cfg',
   image: 'Correct the ZOO_ variables and create the container again, or correct the zoo.cfg that is mounted',
 };
 
-const CONFIGURATION: readonly PatternRow[] = [
+const CONFIGURATION_ROWS: readonly PatternRow[] = [
   {
     kind: 'java-options',
     regex:
       /^(?<message>Unrecognized (?:VM )?option.*|Invalid (?:maximum|initial) heap size.*|Initial heap size set to a larger.*|Error: Could not find or load main class.*)/,
-    cause: ({ message }) => `Java does not start${detail(message)}`,
+    cause: ({ message }) => `Java does not start${formatDetail(message)}`,
     fix: () => ({ general: 'Correct the Java options in JVMFLAGS, SERVER_JVMFLAGS or conf/java.env' }),
   },
   {
     kind: 'invalid-config',
     // In a chain of exceptions, the last one names the actual problem.
     regex: /(?:Invalid (?:config|arguments), exiting|^(?=.*ConfigException: ))[^]*\b(?<root>[A-Z]\w+Exception: .*)/m,
-    cause: ({ root }) => `its configuration is not valid${detail(root)}`,
-    fix: () => CORRECT_CONFIGURATION,
+    cause: ({ root }) => `its configuration is not valid${formatDetail(root)}`,
+    fix: () => FIX_CONFIGURATION,
   },
   {
     kind: 'invalid-config',
     regex: /(?<message>Invalid (?:config|arguments), exiting abnormally)/,
-    cause: ({ message }) => `its configuration is not valid${detail(message)}`,
-    fix: () => CORRECT_CONFIGURATION,
+    cause: ({ message }) => `its configuration is not valid${formatDetail(message)}`,
+    fix: () => FIX_CONFIGURATION,
   },
   {
     kind: 'key-store',
     regex: /(?<store>Key|Trust)ManagerException: (?:[\w.]+Exception: )*(?<reason>.*)/,
-    cause: ({ store = '', reason }) => `it cannot read its ${store.toLowerCase()} store for TLS${detail(reason)}`,
+    cause: ({ store = '', reason }) => `it cannot read its ${store.toLowerCase()} store for TLS${formatDetail(reason)}`,
     fix: ({ store = '' }) => ({
       general: `Check the location, type, password and permissions of ssl.${store.toLowerCase()}Store and ssl.quorum.${store.toLowerCase()}Store`,
     }),
@@ -163,11 +164,11 @@ const CONFIGURATION: readonly PatternRow[] = [
 ];
 
 export const FATAL_PATTERNS: readonly LogPattern[] = [
-  IDENTITY,
-  SHORTAGES,
+  IDENTITY_ROWS,
+  RESOURCE_ROWS,
   ADDRESS_ROWS,
   DATA_ROWS,
-  CONFIGURATION,
+  CONFIGURATION_ROWS,
   UNREACHABLE_ROWS,
 ]
   .flat()

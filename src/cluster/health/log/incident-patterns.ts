@@ -1,20 +1,20 @@
 /** The log patterns of incidents that a server survives: it rejects a client, or it is slow. */
 import {
-  CLIENT,
-  detail,
-  isRealLength,
-  raiseBufferSize,
+  CLIENT_ADDRESS,
+  formatDetail,
+  isPlausibleLength,
+  suggestLargerBuffer,
   type LogFix,
   type LogPattern,
   type PatternRow,
 } from './pattern.js';
 
 /** Health checks, including those of zkd, cause single lines of some kinds. A rejected client keeps trying. */
-const MORE_THAN_PROBES = (): number => 20;
+const minCountAboveProbes = (): number => 20;
 /** A follower may be behind the client's previous server by so many transactions for a moment. */
 const NORMAL_LAG = 1000n;
 
-const theClient = (client: string | undefined): string => (client ? `the client at ${client}` : 'a client');
+const describeClient = (client: string | undefined): string => (client ? `the client at ${client}` : 'a client');
 
 const RAISE_LIMITS: LogFix = {
   general:
@@ -23,7 +23,7 @@ const RAISE_LIMITS: LogFix = {
     'Look for a slow disk, long pauses of Java or a bad network. Raise ZOO_SYNC_LIMIT, or ZOO_INIT_LIMIT if it happens while a member gets the data',
 };
 
-const OF_SERVER: readonly PatternRow[] = [
+const SERVER_ROWS: readonly PatternRow[] = [
   {
     kind: 'digest-mismatch',
     regex: /First digest mismatch on txn|Digests are not matching/,
@@ -56,7 +56,7 @@ const OF_SERVER: readonly PatternRow[] = [
     regex:
       /(?:LearnerHandler-\S*?\/(?<follower>[\w.:]+?):\d+[:\]].*)?Unexpected exception (?:in LearnerHandler|causing shutdown while sock).*\n.*Read timed out|Closing connection to peer due to transaction timeout/,
     cause: ({ follower }) =>
-      `it dropped a follower${detail(follower)} that did not answer within syncLimit or initLimit`,
+      `it dropped a follower${formatDetail(follower)} that did not answer within syncLimit or initLimit`,
     fix: () => RAISE_LIMITS,
   },
 ];
@@ -66,17 +66,17 @@ const CHECK_CERTIFICATES: LogFix = {
     "Check that the certificates of client and server have not expired, name their hosts, and are in each other's trust store",
 };
 /** ZooKeeper does not log the address of such a client. */
-const CLIENT_TLS = String.raw`Exception caught.*\n.*DecoderException: `;
+const CLIENT_TLS_ERROR = String.raw`Exception caught.*\n.*DecoderException: `;
 
-const OF_CLIENTS: readonly PatternRow[] = [
+const CLIENT_ROWS: readonly PatternRow[] = [
   {
     kind: 'client-ahead',
     regex: new RegExp(
-      String.raw`request for client ${CLIENT} as it has seen zxid (?<seen>0x[0-9a-f]+) our last zxid is (?<last>0x[0-9a-f]+)`,
+      String.raw`request for client ${CLIENT_ADDRESS} as it has seen zxid (?<seen>0x[0-9a-f]+) our last zxid is (?<last>0x[0-9a-f]+)`,
     ),
     minCount: ({ seen = '0', last = '0' }) => (BigInt(seen) - BigInt(last) > NORMAL_LAG ? 1 : 3),
     cause: ({ client, seen, last }) =>
-      `it refuses ${theClient(client)}, which has seen zxid ${seen} while the server is at ${last}: the server has lost data or was restored, or the client comes from another ensemble`,
+      `it refuses ${describeClient(client)}, which has seen zxid ${seen} while the server is at ${last}: the server has lost data or was restored, or the client comes from another ensemble`,
     fix: () => ({
       general: 'If the servers have the right data, restart that client. Otherwise restore the newer data',
     }),
@@ -84,12 +84,12 @@ const OF_CLIENTS: readonly PatternRow[] = [
   {
     kind: 'request-too-large',
     regex: new RegExp(
-      String.raw`(?:(?:Closing connection to|A message from) ${CLIENT}(?: with advertised length of|.*\n.*Len error)|Len error) (?<bytes>\d+)`,
+      String.raw`(?:(?:Closing connection to|A message from) ${CLIENT_ADDRESS}(?: with advertised length of|.*\n.*Len error)|Len error) (?<bytes>\d+)`,
     ),
-    accepts: isRealLength,
+    accepts: isPlausibleLength,
     cause: ({ client, bytes }) =>
-      `it disconnected ${theClient(client)} for a request of ${bytes} bytes, which is larger than jute.maxbuffer`,
-    fix: raiseBufferSize,
+      `it disconnected ${describeClient(client)} for a request of ${bytes} bytes, which is larger than jute.maxbuffer`,
+    fix: suggestLargerBuffer,
   },
   {
     kind: 'authentication',
@@ -103,8 +103,8 @@ const OF_CLIENTS: readonly PatternRow[] = [
   },
   {
     kind: 'authentication',
-    regex: new RegExp(String.raw`Client (?:${CLIENT} )?failed to SASL authenticate`),
-    cause: ({ client }) => `SASL authentication of ${theClient(client)} failed`,
+    regex: new RegExp(String.raw`Client (?:${CLIENT_ADDRESS} )?failed to SASL authenticate`),
+    cause: ({ client }) => `SASL authentication of ${describeClient(client)} failed`,
     fix: () => ({ general: 'Compare the credentials of the client with the section Server of the JAAS file' }),
   },
   {
@@ -117,16 +117,16 @@ const OF_CLIENTS: readonly PatternRow[] = [
   {
     kind: 'authentication',
     regex: /does not match with any of the expected authentication scheme \[(?<schemes>[^\]]*)/,
-    minCount: MORE_THAN_PROBES,
-    cause: ({ schemes }) => `it closes the sessions of clients that do not authenticate${detail(schemes)}`,
+    minCount: minCountAboveProbes,
+    cause: ({ schemes }) => `it closes the sessions of clients that do not authenticate${formatDetail(schemes)}`,
     fix: () => ({ general: 'Configure credentials in those clients' }),
   },
   {
     kind: 'client-tls',
     regex: new RegExp(
-      `${CLIENT_TLS}.*(?:Empty (?:client|server) certificate chain|null cert chain|CERTIFICATE_REQUIRED|PEER_DID_NOT_RETURN)`,
+      `${CLIENT_TLS_ERROR}.*(?:Empty (?:client|server) certificate chain|null cert chain|CERTIFICATE_REQUIRED|PEER_DID_NOT_RETURN)`,
     ),
-    minCount: MORE_THAN_PROBES,
+    minCount: minCountAboveProbes,
     cause: () =>
       'TLS handshakes fail because clients have no certificate that it trusts (each run of zkd doctor causes one)',
     fix: () => ({ general: 'Give those clients a key store with a certificate from a CA in ssl.trustStore' }),
@@ -134,15 +134,15 @@ const OF_CLIENTS: readonly PatternRow[] = [
   {
     kind: 'client-tls',
     // The rest of the line has the bytes that the client sent, which may be credentials.
-    regex: new RegExp(`${CLIENT_TLS}.*NotSslRecordException`),
-    minCount: MORE_THAN_PROBES,
+    regex: new RegExp(`${CLIENT_TLS_ERROR}.*NotSslRecordException`),
+    minCount: minCountAboveProbes,
     cause: () => 'clients or health checks connect to its TLS port without TLS',
     fix: () => ({ general: 'Enable TLS in those clients (zookeeper.client.secure=true), or give them the plain port' }),
   },
   {
     kind: 'client-tls',
     // A received alert is about the server's own certificate.
-    regex: new RegExp(`${CLIENT_TLS}.*Received fatal alert: certificate_expired`),
+    regex: new RegExp(`${CLIENT_TLS_ERROR}.*Received fatal alert: certificate_expired`),
     cause: () => 'clients reject its certificate because it has expired',
     fix: () => ({
       general: 'Renew the certificate in ssl.keyStore, and restart the server, which may still use the old one',
@@ -150,8 +150,8 @@ const OF_CLIENTS: readonly PatternRow[] = [
   },
   {
     kind: 'client-tls',
-    regex: new RegExp(String.raw`${CLIENT_TLS}.*SSLHandshakeException: (?:\(\w+\) )?(?<reason>.*)`),
-    cause: ({ reason }) => `the TLS handshake with a client failed${detail(reason)}`,
+    regex: new RegExp(String.raw`${CLIENT_TLS_ERROR}.*SSLHandshakeException: (?:\(\w+\) )?(?<reason>.*)`),
+    cause: ({ reason }) => `the TLS handshake with a client failed${formatDetail(reason)}`,
     fix: () => CHECK_CERTIFICATES,
   },
   {
@@ -177,12 +177,12 @@ const OF_CLIENTS: readonly PatternRow[] = [
   {
     kind: 'quota',
     regex: /Quota exceeded: (?<path>\S+) \[?(?<usage>[^\]\n(]*)/,
-    cause: ({ path, usage }) => `the quota of ${path} is exceeded${detail(usage)}`,
+    cause: ({ path, usage }) => `the quota of ${path} is exceeded${formatDetail(usage)}`,
     fix: () => ({ general: 'Delete znodes below that path, or raise the quota with setquota in zkCli.sh' }),
   },
 ];
 
-export const INCIDENT_PATTERNS: readonly LogPattern[] = [...OF_SERVER, ...OF_CLIENTS].map((row) => ({
+export const INCIDENT_PATTERNS: readonly LogPattern[] = [...SERVER_ROWS, ...CLIENT_ROWS].map((row) => ({
   ...row,
   scope: 'incident',
 }));

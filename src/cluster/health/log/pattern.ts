@@ -1,5 +1,5 @@
 /** The form of a row in the table of log patterns. */
-import type { Cure } from '../fixes/cure.js';
+import type { Remedy } from '../fixes/cure.js';
 import { MIB } from '../../../runtime/bytes.js';
 
 export type LogKind =
@@ -79,7 +79,7 @@ export interface LogPattern {
   readonly cause: (captures: Captures) => string;
   readonly fix: (captures: Captures) => LogFix;
   /** What `status` and `up` suggest for an ensemble of zkd. By default they suggest reading the log. */
-  readonly cure?: (captures: Captures) => Cure;
+  readonly remedy?: (captures: Captures) => Remedy;
   /** Rejects a match by its values. */
   readonly accepts?: (captures: Captures) => boolean;
   /** Rejects a match by the other lines since the server's start. */
@@ -96,19 +96,19 @@ export interface LogPattern {
 export type PatternRow = Omit<LogPattern, 'scope'>;
 
 /** Matches an address as Java prints it, `name/1.2.3.4:5`, and captures it without the name and the port. */
-export const CLIENT = String.raw`[^\s/]*/(?<client>\S+?):\d+(?![\w:.\]])`;
+export const CLIENT_ADDRESS = String.raw`[^\s/]*/(?<client>\S+?):\d+(?![\w:.\]])`;
 
 /** Removes what Java adds to an address that has no name, or does not resolve. */
-export const plainAddress = (address = ''): string => address.replace(/^\/|\/<unresolved>/, '');
+export const simplifyAddress = (address = ''): string => address.replace(/^\/|\/<unresolved>/, '');
 
 /** Beyond this, a length is no real request or transaction, but damage or another protocol. */
-const MAX_LENGTH = 256 * MIB;
-export const isRealLength = ({ bytes }: Captures): boolean => Number(bytes) <= MAX_LENGTH;
+const MAX_PLAUSIBLE_BYTES = 256 * MIB;
+export const isPlausibleLength = ({ bytes }: Captures): boolean => Number(bytes) <= MAX_PLAUSIBLE_BYTES;
 
 /** Returns a value of jute.maxbuffer that admits so many bytes. */
 export const bufferSizeFor = (bytes: number): number => 2 ** Math.ceil(Math.log2(bytes));
 
-export function raiseBufferSize({ bytes }: Captures): LogFix {
+export function suggestLargerBuffer({ bytes }: Captures): LogFix {
   const setting = `jute.maxbuffer=${bufferSizeFor(Number(bytes))}`;
   return {
     general: `Start all servers and clients with the Java option -D${setting}`,
@@ -118,4 +118,4 @@ export function raiseBufferSize({ bytes }: Captures): LogFix {
 }
 
 /** Returns the evidence in parentheses, or nothing if the line has none. */
-export const detail = (evidence: string | undefined): string => (evidence ? ` (${evidence})` : '');
+export const formatDetail = (evidence: string | undefined): string => (evidence ? ` (${evidence})` : '');

@@ -1,5 +1,5 @@
 /** The log patterns of faults between members. For each peer, the first one that matches is the cause. */
-import { detail, plainAddress, type LogPattern, type PatternRow } from './pattern.js';
+import { formatDetail, simplifyAddress, type LogPattern, type PatternRow } from './pattern.js';
 
 const CANNOT_CONNECT = String.raw`Cannot open (?:secure )?channel to (?<peer>\d+) at election address (?<address>\S+).*\n`;
 const REASON = String.raw`[\w.$]+: (?<reason>.*)`;
@@ -24,7 +24,7 @@ const ROWS: readonly PatternRow[] = [
       general:
         'Check that the other members have not lost their data. If they have the right data, move the folders version-2 of this server aside and start it',
     }),
-    cure: () => ({ by: 'rebuild' }),
+    remedy: () => ({ action: 'rebuild' }),
   },
   {
     kind: 'quorum-tls',
@@ -49,7 +49,7 @@ const ROWS: readonly PatternRow[] = [
     kind: 'quorum-tls',
     regex: new RegExp(String.raw`${CANNOT_CONNECT}javax\.net\.ssl\.\w+: (?:\(\w+\) )?(?<reason>.*)`),
     cause: ({ peer, address, reason }) =>
-      `the TLS handshake with member ${peer} at ${plainAddress(address)} fails${detail(reason)}`,
+      `the TLS handshake with member ${peer} at ${simplifyAddress(address)} fails${formatDetail(reason)}`,
     fix: () => ({
       general:
         'Check that all members have the same sslQuorum, and that their certificates have not expired, name their hosts, and are trusted by ssl.quorum.trustStore',
@@ -58,7 +58,7 @@ const ROWS: readonly PatternRow[] = [
   {
     kind: 'quorum-authentication',
     regex: /Authentication failed against server addr: (?<address>[^\s,]+)|Failed to authenticate using SASL/,
-    cause: ({ address }) => `SASL authentication between the members fails${detail(plainAddress(address))}`,
+    cause: ({ address }) => `SASL authentication between the members fails${formatDetail(simplifyAddress(address))}`,
     fix: () => ({
       general:
         'Check that QuorumServer and QuorumLearner in the JAAS files, and the settings quorum.auth.*, agree on all members',
@@ -68,7 +68,7 @@ const ROWS: readonly PatternRow[] = [
     kind: 'leader-unreachable',
     regex: new RegExp(String.raw`(?:retries|connectToLeader) exceeded\. .*connecting to (?<address>\S+).*\n${REASON}`),
     cause: ({ address, reason }) =>
-      `it cannot connect to the elected leader at ${plainAddress(address)}${detail(reason)}`,
+      `it cannot connect to the elected leader at ${simplifyAddress(address)}${formatDetail(reason)}`,
     fix: () => ({
       general: 'Check the first port of the server.N lines on all members, and that the firewall allows it',
     }),
@@ -87,7 +87,7 @@ const ROWS: readonly PatternRow[] = [
     kind: 'peer-unreachable',
     regex: new RegExp(`${CANNOT_CONNECT}${REASON}`),
     cause: ({ peer, address, reason }) =>
-      `it cannot connect to member ${peer} at ${plainAddress(address)}${detail(reason)}`,
+      `it cannot connect to member ${peer} at ${simplifyAddress(address)}${formatDetail(reason)}`,
     fix: () => ({
       general:
         'Check that the other members run, listen on the addresses of their server.N lines, and pass the firewall',

@@ -9,7 +9,7 @@ interface Match {
 }
 
 /** The matches of one pattern that concern the same peer or client. */
-export interface Series {
+export interface MatchSeries {
   readonly first: Match;
   readonly last: Match;
   readonly count: number;
@@ -20,12 +20,12 @@ export function findSeries(
   patterns: readonly LogPattern[],
   entries: readonly LogEntry[],
   applies: (pattern: LogPattern) => boolean = () => true,
-): Series[] {
+): MatchSeries[] {
   const taken = new Set<LogEntry>();
   return patterns.flatMap((pattern) => {
     const matches = entries.flatMap((entry) => (taken.has(entry) ? [] : match(pattern, entry)));
     if (matches.length === 0 || !applies(pattern)) return [];
-    const bySubject = new Map<string | undefined, Series>();
+    const bySubject = new Map<string | undefined, MatchSeries>();
     for (const last of matches) {
       taken.add(last.entry);
       const subject = last.captures['peer'] ?? last.captures['client'];

@@ -4,7 +4,7 @@
  */
 import { quorumOf } from '../../model/members.js';
 import { isVoter, type MemberView } from '../member-view.js';
-import { problem, type Problem } from './problem.js';
+import { createProblem, type Problem } from './problem.js';
 
 export interface Agreement {
   /** Null if it could not be compared, or if it is unknown who is right. */
@@ -40,29 +40,29 @@ function hasSameDigest({ digest: one }: MemberView, { digest: other }: MemberVie
   return one && other && one.zxid === other.zxid ? one.value === other.value : undefined;
 }
 
-function agrees(member: MemberView, leader: MemberView): boolean | undefined {
+function agreesWithLeader(member: MemberView, leader: MemberView): boolean | undefined {
   if (member === leader) return true;
   if (member.isMismatching) return false;
   return hasSameDigest(member, leader) ?? hasSameCount(member, leader) ?? (member.isMismatching === false || undefined);
 }
 
 /** Without digests, two followers agree only if the same number of znodes sets them apart from the leader. */
-function agreeAgainst(leader: MemberView, one: MemberView, other: MemberView): boolean {
+function agreeWithEachOther(leader: MemberView, one: MemberView, other: MemberView): boolean {
   return hasSameDigest(one, other) ?? (hasSameCount(one, other) === true && hasSameCount(one, leader) === false);
 }
 
 /** Groups the members by their data. Those that cannot be compared with the leader are in no group. */
 function groupByData(leader: MemberView, inSync: readonly MemberView[]): [Group, ...Group[]] {
-  const against: [MemberView, ...MemberView[]][] = [];
-  for (const member of inSync.filter((one) => agrees(one, leader) === false)) {
-    const group = against.find(([first]) => agreeAgainst(leader, first, member));
+  const differing: [MemberView, ...MemberView[]][] = [];
+  for (const member of inSync.filter((one) => agreesWithLeader(one, leader) === false)) {
+    const group = differing.find(([first]) => agreeWithEachOther(leader, first, member));
     if (group) group.push(member);
-    else against.push([member]);
+    else differing.push([member]);
   }
-  return [[leader, ...inSync.filter((one) => one !== leader && agrees(one, leader))], ...against];
+  return [[leader, ...inSync.filter((one) => one !== leader && agreesWithLeader(one, leader))], ...differing];
 }
 
-const difference = (member: MemberView, other: MemberView): string =>
+const describeDifference = (member: MemberView, other: MemberView): string =>
   hasSameCount(member, other) === false
     ? `${member.znodes} znodes instead of ${other.znodes}`
     : 'its digest differs after each write';
@@ -73,32 +73,32 @@ const idsOf = (members: readonly MemberView[]): number[] => members.map(({ id })
 export function compareData(leader: MemberView, inSync: readonly MemberView[], voters: number): Comparison {
   const groups = groupByData(leader, inSync);
   const [withLeader, ...others] = groups;
-  const against = others.flat();
-  const isMajority = (some: readonly MemberView[]): boolean =>
-    some.filter((one) => isVoter(one) && !one.isFreshCopy).length >= quorumOf(voters);
+  const differing = others.flat();
+  const isMajority = (group: readonly MemberView[]): boolean =>
+    group.filter((one) => isVoter(one) && !one.isFreshCopy).length >= quorumOf(voters);
   const trusted = groups.find(isMajority);
   // Under another leader, those who differ now are compared with each other.
-  const needsOtherLeader = isMajority(against) && against.some(({ digest }) => !digest);
+  const needsOtherLeader = isMajority(differing) && differing.some(({ digest }) => !digest);
 
   const agreementOf = (member: MemberView): Agreement => {
     if (trusted?.includes(member)) return { sameData: true };
-    if (trusted && agrees(member, leader) !== undefined) {
-      const cause = `its data differs from that of the majority: ${difference(member, trusted[0])}`;
-      return { sameData: false, problem: { ...problem(cause, 'rebuild'), kind: 'data-differs' } };
+    if (trusted && agreesWithLeader(member, leader) !== undefined) {
+      const cause = `its data differs from that of the majority: ${describeDifference(member, trusted[0])}`;
+      return { sameData: false, problem: { ...createProblem(cause, 'rebuild'), kind: 'data-differs' } };
     }
-    if (!against.includes(member)) return { sameData: null };
-    const found = `its data differs from the leader's, and zkd cannot tell who is right: ${difference(member, leader)}`;
-    const cause = `${found}${describeCopies([...withLeader, ...against])}`;
+    if (!differing.includes(member)) return { sameData: null };
+    const found = `its data differs from the leader's, and zkd cannot tell who is right: ${describeDifference(member, leader)}`;
+    const cause = `${found}${describeFreshCopies([...withLeader, ...differing])}`;
     const fix = needsOtherLeader ? 'other-leader' : 'choice';
-    return { sameData: null, problem: { ...problem(cause, fix), kind: 'data-differs' } };
+    return { sameData: null, problem: { ...createProblem(cause, fix), kind: 'data-differs' } };
   };
   return {
     agreements: new Map(inSync.map((member) => [member, agreementOf(member)])),
-    dispute: against.length > 0 ? { groups: groups.map(idsOf), trusted: idsOf(trusted ?? []) } : undefined,
+    dispute: differing.length > 0 ? { groups: groups.map(idsOf), trusted: idsOf(trusted ?? []) } : undefined,
   };
 }
 
-function describeCopies(members: readonly MemberView[]): string {
+function describeFreshCopies(members: readonly MemberView[]): string {
   const copies = members.filter((member) => isVoter(member) && member.isFreshCopy);
   return copies.map(({ id }) => `; member ${id} has a fresh copy of a leader's data, so it does not count`).join('');
 }

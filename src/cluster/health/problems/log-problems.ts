@@ -11,14 +11,14 @@ function findFatal(lines: readonly string[]): LogFinding | undefined {
 }
 
 /** Returns the known cause, if these lines have one, for which a server does not serve. */
-export function logProblem(lines: readonly string[]): Problem | undefined {
+export function findLogProblem(lines: readonly string[]): Problem | undefined {
   const finding = findFatal(lines);
   if (!finding || finding.kind === 'exception') return undefined;
-  return { cause: finding.cause, cure: finding.cure ?? { by: 'logs' } };
+  return { cause: finding.cause, remedy: finding.remedy ?? { action: 'logs' } };
 }
 
 /** Returns the known cause or else the last exception, as the end of a sentence. It is empty if there is neither. */
-export function loggedReason(lines: readonly string[]): string {
+export function describeLoggedReason(lines: readonly string[]): string {
   const finding = findFatal(lines);
   return finding ? `: ${finding.cause}` : '';
 }

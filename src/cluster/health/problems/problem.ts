@@ -1,5 +1,5 @@
 /** A problem of one member, with the fix that zkd suggests for it. */
-import type { Cure } from '../fixes/cure.js';
+import type { Remedy } from '../fixes/cure.js';
 
 /** The causes that callers need to tell apart. */
 export type CauseKind = 'certificate-expired' | 'data-differs' | 'incomplete-files';
@@ -8,10 +8,13 @@ export interface Problem {
   /** Completes "member 1: ...". */
   readonly cause: string;
   readonly kind?: CauseKind;
-  readonly cure: Cure;
+  readonly remedy: Remedy;
 }
 
-export const problem = (cause: string, by: Exclude<Cure['by'], 'maxbuffer' | 'disconnect'>): Problem => ({
+export const createProblem = (
+  cause: string,
+  action: Exclude<Remedy['action'], 'maxbuffer' | 'disconnect'>,
+): Problem => ({
   cause,
-  cure: { by },
+  remedy: { action },
 });

@@ -2,10 +2,10 @@
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { formatHex } from '../../../zookeeper/index.js';
 import { committedZxid, type Loss, type Progress } from '../../model/progress.js';
-import type { ProgressCheck, Unsaved } from '../checks/check-progress.js';
+import type { ProgressCheck, UnsavedMember } from '../checks/check-progress.js';
 import type { MemberCause } from '../readiness.js';
 
-export const describeUnsaved = ({ missing }: Unsaved): string =>
+export const describeUnsaved = ({ missing }: UnsavedMember): string =>
   `its files are incomplete, so its data is only in memory (missing: ${missing.join(', ')})`;
 
 export const describeProgress = (progress: Progress): string =>
@@ -17,7 +17,7 @@ export function describeLoss({ zxid }: Loss, progress: Progress): string {
   return `its files were incomplete at a restart, so writes are lost: it has served ${found}, but ${describeProgress(progress)}`;
 }
 
-export function progressCauses({ progress, unsaved }: ProgressCheck): MemberCause[] {
+export function listProgressCauses({ progress, unsaved }: ProgressCheck): MemberCause[] {
   const lost = progress?.loss ? [{ member: progress.loss.member, cause: describeLoss(progress.loss, progress) }] : [];
   const others = unsaved.filter(({ id }) => id !== progress?.loss?.member);
   return [...lost, ...others.map((member) => ({ member: member.id, cause: describeUnsaved(member) }))];
@@ -26,14 +26,14 @@ export function progressCauses({ progress, unsaved }: ProgressCheck): MemberCaus
 export const suggestBackup = (name: string): Suggestion =>
   advice`If you have a backup: ${cmd`zkd cluster restore FILE ${name} --replace --accept-data-loss`}`;
 
-export const lossCures = (name: string): Suggestion[] => [
+export const suggestLossRecovery = (name: string): Suggestion[] => [
   suggestBackup(name),
   'To continue with the data that is left:',
   cmd`zkd cluster up ${name} --accept-data-loss`,
 ];
 
 /** They come before all other fixes, which may end a server. Undefined if nothing was found. */
-export function progressCures(name: string, { progress, unsaved }: ProgressCheck): Suggestion[] | undefined {
-  if (progress?.loss) return lossCures(name);
+export function suggestProgressFixes(name: string, { progress, unsaved }: ProgressCheck): Suggestion[] | undefined {
+  if (progress?.loss) return suggestLossRecovery(name);
   return unsaved.length > 0 ? [cmd`zkd cluster up ${name}`] : undefined;
 }

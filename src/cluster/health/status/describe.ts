@@ -1,15 +1,15 @@
 /** Creates the `Cluster` and `Member` documents that commands print, from the observed state. Pure. */
 import type { EngineEndpoint } from '../../../engine/index.js';
 import { formatHex } from '../../../zookeeper/index.js';
-import { epochUnder, lagBehind, type MemberHealth } from '../../observe/servers/probe-member.js';
+import { effectiveEpoch, lagBehind, type MemberHealth } from '../../observe/servers/probe-member.js';
 import type { Role } from '../../model/members.js';
 import { containerName } from '../../model/names.js';
 import type { ObservedEnsemble, ObservedMember } from '../../observe/observe.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import { findLeader } from '../leader.js';
 import type { MemberView } from '../member-view.js';
-import { judge, type MemberCause, type MemberVerdict } from '../readiness.js';
-import type { Vantage } from '../../topology/vantage.js';
+import { evaluateReadiness, type MemberCause, type MemberEvaluation } from '../readiness.js';
+import type { ClientLocation } from '../../topology/vantage.js';
 import { securityOf, type SecurityState } from './security.js';
 import type { EnsembleView } from '../view.js';
 import {
@@ -60,7 +60,7 @@ export interface Cluster extends ClusterAddresses {
   readonly members: readonly Member[];
 }
 
-interface Described extends Vantage {
+interface DescribeContext extends ClientLocation {
   readonly record: EnsembleRecord;
 }
 
@@ -68,21 +68,21 @@ interface Described extends Vantage {
 function stateOf(observed: ObservedMember | undefined, health: MemberHealth | undefined): string {
   if (!observed) return 'gone';
   const { state, trouble } = observed.container;
-  const answers = health !== undefined && health.silence === null;
-  return state === 'running' && trouble !== undefined && !answers ? 'unavailable' : state;
+  const isResponding = health !== undefined && health.probeFailure === null;
+  return state === 'running' && trouble !== undefined && !isResponding ? 'unavailable' : state;
 }
 
 function describeMember(
   id: number,
   role: Role,
   observed: ObservedMember | undefined,
-  { record, ...vantage }: Described,
+  { record, ...location }: DescribeContext,
   health: MemberHealth | undefined,
   leader: MemberHealth | undefined,
   error: string | null,
-  verdict?: MemberVerdict,
+  evaluation?: MemberEvaluation,
 ): Member {
-  const own = recordOfMember(record, observed);
+  const memberRecord = recordOfMember(record, observed);
   return {
     id,
     container: containerName(record.cluster, id),
@@ -90,9 +90,9 @@ function describeMember(
     role,
     state: stateOf(observed, health),
     restarts: observed?.details?.restarts ?? 0,
-    address: externalAddress(vantage, own, id),
-    internalAddress: internalAddress(own, id),
-    ...describeServer(health, leader, verdict),
+    address: externalAddress(location, memberRecord, id),
+    internalAddress: internalAddress(memberRecord, id),
+    ...describeServer(health, leader, evaluation),
     error,
   };
 }
@@ -101,7 +101,7 @@ function describeMember(
 export function describeServer(
   health: MemberHealth | undefined,
   leader: MemberHealth | undefined,
-  verdict: MemberVerdict | undefined,
+  evaluation: MemberEvaluation | undefined,
 ) {
   const status = health?.status ?? null;
   const zxid = status?.zxid ?? null;
@@ -109,15 +109,15 @@ export function describeServer(
     mode: status?.mode ?? null,
     version: status?.version ?? null,
     zxid: zxid === null ? null : formatHex(zxid),
-    epoch: health ? epochUnder(leader, health) : null,
+    epoch: health ? effectiveEpoch(leader, health) : null,
     lag: health ? lagBehind(leader, health) : null,
     // Without the one that has asked.
     connections: status?.connections ? status.connections - 1 : (status?.connections ?? null),
     latencyMs: status?.latencyMs ?? null,
     outstanding: status?.outstanding ?? null,
-    serves: verdict?.serves ?? null,
-    inSync: verdict?.inSync ?? null,
-    sameData: verdict?.sameData ?? null,
+    serves: evaluation?.serves ?? null,
+    inSync: evaluation?.inSync ?? null,
+    sameData: evaluation?.sameData ?? null,
   };
 }
 
@@ -140,17 +140,17 @@ export function describeCluster(
   const record = recordInUse(observed);
   if (!record) throw new TypeError(`Ensemble "${observed.name}" has no record to describe`);
   const leader = findLeader(members);
-  const { verdicts } = judge(members);
-  const describe = ({ id, health, observed: there }: MemberView): Member =>
+  const { evaluations } = evaluateReadiness(members);
+  const describe = ({ id, health, observed: observedMember }: MemberView): Member =>
     describeMember(
       id,
       health.role,
-      there,
+      observedMember,
       { record, endpoint, ownContainer: observed.ownContainer },
       health,
       leader?.health,
       causes.find(({ member }) => member === id)?.cause ?? null,
-      verdicts.find((verdict) => verdict.id === id),
+      evaluations.find((evaluation) => evaluation.id === id),
     );
   return {
     ...describeAddresses(observed, endpoint),

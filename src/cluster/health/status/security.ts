@@ -1,12 +1,12 @@
 /** What the members of a secure ensemble show of its security. */
 import type { Engine } from '../../../engine/index.js';
-import { nameMembers } from '../../model/members.js';
+import { formatMemberIds } from '../../model/members.js';
 import { readRecord } from '../../model/record.js';
 import { renewalWarnings, suggestRenewal } from '../../model/renewal.js';
-import { DAY_MS, isDue, isTlsOnly } from '../../model/security.js';
+import { DAY_MS, isRenewalDue, isTlsOnly } from '../../model/security.js';
 import type { ObservedEnsemble } from '../../observe/observe.js';
 import { rotationWarnings } from '../../observe/security/rotation.js';
-import { findOtherUsers } from '../../observe/security/trust.js';
+import { findMembersWithOtherUsers } from '../../observe/security/trust.js';
 import { isRemoval, userStates, type UserState } from '../../observe/security/user-states.js';
 import type { EnsembleView } from '../view.js';
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
@@ -15,23 +15,24 @@ import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
 export type SecurityState = 'plain' | 'converting' | 'secure';
 
 /** How long before its end `status` warns of a user's certificate. */
-const USER_WARNING_MS = 30 * DAY_MS;
+const USER_EXPIRY_WARNING_MS = 30 * DAY_MS;
 
-const ownRecords = ({ members }: ObservedEnsemble) =>
+const memberRecords = ({ members }: ObservedEnsemble) =>
   Array.from(members.values(), ({ container }) => readRecord(container.labels));
 
 export function securityOf({ observed, members }: EnsembleView): SecurityState {
   if (!observed.record?.security) return 'plain';
   const isClosed =
-    [observed.record, ...ownRecords(observed)].every(isTlsOnly) && !members.some(({ health }) => health.hasPlainPort);
+    [observed.record, ...memberRecords(observed)].every(isTlsOnly) &&
+    !members.some(({ health }) => health.hasPlainPort);
   return isClosed ? 'secure' : 'converting';
 }
 
 function removalWarning(cluster: string, { name, id, pendingMembers, unknownMembers }: UserState): Advice {
   const certificate = name === null ? `certificate ${id}` : `certificate of user ${name}`;
-  const through = nameMembers([...pendingMembers, ...unknownMembers]);
+  const members = formatMemberIds([...pendingMembers, ...unknownMembers]);
   const list = cmd`zkd cluster user ls --cluster ${cluster}`;
-  return advice`the removed ${certificate} may still get in through ${through}: ${list}`;
+  return advice`the removed ${certificate} may still get in through ${members}: ${list}`;
 }
 
 /** What is no fault yet, each with its cure. */
@@ -41,23 +42,27 @@ export async function securityWarnings(engine: Engine, view: EnsembleView): Prom
   const up = cmd`zkd cluster up ${name}`;
   const secure = cmd`zkd cluster up ${name} --secure`;
   const renew = (user: string): Advice => suggestRenewal(name, user, 'DIR');
-  const ends = (time: string): string =>
+  const describeExpiry = (time: string): string =>
     `${Date.parse(time) < Date.now() ? 'has expired' : 'expires'} on ${time.slice(0, 10)}`;
-  const otherUsers = await findOtherUsers(engine, view.observed, record.security);
-  const behind = otherUsers.map(({ id }) => id);
+  const otherUsers = await findMembersWithOtherUsers(engine, view.observed, record.security);
+  const outdatedIds = otherUsers.map(({ id }) => id);
   const removals = userStates(view.observed, record.security, otherUsers).filter(isRemoval);
   const newest = new Map(record.security.users.map((user) => [user.name, user.expiresAt]));
   return [
     ...(securityOf(view) === 'secure' ? [] : [advice`not secure yet, plain clients still get in: ${secure}`]),
-    ...(behind.length === 0 ? [] : [advice`a change of the users has not reached ${nameMembers(behind)}: ${up}`]),
+    ...(outdatedIds.length === 0
+      ? []
+      : [advice`a change of the users has not reached ${formatMemberIds(outdatedIds)}: ${up}`]),
     ...(await rotationWarnings(engine, view.observed)),
     ...removals.map((removal) => removalWarning(name, removal)),
     ...view.members.flatMap(({ id, health: { expiresAt } }) =>
-      expiresAt && isDue(expiresAt) ? [advice`the certificate of member ${id} ${ends(expiresAt)}: ${up}`] : [],
+      expiresAt && isRenewalDue(expiresAt)
+        ? [advice`the certificate of member ${id} ${describeExpiry(expiresAt)}: ${up}`]
+        : [],
     ),
     ...renewalWarnings(name, record.security.users),
     ...[...newest]
-      .filter(([, time]) => Date.parse(time) - Date.now() < USER_WARNING_MS)
-      .map(([user, time]) => advice`the certificate of user ${user} ${ends(time)}: ${renew(user)}`),
+      .filter(([, time]) => Date.parse(time) - Date.now() < USER_EXPIRY_WARNING_MS)
+      .map(([user, time]) => advice`the certificate of user ${user} ${describeExpiry(time)}: ${renew(user)}`),
   ];
 }

@@ -4,18 +4,18 @@
  */
 import type { Engine } from '../../../engine/index.js';
 import type { ServerProbe } from '../../../zookeeper/index.js';
-import type { Cut } from '../../model/fault.js';
+import type { Partition } from '../../model/fault.js';
 import { checkProgress, refreshProgress, type ProgressCheck } from '../checks/check-progress.js';
 import { describeCluster, type Cluster } from './describe.js';
-import { activeCut } from '../../observe/faults.js';
+import { activePartition } from '../../observe/faults.js';
 import { findNonMembers, describeNonMembers, suggestLockOut, type NonMembers } from '../checks/non-members.js';
 import { noSuchEnsemble, observe } from '../../observe/observe.js';
 import { openJmxWarnings } from '../../observe/open-jmx.js';
-import { curesFor } from '../fixes/cures.js';
-import { explainTrouble } from '../checks/examine.js';
-import { progressCauses, progressCures } from '../problems/progress-problems.js';
-import { proveMembers } from '../checks/prove.js';
-import { judge, type MemberCause, type ReadinessResult } from '../readiness.js';
+import { suggestFixes } from '../fixes/cures.js';
+import { diagnoseMembers } from '../checks/examine.js';
+import { listProgressCauses, suggestProgressFixes } from '../problems/progress-problems.js';
+import { verifyMembers } from '../checks/prove.js';
+import { evaluateReadiness, type MemberCause, type ReadinessResult } from '../readiness.js';
 import { withComparison } from '../checks/record-comparison.js';
 import { securityWarnings } from './security.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../view.js';
@@ -32,7 +32,7 @@ export interface StatusResult<Text = Suggestion> {
   /** What needs attention although it is no fault of a member, and what was not checked. */
   readonly warnings?: readonly Text[];
   /** A fault of the network that is in force. */
-  readonly fault?: Cut;
+  readonly fault?: Partition;
 }
 
 /** Returns the status with its suggestions and warnings as text. */
@@ -44,7 +44,7 @@ export function withRenderedSuggestions(
 }
 
 /** No other command can start the members then. */
-const UNFINISHED = 'a restore from a backup is not finished; if it was killed, run the same command again';
+const UNFINISHED_RESTORE = 'a restore from a backup is not finished; if it was killed, run the same command again';
 
 /** Reads the status once. Rejects with `not-found` if the ensemble does not exist. */
 export const readStatus = async (engine: Engine, name: string, ask: ServerProbe): Promise<StatusResult> =>
@@ -69,10 +69,10 @@ interface FilesCheck extends ProgressCheck {
 }
 
 /** How often a watch looks at the members' files. That takes a process in each container. */
-const FILES_EVERY_MS = 30_000;
+const FILES_INTERVAL_MS = 30_000;
 
 async function checkFiles(engine: Engine, view: EnsembleView, earlier: FilesCheck | undefined): Promise<FilesCheck> {
-  if (earlier && performance.now() - earlier.checkedAt < FILES_EVERY_MS) return earlier;
+  if (earlier && performance.now() - earlier.checkedAt < FILES_INTERVAL_MS) return earlier;
   return { ...(await checkProgress(engine, view)), checkedAt: performance.now() };
 }
 
@@ -87,27 +87,27 @@ export async function checkStatus(
   if (!observed.record) throw noSuchEnsemble(name);
   const probe = { probe: ask, timeoutMs: PROBE_TIMEOUT_MS, after };
   const queried = await viewMembers(engine, observed, probe);
-  const [proven, files] = await Promise.all([
-    proveMembers(engine, queried, probe),
+  const [verified, files] = await Promise.all([
+    verifyMembers(engine, queried, probe),
     checkFiles(engine, queried, after?.files),
   ]);
-  const view = await explainTrouble(engine, proven);
-  const readiness = judge(view.members);
+  const view = await diagnoseMembers(engine, verified);
+  const readiness = evaluateReadiness(view.members);
   // While members differ, it is not known whose memory is worth saving.
   const findings = readiness.dispute ? { ...files, unsaved: [] } : files;
-  const ofFiles = progressCauses(findings);
+  const fileCauses = listProgressCauses(findings);
   const isUnfinished = observed.restore !== undefined && !observed.restore.isFilled;
-  const fault = activeCut(observed);
-  const causes = withFault(mergeCauses(ofFiles, readiness.causes), fault).map((found) =>
-    isUnfinished ? { ...found, cause: `${found.cause}: ${UNFINISHED}` } : found,
+  const fault = activePartition(observed);
+  const causes = withFault(mergeCauses(fileCauses, readiness.causes), fault).map((found) =>
+    isUnfinished ? { ...found, cause: `${found.cause}: ${UNFINISHED_RESTORE}` } : found,
   );
   const cluster = describeCluster(view, engine.endpoint, causes);
   if (files !== after?.files) await refreshProgress(engine, withComparison(files, cluster.members));
-  const [nonMembers, ofSecureEnsemble] = await Promise.all([
+  const [nonMembers, tlsWarnings] = await Promise.all([
     findNonMembers(engine, view, probe, after?.nonMembers),
     securityWarnings(engine, view),
   ]);
-  const security = [...openJmxWarnings(observed.record, [...observed.members.values()]), ...ofSecureEnsemble];
+  const security = [...openJmxWarnings(observed.record, [...observed.members.values()]), ...tlsWarnings];
   const lockOut = nonMembers && suggestLockOut(nonMembers, observed);
   const warnings = [
     ...(nonMembers && lockOut ? [advice`${describeNonMembers(nonMembers)}. ${lockOut}`] : []),
@@ -115,14 +115,14 @@ export async function checkStatus(
   ];
   return {
     view: { ...view, files, nonMembers },
-    causeKinds: collectCauseKinds(readiness, ofFiles, fault),
+    causeKinds: collectCauseKinds(readiness, fileCauses, fault),
     security,
     lockOut,
     status: {
       cluster,
-      healthy: readiness.ready && !fault && ofFiles.length === 0,
+      healthy: readiness.ready && !fault && fileCauses.length === 0,
       causes,
-      suggestions: (fault ? undefined : progressCures(name, findings)) ?? curesFor(view, readiness),
+      suggestions: (fault ? undefined : suggestProgressFixes(name, findings)) ?? suggestFixes(view, readiness),
       ...(fault && { fault }),
       ...((observed.record.security || warnings.length > 0) && { warnings }),
     },
@@ -131,12 +131,12 @@ export async function checkStatus(
 
 /** A problem with the files comes first in a member's cause, and an injected fault replaces the cause. */
 function collectCauseKinds(
-  { verdicts }: ReadinessResult,
+  { evaluations }: ReadinessResult,
   fileCauses: readonly MemberCause[],
-  fault: Cut | undefined,
+  fault: Partition | undefined,
 ): Map<number, CauseKind> {
   const kinds = new Map<number, CauseKind>();
-  for (const { id, problem } of verdicts) {
+  for (const { id, problem } of evaluations) {
     if (problem?.kind) kinds.set(id, problem.kind);
   }
   for (const { member } of fileCauses) kinds.set(member, 'incomplete-files');
@@ -152,7 +152,7 @@ function mergeCauses(first: readonly MemberCause[], second: readonly MemberCause
   return Array.from(causes, ([member, cause]) => ({ member, cause }));
 }
 
-function withFault(causes: readonly MemberCause[], fault: Cut | undefined): readonly MemberCause[] {
+function withFault(causes: readonly MemberCause[], fault: Partition | undefined): readonly MemberCause[] {
   if (!fault) return causes;
   const cause = `${fault.kind === 'isolate' ? 'isolated' : 'cut off from clients'} by the fault "${fault.kind}" until ${fault.until}`;
   return [

@@ -29,11 +29,11 @@ export interface WatchOptions {
   /** Ends the watch without an error, because nobody reads the output any more. */
   readonly until: AbortSignal;
   /** A check that takes longer means that the engine is unavailable; the default is 30 seconds. */
-  readonly lookTimeoutMs?: number;
+  readonly checkTimeoutMs?: number;
   readonly clock?: Clock;
 }
 
-const LOOK_TIMEOUT_MS = 30_000;
+const CHECK_TIMEOUT_MS = 30_000;
 
 /**
  * Yields an update after each check. Ends when `until` aborts. Rejects with the reason of `signal`, with `not-found`
@@ -44,7 +44,7 @@ export async function* watchStatus(
   checkOnce: (after?: StatusCheck['view']) => Promise<StatusCheck>,
   options: WatchOptions,
 ): AsyncGenerator<StatusUpdate, void, undefined> {
-  const { intervalMs, signal, until, lookTimeoutMs = LOOK_TIMEOUT_MS, clock = systemClock } = options;
+  const { intervalMs, signal, until, checkTimeoutMs = CHECK_TIMEOUT_MS, clock = systemClock } = options;
   const ended = AbortSignal.any([signal, until]);
   let last: string | undefined;
   let isLost = false;
@@ -57,15 +57,15 @@ export async function* watchStatus(
   try {
     for (;;) {
       try {
-        check = await inTime(look(), lookTimeoutMs, ended);
+        check = await withTimeout(look(), checkTimeoutMs, ended);
         const { status } = check;
         if (isLost) yield { kind: 'back' };
         isLost = false;
-        const seen = JSON.stringify(withoutCounters(status));
-        yield { kind: 'status', status, isNew: seen !== last };
-        last = seen;
+        const serialized = JSON.stringify(withoutCounters(status));
+        yield { kind: 'status', status, isNew: serialized !== last };
+        last = serialized;
       } catch (error) {
-        if (last === undefined || !isPassing(error)) throw error;
+        if (last === undefined || !isTemporary(error)) throw error;
         if (!isLost) yield { kind: 'lost', error };
         isLost = true;
       }
@@ -81,17 +81,17 @@ export async function* watchStatus(
  * Adds a timeout to a check. It fails like an unavailable engine, because an engine that hangs would block the watch
  * without any message.
  */
-async function inTime<T>(look: Promise<T>, timeoutMs: number, ended: AbortSignal): Promise<T> {
+async function withTimeout<T>(look: Promise<T>, timeoutMs: number, ended: AbortSignal): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
-  const tooLong = new Promise<never>((_, reject) => {
-    const words = `The engine has not answered for ${formatDurationMs(timeoutMs)}`;
+  const timeout = new Promise<never>((_, reject) => {
+    const message = `The engine has not answered for ${formatDurationMs(timeoutMs)}`;
     timer = setTimeout(
-      () => reject(new ZkdError('engine-unavailable', words, { details: { reason: 'unreachable' } })),
+      () => reject(new ZkdError('engine-unavailable', message, { details: { reason: 'unreachable' } })),
       timeoutMs,
     );
   });
   try {
-    return await unlessAborted(Promise.race([look, tooLong]), ended);
+    return await unlessAborted(Promise.race([look, timeout]), ended);
   } finally {
     clearTimeout(timer);
   }
@@ -111,6 +111,6 @@ const withoutCounters = (status: StatusResult): object => ({
 });
 
 /** Whether the error is temporary. An engine that is shutting down may report errors of its own. */
-function isPassing(error: unknown): error is ZkdError {
+function isTemporary(error: unknown): error is ZkdError {
   return error instanceof ZkdError && (error.code === 'engine-unavailable' || hasReason(error, 'other'));
 }

@@ -4,7 +4,7 @@
  */
 import type { Engine } from '../../../engine/index.js';
 
-export interface Start {
+export interface ServerStart {
   /** The last transaction that it has loaded; -1 without data. */
   readonly zxid: bigint;
   /** The loaded data does not have the digests that the transactions name. */
@@ -13,22 +13,22 @@ export interface Start {
   role?: 'leading' | 'following';
 }
 
-const LOADED = /Snapshot loaded in \d+ ms, highest zxid is 0x([0-9a-f]+)/;
-const LOADING = /Reading snapshot /;
-const MISMATCH = /First digest mismatch/;
-const SERVING = /Peer state changed: (leading|following|observing) - broadcast/;
+const LOADED_LINE = /Snapshot loaded in \d+ ms, highest zxid is 0x([0-9a-f]+)/;
+const LOADING_LINE = /Reading snapshot /;
+const MISMATCH_LINE = /First digest mismatch/;
+const SERVING_LINE = /Peer state changed: (leading|following|observing) - broadcast/;
 
 /** Empty if the log is gone, or has no INFO lines. */
-export async function readLaterStarts(engine: Engine, container: string, recordedAt: string): Promise<Start[]> {
-  const starts: Start[] = [];
+export async function readLaterStarts(engine: Engine, container: string, recordedAt: string): Promise<ServerStart[]> {
+  const starts: ServerStart[] = [];
   let hasMismatch = false;
   // The time of the record is rounded down.
   for await (const { line } of engine.logs(container, { since: Date.parse(recordedAt) / 1000 + 1 })) {
-    if (LOADING.test(line)) hasMismatch = false;
-    if (MISMATCH.test(line)) hasMismatch = true;
-    const loaded = LOADED.exec(line)?.[1];
+    if (LOADING_LINE.test(line)) hasMismatch = false;
+    if (MISMATCH_LINE.test(line)) hasMismatch = true;
+    const loaded = LOADED_LINE.exec(line)?.[1];
     if (loaded !== undefined) starts.push({ zxid: BigInt.asIntN(64, BigInt(`0x${loaded}`)), hasMismatch });
-    const state = SERVING.exec(line)?.[1];
+    const state = SERVING_LINE.exec(line)?.[1];
     const last = starts.at(-1);
     if (last && state !== undefined) last.role ??= state === 'leading' ? 'leading' : 'following';
   }

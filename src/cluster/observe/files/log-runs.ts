@@ -2,45 +2,45 @@
 import type { Bytes } from '../../../runtime/streams/tar.js';
 
 /** Consecutive transactions. */
-export interface Run {
+export interface ZxidRange {
   readonly first: bigint;
   last: bigint;
 }
 
 const FILE_HEADER_BYTES = 16;
 /** A record has a checksum, a length, the transaction, and one closing byte. */
-const LENGTH_AT = 8;
-const TRANSACTION_AT = 12;
-const ZXID_AT = 24;
-const HEAD_BYTES = 32;
+const LENGTH_OFFSET = 8;
+const TRANSACTION_OFFSET = 12;
+const ZXID_OFFSET = 24;
+const RECORD_HEAD_BYTES = 32;
 
 /** Reads the log to its end, or stops as soon as it has reached `until`. */
-export async function readRuns(content: Bytes, until?: bigint): Promise<Run[]> {
-  const runs: Run[] = [];
-  let held: Buffer = Buffer.alloc(0);
+export async function readZxidRanges(content: Bytes, until?: bigint): Promise<ZxidRange[]> {
+  const ranges: ZxidRange[] = [];
+  let buffered: Buffer = Buffer.alloc(0);
   /** Where the next record starts, counted from the first byte that is held. */
-  let at = FILE_HEADER_BYTES;
+  let offset = FILE_HEADER_BYTES;
   for await (const chunk of content) {
-    if (at === Infinity) continue;
-    const bytes = Buffer.concat([held, chunk]);
-    while (at + HEAD_BYTES <= bytes.length) {
-      const length = bytes.readUInt32BE(at + LENGTH_AT);
-      if (length > 0) extend(runs, bytes.readBigInt64BE(at + ZXID_AT));
+    if (offset === Infinity) continue;
+    const bytes = Buffer.concat([buffered, chunk]);
+    while (offset + RECORD_HEAD_BYTES <= bytes.length) {
+      const length = bytes.readUInt32BE(offset + LENGTH_OFFSET);
+      if (length > 0) addZxid(ranges, bytes.readBigInt64BE(offset + ZXID_OFFSET));
       // The rest of a log is zeros.
-      at += length > 0 ? TRANSACTION_AT + length + 1 : Infinity;
+      offset += length > 0 ? TRANSACTION_OFFSET + length + 1 : Infinity;
     }
-    if (until !== undefined && (at === Infinity || includesZxid(runs, until))) break;
-    held = bytes.subarray(Math.min(at, bytes.length));
-    at = Math.max(at - bytes.length, 0);
+    if (until !== undefined && (offset === Infinity || includesZxid(ranges, until))) break;
+    buffered = bytes.subarray(Math.min(offset, bytes.length));
+    offset = Math.max(offset - bytes.length, 0);
   }
-  return runs;
+  return ranges;
 }
 
-function extend(runs: Run[], zxid: bigint): void {
-  const run = runs.at(-1);
-  if (run && zxid === run.last + 1n) run.last = zxid;
-  else runs.push({ first: zxid, last: zxid });
+function addZxid(ranges: ZxidRange[], zxid: bigint): void {
+  const range = ranges.at(-1);
+  if (range && zxid === range.last + 1n) range.last = zxid;
+  else ranges.push({ first: zxid, last: zxid });
 }
 
-export const includesZxid = (runs: readonly Run[], zxid: bigint): boolean =>
-  runs.some(({ first, last }) => first <= zxid && zxid <= last);
+export const includesZxid = (ranges: readonly ZxidRange[], zxid: bigint): boolean =>
+  ranges.some(({ first, last }) => first <= zxid && zxid <= last);

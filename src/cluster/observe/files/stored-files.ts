@@ -7,7 +7,7 @@ import type { Engine } from '../../../engine/index.js';
 import { epochOf } from '../../../zookeeper/index.js';
 import { filesOfKind, isGap, LOG_FOLDER, SNAPSHOT_FOLDER, zxidOfFile } from '../../model/data-names.js';
 import type { MemberProgress } from '../../model/progress.js';
-import { includesZxid, readRuns, type Run } from './log-runs.js';
+import { includesZxid, readZxidRanges, type ZxidRange } from './log-runs.js';
 
 /** What a server would load from its files. */
 export interface StoredData {
@@ -15,7 +15,7 @@ export interface StoredData {
   readonly snapshot: bigint | undefined;
   readonly newestLog: string | undefined;
   /** The transactions after the snapshot, up to the first gap. */
-  readonly runs: readonly Run[];
+  readonly ranges: readonly ZxidRange[];
   readonly hasGap: boolean;
   /** The last of them. */
   readonly zxid: bigint;
@@ -60,11 +60,11 @@ export class StoredFiles {
   /** Whether the files have everything up to the recorded transaction. */
   async reaches(recorded: MemberProgress): Promise<boolean> {
     if (await this.#hasRecordedFiles(recorded)) return true;
-    const { snapshot, runs } = await this.data();
+    const { snapshot, ranges } = await this.data();
     if (snapshot === undefined) return false;
     // A higher zxid proves nothing: it may be from a start without these transactions.
     const known = [BigInt(recorded.zxid), ...[recorded.snapshot, ...recorded.logs].map(zxidOfFile)];
-    return known.every((zxid) => zxid <= snapshot || includesZxid(runs, zxid));
+    return known.every((zxid) => zxid <= snapshot || includesZxid(ranges, zxid));
   }
 
   /**
@@ -80,7 +80,7 @@ export class StoredFiles {
   }
 
   /** Whether the log of the last epoch is gone. An epoch in which nothing was written has none either. */
-  async missesEpoch(epoch: number): Promise<boolean> {
+  async isEpochLogMissing(epoch: number): Promise<boolean> {
     const first = (BigInt(epoch) << 32n) + 1n;
     if ((await this.has(`${LOG_FOLDER}/log.${first.toString(16)}`)) || !(await this.hasRemovedLog())) return false;
     const { zxid, newestLog, hasGap } = await this.data();
@@ -88,11 +88,11 @@ export class StoredFiles {
   }
 
   /** Whether the log after the newest snapshot is gone. Reads no folder if `recordedLog` is the newest. */
-  async missesLastLog(recordedLog: string | undefined): Promise<boolean> {
-    const isRecordedThere = recordedLog !== undefined && (await this.has(`${LOG_FOLDER}/${recordedLog}`));
-    if (!(await this.hasRemovedLog(isRecordedThere ? recordedLog : undefined))) return false;
-    const { runs, newestLog, hasGap } = await this.data();
-    return runs.length === 0 && !hasGap && (await this.hasRemovedLog(newestLog));
+  async isLastLogMissing(recordedLog: string | undefined): Promise<boolean> {
+    const hasRecordedLog = recordedLog !== undefined && (await this.has(`${LOG_FOLDER}/${recordedLog}`));
+    if (!(await this.hasRemovedLog(hasRecordedLog ? recordedLog : undefined))) return false;
+    const { ranges, newestLog, hasGap } = await this.data();
+    return ranges.length === 0 && !hasGap && (await this.hasRemovedLog(newestLog));
   }
 
   async #hasRecordedFiles({ zxid, snapshot, logs }: MemberProgress): Promise<boolean> {
@@ -109,33 +109,33 @@ export class StoredFiles {
   /** An older copy of a log has the same name and size. */
   async #logIncludes(path: string, zxid: bigint): Promise<boolean> {
     for await (const { content } of this.engine.streamFiles(this.container, `${this.root}${path}`))
-      return includesZxid(await readRuns(content, zxid), zxid);
+      return includesZxid(await readZxidRanges(content, zxid), zxid);
     return false;
   }
 
   async #readData(): Promise<StoredData> {
     const names: string[] = [];
-    const logged: Run[] = [];
+    const logged: ZxidRange[] = [];
     for (const folder of [SNAPSHOT_FOLDER, LOG_FOLDER])
       for await (const { path, content } of this.engine.streamFiles(this.container, `${this.root}${folder}`)) {
         const name = posix.basename(path);
         names.push(name);
-        if (filesOfKind('log', [name]).length > 0) logged.push(...(await readRuns(content)));
+        if (filesOfKind('log', [name]).length > 0) logged.push(...(await readZxidRanges(content)));
       }
     const newest = filesOfKind('snapshot', names).at(-1);
     const snapshot = newest === undefined ? undefined : zxidOfFile(newest);
-    return { snapshot, newestLog: filesOfKind('log', names).at(-1), ...followRuns(snapshot ?? 0n, logged) };
+    return { snapshot, newestLog: filesOfKind('log', names).at(-1), ...followRanges(snapshot ?? 0n, logged) };
   }
 }
 
-function followRuns(snapshot: bigint, logged: readonly Run[]): Pick<StoredData, 'runs' | 'hasGap' | 'zxid'> {
-  const runs: Run[] = [];
+function followRanges(snapshot: bigint, logged: readonly ZxidRange[]): Pick<StoredData, 'ranges' | 'hasGap' | 'zxid'> {
+  const ranges: ZxidRange[] = [];
   let zxid = snapshot;
-  for (const run of logged.toSorted((a, b) => Number(a.first - b.first))) {
-    if (run.last <= zxid) continue;
-    if (isGap(zxid, run.first)) return { runs, hasGap: true, zxid };
-    runs.push(run);
-    zxid = run.last;
+  for (const range of logged.toSorted((a, b) => Number(a.first - b.first))) {
+    if (range.last <= zxid) continue;
+    if (isGap(zxid, range.first)) return { ranges, hasGap: true, zxid };
+    ranges.push(range);
+    zxid = range.last;
   }
-  return { runs, hasGap: false, zxid };
+  return { ranges, hasGap: false, zxid };
 }

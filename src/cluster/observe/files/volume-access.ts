@@ -5,7 +5,7 @@ import { hasReason } from '../../../errors.js';
 import { retryUntil } from '../../../runtime/async/retry-until.js';
 import { runThenCleanUp } from '../../../runtime/rollback.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
-import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL, filesName } from '../../model/names.js';
+import { LABEL, RECREATED_LABEL, TEMPORARY_LABEL, filesContainerName } from '../../model/names.js';
 import type { EnsembleRecord } from '../../model/record.js';
 
 /** A member's folders, such as /data, are below `root` in the container. */
@@ -14,7 +14,7 @@ export interface MemberFolders {
   readonly root: string;
 }
 
-const ACCESS_WAIT = { timeoutMs: 10_000, intervalMs: 50 };
+const ACCESS_WAIT_OPTIONS = { timeoutMs: 10_000, intervalMs: 50 };
 
 const namePrefix = (cluster: string): string => `zkd-${cluster}.volumes-`;
 export const rootOfMember = (id: number): string => `/member-${id}`;
@@ -52,27 +52,27 @@ export async function withVolumeAccess<T>(
       await engine.removeContainer(name, { anonymousVolumes: true });
       const recreated = await engine.listVolumes({ labels: { [RECREATED_LABEL]: name } });
       // If a member has started to use one meanwhile, it stays.
-      await Promise.allSettled(recreated.map((volume) => removeAfterAccess(engine, record.cluster, volume.name)));
+      await Promise.allSettled(recreated.map((volume) => removeVolumeAfterAccess(engine, record.cluster, volume.name)));
     },
     suggestions: [cmd`docker rm --volumes ${name}`],
   });
 }
 
 /** Removes the containers that a killed zkd has left. They keep volumes from being removed. */
-export async function removeVolumeAccess(engine: Engine, cluster: string): Promise<void> {
-  const left = await listAccessContainers(engine, cluster);
-  await Promise.all(left.map(({ id }) => engine.removeContainer(id, { anonymousVolumes: true })));
+export async function removeAccessContainers(engine: Engine, cluster: string): Promise<void> {
+  const leftover = await listAccessContainers(engine, cluster);
+  await Promise.all(leftover.map(({ id }) => engine.removeContainer(id, { anonymousVolumes: true })));
 }
 
 /** Removes a volume. If another zkd is reading it, such as `status --watch`, this waits for that first. */
-export async function removeAfterAccess(engine: Engine, cluster: string, volume: string): Promise<void> {
+export async function removeVolumeAfterAccess(engine: Engine, cluster: string, volume: string): Promise<void> {
   try {
     await engine.removeVolume(volume);
   } catch (error) {
     if (!hasReason(error, 'volume-in-use')) throw error;
     const hasEnded = async (): Promise<true | undefined> =>
       (await listAccessContainers(engine, cluster)).length === 0 ? true : undefined;
-    await retryUntil(hasEnded, ACCESS_WAIT);
+    await retryUntil(hasEnded, ACCESS_WAIT_OPTIONS);
     await engine.removeVolume(volume);
   }
 }
@@ -84,7 +84,10 @@ async function listAccessContainers(engine: Engine, cluster: string): Promise<Co
 
 /** Removes the containers for files that a killed zkd has left. They keep volumes from being removed. */
 export async function removeFilesContainer(engine: Engine, name: string): Promise<void> {
-  const [left] = await Promise.all([engine.findContainer(filesName(name)), removeVolumeAccess(engine, name)]);
-  if (left?.labels[TEMPORARY_LABEL] === name)
-    await engine.removeContainer(left.id, { force: true, anonymousVolumes: true });
+  const [leftover] = await Promise.all([
+    engine.findContainer(filesContainerName(name)),
+    removeAccessContainers(engine, name),
+  ]);
+  if (leftover?.labels[TEMPORARY_LABEL] === name)
+    await engine.removeContainer(leftover.id, { force: true, anonymousVolumes: true });
 }

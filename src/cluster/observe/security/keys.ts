@@ -3,7 +3,7 @@ import type { Engine } from '../../../engine/index.js';
 import { hasReason, ZkdError } from '../../../errors.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 import type { TlsOptions } from '../../../zookeeper/index.js';
-import { parseKeys, TLS_FILE, trustedAuthority, type Keys } from '../../model/keys.js';
+import { parseKeys, TLS_FILE, trustedCaCertificate, type Keys } from '../../model/keys.js';
 import type { EnsembleRecord } from '../../model/record.js';
 import { FIRST_GENERATION, keyStateOf } from '../../model/rotation.js';
 import type { ObservedEnsemble } from '../observe.js';
@@ -38,27 +38,30 @@ async function readKeys(engine: Engine, container: string, path: string): Promis
   }
 }
 
-interface OwnKeys extends Keys {
+interface KeysWithTls extends Keys {
   /** How zkd connects. */
   readonly tls: TlsOptions;
 }
 
 /** By engine, and by the ensemble's random id and the state of its keys. Reading them takes longer than a probe. */
-const known = new WeakMap<Engine, Map<string, Promise<OwnKeys | undefined>>>();
+const cachesByEngine = new WeakMap<Engine, Map<string, Promise<KeysWithTls | undefined>>>();
 
 /** Undefined for a plain ensemble, and if no member has them. */
-export async function keysOf(engine: Engine, { record, members }: ObservedEnsemble): Promise<OwnKeys | undefined> {
+export async function loadKeys(
+  engine: Engine,
+  { record, members }: ObservedEnsemble,
+): Promise<KeysWithTls | undefined> {
   if (!record?.security) return undefined;
-  const all = known.get(engine) ?? new Map<string, Promise<OwnKeys | undefined>>();
+  const cache = cachesByEngine.get(engine) ?? new Map<string, Promise<KeysWithTls | undefined>>();
   // Those of a container that was never started may still be replaced.
   const started = [...members.values()].flatMap(({ container }) =>
     container.state === 'created' ? [] : [container.id],
   );
   const { generation, trusted } = keyStateOf(record.security);
   const key = `${record.ensemble}/${generation}/${trusted}`;
-  const reading = all.get(key) ?? findKeys(engine, record, started).then((keys) => keys && withTls(keys, record));
-  known.set(engine, all.set(key, reading));
-  if (!(await reading.catch(() => undefined))) all.delete(key);
+  const reading = cache.get(key) ?? findKeys(engine, record, started).then((keys) => keys && withTls(keys, record));
+  cachesByEngine.set(engine, cache.set(key, reading));
+  if (!(await reading.catch(() => undefined))) cache.delete(key);
   return reading;
 }
 
@@ -66,16 +69,16 @@ export async function keysOf(engine: Engine, { record, members }: ObservedEnsemb
  * Every member's certificate has the name `localhost`, whatever address zkd dials, and the authority signs no other
  * server. During a rotation, members may still have a certificate of the previous CA.
  */
-function withTls(keys: Keys, { security }: EnsembleRecord): OwnKeys {
-  const authorities = [...new Set([keys.authority.certificate, trustedAuthority(keys, security)])].join('');
-  const ca = Buffer.from(authorities);
+function withTls(keys: Keys, { security }: EnsembleRecord): KeysWithTls {
+  const caCertificates = [...new Set([keys.authority.certificate, trustedCaCertificate(keys, security)])].join('');
+  const ca = Buffer.from(caCertificates);
   const cert = Buffer.from(keys.client.certificate);
   const key = Buffer.from(keys.client.key);
   return { ...keys, tls: { ca, cert, key, serverName: 'localhost' } };
 }
 
-export async function demandKeys(engine: Engine, observed: ObservedEnsemble): Promise<OwnKeys> {
-  const keys = await keysOf(engine, observed);
+export async function requireKeys(engine: Engine, observed: ObservedEnsemble): Promise<KeysWithTls> {
+  const keys = await loadKeys(engine, observed);
   const { name } = observed;
   if (keys) return keys;
   throw new ZkdError('zookeeper-unavailable', `No container of ensemble "${name}" has its keys`, {

@@ -2,54 +2,54 @@
 import { X509Certificate } from 'node:crypto';
 import type { Engine } from '../../../engine/index.js';
 import { advice, cmd, type Advice } from '../../../runtime/text/suggestion.js';
-import { TLS_FILE, trustedAuthority, type Keys } from '../../model/keys.js';
+import { TLS_FILE, trustedCaCertificate, type Keys } from '../../model/keys.js';
 import { memberIds } from '../../model/members.js';
 import { readRecord } from '../../model/record.js';
-import { isRotationDue, keyChanges, keyStateOf, usersWithout } from '../../model/rotation.js';
+import { isRotationDue, describeKeyChanges, keyStateOf, usersWithoutCa } from '../../model/rotation.js';
 import type { Security } from '../../model/security.js';
-import { keysOf } from './keys.js';
+import { loadKeys } from './keys.js';
 import type { ObservedEnsemble } from '../observe.js';
 
 /**
  * Returns the members that have not taken the last step of a rotation. Those of an ephemeral ensemble keep their
  * containers and labels, so their files are read.
  */
-export async function findOtherKeys(engine: Engine, observed: ObservedEnsemble): Promise<number[]> {
+export async function findMembersWithOldKeys(engine: Engine, observed: ObservedEnsemble): Promise<number[]> {
   const { record } = observed;
   const security = record?.security;
   if (!security?.keys || !record) return [];
-  const keys = record.settings.ephemeral && (await keysOf(engine, observed));
+  const keys = record.settings.ephemeral && (await loadKeys(engine, observed));
   const present = memberIds(record).flatMap((id) => observed.members.get(id) ?? []);
   const found = present.map(async ({ id, container }) => {
     const isCurrent = keys
       ? await hasKeyFiles(engine, container.id, keys, security)
-      : keyChanges(keyStateOf(readRecord(container.labels)?.security), keyStateOf(security)).length === 0;
+      : describeKeyChanges(keyStateOf(readRecord(container.labels)?.security), keyStateOf(security)).length === 0;
     return isCurrent ? [] : [id];
   });
   return (await Promise.all(found)).flat();
 }
 
 async function hasKeyFiles(engine: Engine, container: string, keys: Keys, security: Security): Promise<boolean> {
-  const [own, trusted] = await Promise.all(
-    [TLS_FILE.member, TLS_FILE.authority].map((path) => engine.readFile(container, path)),
+  const [certificate, trusted] = await Promise.all(
+    [TLS_FILE.member, TLS_FILE.ca].map((path) => engine.readFile(container, path)),
   );
-  if (!own || trusted?.toString() !== trustedAuthority(keys, security)) return false;
-  return new X509Certificate(own).verify(new X509Certificate(keys.authority.certificate).publicKey);
+  if (!certificate || trusted?.toString() !== trustedCaCertificate(keys, security)) return false;
+  return new X509Certificate(certificate).verify(new X509Certificate(keys.authority.certificate).publicKey);
 }
 
 /** Whether a member still trusts a CA that is being replaced, or has to be. */
 export async function isRotationUnfinished(engine: Engine, observed: ObservedEnsemble): Promise<boolean> {
-  return isRotationDue(observed.record?.security) || (await findOtherKeys(engine, observed)).length > 0;
+  return isRotationDue(observed.record?.security) || (await findMembersWithOldKeys(engine, observed)).length > 0;
 }
 
 /** Warns of users whose `ca.pem` is older than this generation of the keys. */
 export function oldCaWarnings(name: string, security: Security, generation: number): Advice[] {
-  const users = usersWithout(security, [generation]);
+  const users = usersWithoutCa(security, [generation]);
   if (users.length === 0) return [];
-  const whose = `${users.length === 1 ? 'user' : 'users'} ${users.join(', ')}`;
+  const owners = `${users.length === 1 ? 'user' : 'users'} ${users.join(', ')}`;
   const update = cmd`zkd cluster user add ${users} --out DIR --cluster ${name}`;
   return [
-    advice`the files of ${whose} keep working, but trust the old CA, so whoever has its key can pose as a member to these clients. Update the files and hand them out again: ${update}`,
+    advice`the files of ${owners} keep working, but trust the old CA, so whoever has its key can pose as a member to these clients. Update the files and hand them out again: ${update}`,
   ];
 }
 

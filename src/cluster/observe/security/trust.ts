@@ -3,7 +3,7 @@ import type { Engine } from '../../../engine/index.js';
 import { readRecord } from '../../model/record.js';
 import type { Security, User } from '../../model/security.js';
 import type { TrustedUsers } from '../../model/trust-store.js';
-import { lostHosts } from '../../topology/lost-hosts.js';
+import { findLostHosts } from '../../topology/lost-hosts.js';
 import type { ObservedEnsemble } from '../observe.js';
 import type { MemberTrust } from '../../topology/member-trust.js';
 import { topologyOf } from '../../topology/topology-of.js';
@@ -20,7 +20,7 @@ export async function readTrust(engine: Engine, observed: ObservedEnsemble): Pro
 }
 
 /** Returns the members whose users differ from those of `security`. */
-export async function findOtherUsers(
+export async function findMembersWithOtherUsers(
   engine: Engine,
   observed: ObservedEnsemble,
   security: Security,
@@ -42,11 +42,14 @@ export const removedIds = ({ users }: Security, { listed }: TrustedUsers): strin
 
 /** Returns the members on lost hosts. zkd cannot know whether their servers run, or with which users. */
 export const unreachableMembers = (observed: ObservedEnsemble): number[] =>
-  lostHosts(observed).map(({ member }) => member.id);
+  findLostHosts(observed).map(({ member }) => member.id);
 
 /** Finds the user of a certificate, also of a removed one. Earlier releases kept those only in the members' labels. */
 export function findCertificate({ record, members }: ObservedEnsemble, id: string): User | undefined {
   const records = [record, ...Array.from(members.values(), ({ container }) => readRecord(container.labels))];
-  const known = records.flatMap((one) => [...(one?.security?.users ?? []), ...(one?.security?.removed ?? [])]);
+  const known = records.flatMap((candidate) => [
+    ...(candidate?.security?.users ?? []),
+    ...(candidate?.security?.removed ?? []),
+  ]);
   return known.find((user) => user.id === id);
 }

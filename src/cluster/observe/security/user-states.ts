@@ -1,6 +1,6 @@
 /** Compares the users in the record of a secure ensemble with those that its members let in. Pure. */
 import { compare } from '../../../runtime/compare.js';
-import { newestOf } from '../../model/renewal.js';
+import { newestCertificateOf } from '../../model/renewal.js';
 import { isExpired, type Security, type User } from '../../model/security.js';
 import type { ObservedEnsemble } from '../observe.js';
 import { findCertificate, removedIds, unreachableMembers } from './trust.js';
@@ -40,7 +40,7 @@ export function userStates(observed: ObservedEnsemble, security: Security, trust
   const present = security.users.map((user): UserState => {
     const { name, id, expiresAt } = user;
     const pendingMembers = known.filter(({ loaded }) => !loaded.includes(id)).map((member) => member.id);
-    const pendingIn = user === newestOf(security.users, name) ? user.pendingIn : undefined;
+    const pendingIn = user === newestCertificateOf(security.users, name) ? user.pendingIn : undefined;
     const state = pendingMembers.length > 0 ? 'adding' : stateOfAccepted(user, pendingIn);
     return { name, id, expiresAt, state, pendingMembers, unknownMembers, ...(pendingIn && { pendingIn }) };
   });

@@ -46,15 +46,15 @@ export async function identifyLearners(engine: Engine, search: LearnerSearch): P
 /** Returns the names of the containers on the same networks, by their addresses. */
 async function listNeighbours(engine: Engine, container: string): Promise<Map<string, string>> {
   const containers = await engine.listContainers({});
-  const own = containers.find(({ id, name }) => id === container || name === container);
+  const self = containers.find(({ id, name }) => id === container || name === container);
   const addressesOf = ({ networks }: ContainerSummary): string[] =>
     networks
-      .filter((network) => network.address !== '' && own?.networks.some(({ name }) => name === network.name))
+      .filter((network) => network.address !== '' && self?.networks.some(({ name }) => name === network.name))
       .map(({ address }) => address);
   return new Map(containers.flatMap((other) => addressesOf(other).map((address) => [address, other.name] as const)));
 }
 
-const LOG_LINES_READ = 20_000;
+const MAX_LOG_LINES = 20_000;
 const NEW_LEADERSHIP = 'LEADING - LEADER ELECTION TOOK';
 const UNLISTED_LEARNER = /Follower sid: (\d+) not in the current config/;
 const END_OF_CONNECTION = '* GOODBYE ';
@@ -64,7 +64,7 @@ const THREAD = /LearnerHandler-[\w.-]*\/([\d.]+):\d+/;
 /** Returns the learners that were not in the leader's list when they connected, and have not disconnected since. */
 async function readUnlistedLearners(engine: Engine, leader: string): Promise<Learner[]> {
   const byThread = new Map<string, Learner>();
-  for await (const { line } of engine.logs(leader, { tail: LOG_LINES_READ })) {
+  for await (const { line } of engine.logs(leader, { tail: MAX_LOG_LINES })) {
     const [thread, address] = THREAD.exec(line) ?? [];
     const id = UNLISTED_LEARNER.exec(line)?.[1];
     if (id !== undefined) byThread.set(thread ?? id, { id: Number(id), address });

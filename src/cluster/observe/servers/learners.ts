@@ -35,7 +35,8 @@ export function countUnlisted(
   counts: readonly (LearnerCounts | undefined)[],
   servers: ReadonlyMap<number, string>,
 ): number {
-  const total = (key: keyof LearnerCounts): number => counts.reduce((sum, one) => sum + (one?.[key] ?? 0), 0);
+  const total = (key: keyof LearnerCounts): number =>
+    counts.reduce((sum, serverCounts) => sum + (serverCounts?.[key] ?? 0), 0);
   const listedObservers = [...servers.values()].filter(isObserverLine).length;
   const listedFollowers = servers.size - listedObservers - 1;
   const followers = Math.max(total('nonVotingFollowers'), total('followers') - listedFollowers);

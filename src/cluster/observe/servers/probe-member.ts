@@ -2,7 +2,7 @@
  * Queries the members' state over their client ports, without using the container's health check. Does not evaluate it.
  */
 import { ZkdError } from '../../../errors.js';
-import type { Silence } from '../../../reasons.js';
+import type { ProbeFailure } from '../../../reasons.js';
 import {
   epochOf,
   parseMonitor,
@@ -26,7 +26,7 @@ export interface MemberHealth {
   readonly id: number;
   readonly role: Role;
   /** Null if the server has reported its status. */
-  readonly silence: Silence | null;
+  readonly probeFailure: ProbeFailure | null;
   /** Why TLS fails, if that is known. Completes "it ...". */
   readonly tlsProblem?: string | undefined;
   readonly status: ServerStatus | null;
@@ -55,7 +55,7 @@ export interface ProbeOptions {
   readonly signal?: AbortSignal;
 }
 
-const SILENCES: readonly string[] = [
+const PROBE_FAILURES: readonly string[] = [
   'port-closed',
   'closed',
   'silent',
@@ -66,9 +66,9 @@ const SILENCES: readonly string[] = [
 ];
 
 /** Converts the error of a failed query to the state of the server. Rethrows errors that do not come from ZooKeeper. */
-function silenceOf(error: unknown): Silence {
+function probeFailureOf(error: unknown): ProbeFailure {
   const reason = error instanceof ZkdError ? error.details.reason : undefined;
-  if (typeof reason === 'string' && SILENCES.includes(reason)) return reason as Silence;
+  if (typeof reason === 'string' && PROBE_FAILURES.includes(reason)) return reason as ProbeFailure;
   throw error;
 }
 
@@ -85,7 +85,7 @@ export async function probeMember(
     try {
       return await probe(address, word, options);
     } catch (error) {
-      silenceOf(error);
+      probeFailureOf(error);
       return '';
     }
   };
@@ -94,12 +94,12 @@ export async function probeMember(
     ...options,
     onCertificate: (end) => (shown.expiresAt = end.toISOString()),
   }).then(
-    (text) => ({ silence: null, status: parseServerStatus(text) }),
-    (error: unknown) => ({ silence: silenceOf(error), status: null, tlsProblem: tlsProblemOf(error) }),
+    (text) => ({ probeFailure: null, status: parseServerStatus(text) }),
+    (error: unknown) => ({ probeFailure: probeFailureOf(error), status: null, tlsProblem: tlsProblemOf(error) }),
   );
   // One at a time, because each connection counts: in the answer to `srvr`, and against `maxClientCnxns`.
-  const monitorText = answer.silence === 'silent' ? '' : await optional('mntr');
-  const configurationText = answer.silence === 'silent' ? '' : await optional('conf');
+  const monitorText = answer.probeFailure === 'silent' ? '' : await optional('mntr');
+  const configurationText = answer.probeFailure === 'silent' ? '' : await optional('conf');
   const configuration = configurationText === '' ? null : parseServerConfiguration(configurationText);
   const monitor = parseMonitor(monitorText);
   const numberOf = (key: string): number | null => (monitor.has(key) ? Number(monitor.get(key)) : null);
@@ -124,7 +124,7 @@ export async function probeMember(
  * Whether a server answers, with or without a quorum; false without an address. A server opens its client port just
  * before it takes part in elections.
  */
-export async function isAnswering(
+export async function isResponding(
   address: Address | undefined,
   { probe, timeoutMs, signal }: ProbeOptions,
 ): Promise<boolean> {
@@ -133,7 +133,7 @@ export async function isAnswering(
     await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) });
     return true;
   } catch (error) {
-    return ['not-serving', 'not-whitelisted'].includes(silenceOf(error));
+    return ['not-serving', 'not-whitelisted'].includes(probeFailureOf(error));
   }
 }
 
@@ -146,7 +146,7 @@ export async function isServing(
   try {
     return parseServerStatus(await probe(address, 'srvr', { timeoutMs, ...(signal ? { signal } : {}) })).mode !== null;
   } catch (error) {
-    silenceOf(error);
+    probeFailureOf(error);
     return false;
   }
 }
@@ -159,25 +159,25 @@ const isFreshLeader = (leader: MemberHealth | undefined): boolean =>
   ((leader?.status?.zxid ?? 1n) & 0xffffffffn) === 0n;
 
 /** The epoch of a member, derived from zxids. */
-export function epochUnder(leader: MemberHealth | undefined, health: MemberHealth): number | null {
+export function effectiveEpoch(leader: MemberHealth | undefined, health: MemberHealth): number | null {
   if (leader && health.status?.mode && isFreshLeader(leader)) return leader.epoch;
   return health.epoch;
 }
 
 /** Number of transactions a member is behind the leader; null if unknown. */
 export function lagBehind(leader: MemberHealth | undefined, health: MemberHealth): number | null {
-  const own = health.status?.zxid ?? null;
-  const leading = leader?.status?.zxid ?? null;
-  if (own === null || leading === null) return null;
+  const memberZxid = health.status?.zxid ?? null;
+  const leaderZxid = leader?.status?.zxid ?? null;
+  if (memberZxid === null || leaderZxid === null) return null;
   if (health.epoch !== leader?.epoch) return isFreshLeader(leader) ? 0 : null;
-  return own >= leading ? 0 : Number(leading - own);
+  return memberZxid >= leaderZxid ? 0 : Number(leaderZxid - memberZxid);
 }
 
 /** The health of a member that was not queried, because its container is not running or zkd cannot reach it. */
-export const notAsked = (id: number, role: Role): MemberHealth => ({
+export const unprobedHealth = (id: number, role: Role): MemberHealth => ({
   id,
   role,
-  silence: 'port-closed',
+  probeFailure: 'port-closed',
   status: null,
   epoch: null,
   servers: null,
@@ -187,5 +187,5 @@ export const notAsked = (id: number, role: Role): MemberHealth => ({
   mismatches: null,
 });
 
-export const hasBadCertificate = ({ silence }: MemberHealth): boolean =>
-  silence === 'certificate-expired' || silence === 'tls-failed';
+export const hasBadCertificate = ({ probeFailure }: MemberHealth): boolean =>
+  probeFailure === 'certificate-expired' || probeFailure === 'tls-failed';

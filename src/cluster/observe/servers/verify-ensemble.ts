@@ -7,20 +7,20 @@ import type { DistinctServer } from '../../../connection/index.js';
 import type { RoundTrip } from '../../../zookeeper/index.js';
 
 /** Commits empty transactions through a server. */
-export type Write = (server: DistinctServer) => Promise<RoundTrip>;
+export type WriteProbe = (server: DistinctServer) => Promise<RoundTrip>;
 
 /** `unknown`: the writes have succeeded, but without zxids. */
 export type WriteOrder = 'ascending' | 'unordered' | 'failed' | 'unknown';
 
 /** Writes through the servers one after the other, and stops as soon as the result is known. */
-export async function checkWriteOrder(servers: readonly DistinctServer[], write: Write): Promise<WriteOrder> {
+export async function checkWriteOrder(servers: readonly DistinctServer[], write: WriteProbe): Promise<WriteOrder> {
   let latest = -1n;
   for (const server of servers) {
-    const trip = await write(server);
-    if (trip.outcome !== 'done') return 'failed';
-    if (!trip.zxids) return 'unknown';
-    if (trip.zxids.first <= latest) return 'unordered';
-    latest = trip.zxids.last;
+    const roundTrip = await write(server);
+    if (roundTrip.outcome !== 'done') return 'failed';
+    if (!roundTrip.zxids) return 'unknown';
+    if (roundTrip.zxids.first <= latest) return 'unordered';
+    latest = roundTrip.zxids.last;
   }
   return 'ascending';
 }
@@ -28,7 +28,7 @@ export async function checkWriteOrder(servers: readonly DistinctServer[], write:
 /** Returns the names of the servers of each ensemble, the largest first. Undefined if they cannot be compared. */
 export async function groupByEnsemble(
   servers: readonly DistinctServer[],
-  write: Write,
+  write: WriteProbe,
 ): Promise<string[][] | undefined> {
   const [first, ...others] = servers;
   if (!first) return [];
@@ -36,13 +36,13 @@ export async function groupByEnsemble(
   const order = others.length === 0 ? 'ascending' : await checkWriteOrder([...servers, first], write);
   if (order === 'ascending') return [servers.map(({ name }) => name)];
   if (order !== 'unordered') return undefined;
-  const strangers: DistinctServer[] = [];
+  const outsiders: DistinctServer[] = [];
   for (const other of others) {
     if (others.length === 1 || (await checkWriteOrder([first, other, first], write)) === 'unordered')
-      strangers.push(other);
+      outsiders.push(other);
   }
-  if (strangers.length === 0) return undefined;
-  const own = servers.filter((server) => !strangers.includes(server)).map(({ name }) => name);
-  const rest = (await groupByEnsemble(strangers, write)) ?? [strangers.map(({ name }) => name)];
-  return [own, ...rest].sort((a, b) => b.length - a.length);
+  if (outsiders.length === 0) return undefined;
+  const sameEnsemble = servers.filter((server) => !outsiders.includes(server)).map(({ name }) => name);
+  const rest = (await groupByEnsemble(outsiders, write)) ?? [outsiders.map(({ name }) => name)];
+  return [sameEnsemble, ...rest].sort((a, b) => b.length - a.length);
 }

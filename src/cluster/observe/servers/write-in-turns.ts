@@ -15,10 +15,10 @@ export async function writeInTurns<T>(members: readonly T[], write: (member: T) 
   let turns = 0;
   let isSlow = false;
   for (const member of members) {
-    const trip = await write(member);
+    const roundTrip = await write(member);
     turns += 1;
-    if (trip.outcome === 'done') isSlow = (trip.writeMs ?? 0) > FAST_WRITE_MS;
-    if (trip.outcome !== 'closed' && !isSlow) break;
+    if (roundTrip.outcome === 'done') isSlow = (roundTrip.writeMs ?? 0) > FAST_WRITE_MS;
+    if (roundTrip.outcome !== 'closed' && !isSlow) break;
   }
   await Promise.all(members.slice(turns).map(write));
 }

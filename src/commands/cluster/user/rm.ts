@@ -4,7 +4,7 @@ import { ClusterCommand } from '../../../cli/base/cluster-command.js';
 import { dryRunFlag, yesFlag } from '../../../cli/flags/confirm.js';
 import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
-import { nameMembers, parseUserName, removeUser, type UserRemoval } from '../../../cluster/index.js';
+import { formatMemberIds, parseUserName, removeUser, type UserRemoval } from '../../../cluster/index.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
 
 export default class UserRm extends ClusterCommand<UserRemoval> {
@@ -51,7 +51,7 @@ If a member cannot start, or its host is lost, the others restart without it. Th
 function describeOutcome({ users, changed, dryRun, unknownMembers }: UserRemoval, onlyOld: boolean): string {
   if (dryRun && changed && users.length === 0) return 'would finish an interrupted change';
   if (dryRun) return `would lose ${users.length} certificate${users.length === 1 ? '' : 's'}`;
-  if (unknownMembers.length > 0) return `removed, but not confirmed by ${nameMembers(unknownMembers)}`;
+  if (unknownMembers.length > 0) return `removed, but not confirmed by ${formatMemberIds(unknownMembers)}`;
   if (onlyOld) return 'no older certificate is valid';
   return changed ? 'removed' : 'no member knows this user';
 }

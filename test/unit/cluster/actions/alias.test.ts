@@ -9,7 +9,7 @@ import {
   SETTINGS,
 } from '../../../../src/cluster/index.js';
 import { readRecord } from '../../../../src/cluster/model/record.js';
-import type { GivenSettings } from '../../../../src/cluster/model/settings.js';
+import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
@@ -24,7 +24,7 @@ const timeoutMs = 20_000;
 const ALIAS = { alias: ['zookeeper'] };
 const ON_ONE_PORT = 'zkd-zk-1:2181,zkd-zk-2:2181,zkd-zk-3:2181';
 
-async function worldWith(given: GivenSettings): Promise<World> {
+async function worldWith(given: ExplicitSettings): Promise<World> {
   const world = createWorld();
   await world.up({ explicitSettings: { clientPort: 3000, ...given }, timeoutMs });
   return world;

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { bringUp, type UpResult } from '../../../../src/cluster/actions/up.js';
 import { superDigest } from '../../../../src/cluster/member/zoo-cfg.js';
-import type { GivenSettings } from '../../../../src/cluster/model/settings.js';
+import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import type { ContainerSpec } from '../../../../src/engine/index.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
@@ -35,7 +35,7 @@ const upThrough = (
   interceptor: Interceptor,
   mode: 'up' | 'run' = 'up',
   name = 'zk',
-  explicitSettings: GivenSettings = {},
+  explicitSettings: ExplicitSettings = {},
 ): Promise<UpResult> =>
   bringUp(
     { ...REQUEST, mode, name, explicitSettings },

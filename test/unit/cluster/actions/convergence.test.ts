@@ -5,11 +5,11 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { applyPlan } from '../../../../src/cluster/apply/apply.js';
-import { memberContainer } from '../../../../src/cluster/member/container-spec.js';
+import { memberContainerSpec } from '../../../../src/cluster/member/container-spec.js';
 import { observe } from '../../../../src/cluster/observe/observe.js';
 import { formatPlan, planEnsemble, type Plan } from '../../../../src/cluster/plan/plan.js';
 import { networkLabels } from '../../../../src/cluster/model/record.js';
-import type { GivenSettings } from '../../../../src/cluster/model/settings.js';
+import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import { hasReason, ZkdError } from '../../../../src/errors.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { assertDoable } from '../../../support/plan-text.js';
@@ -45,12 +45,12 @@ const BLOWS: Readonly<Record<string, Blow>> = {
   },
   'leave created only': async ({ engine }, id) => {
     const labels = (await engine.findContainer(name(id)))?.labels;
-    const given = JSON.parse(labels?.['zkd.settings'] ?? '{}') as GivenSettings;
+    const given = JSON.parse(labels?.['zkd.settings'] ?? '{}') as ExplicitSettings;
     const record = { ...sampleRecord(given), ensemble: labels?.['zkd.ensemble'] ?? '' };
     const member = sampleMembers(record)[id - 1];
     if (!member || !labels) return;
     await engine.removeContainer(name(id), { force: true });
-    await engine.createContainer(memberContainer(member, sampleMembers(record), record, 'zkd-zk'));
+    await engine.createContainer(memberContainerSpec(member, sampleMembers(record), record, 'zkd-zk'));
   },
   'cut off': async (world, id) => world.engine.disconnectNetwork((await networksOf(world))[0]?.id ?? '', name(id)),
   'remove network': async (world) => {
@@ -69,7 +69,7 @@ const BLOWS: Readonly<Record<string, Blow>> = {
   down: (world) => world.down(),
 };
 
-async function planOnce({ engine }: World, given: GivenSettings, acceptDataLoss = false): Promise<Plan> {
+async function planOnce({ engine }: World, given: ExplicitSettings, acceptDataLoss = false): Promise<Plan> {
   const { ensemble, ports } = sampleRecord(given);
   const image = { wanted: 'zookeeper:3.9', used: 'zookeeper:3.9', id: 'zookeeper:3.9' };
   const creation = { ensemble, ports, image };
@@ -92,7 +92,7 @@ async function apply({ engine, observer }: World, plan: Plan): Promise<void> {
   });
 }
 
-async function createdWorld(given: GivenSettings): Promise<World> {
+async function createdWorld(given: ExplicitSettings): Promise<World> {
   const world = createWorld();
   const { ensemble, ports, settings } = sampleRecord(given);
   const image = { wanted: 'zookeeper:3.9', used: 'zookeeper:3.9', id: 'zookeeper:3.9' };

@@ -1,7 +1,7 @@
 /** Files that an image has in /conf, on fakes. On a real server: test/e2e/cluster/alias.test.ts. */
 import { describe, expect, it } from 'vitest';
 import { rescue } from '../../../../src/backup/index.js';
-import { findHiddenLogging } from '../../../../src/cluster/member/logging.js';
+import { findLoggingProblem } from '../../../../src/cluster/member/logging.js';
 import { imageReaderName } from '../../../../src/cluster/model/names.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
@@ -149,6 +149,6 @@ describe('a logging configuration', () => {
     ['log4j.properties', `${log4j}root=WARN, C`, 'WARN'],
     ['log4j.properties', `${log4j}root=INFO, C\nlog4j.appender.C.Threshold=ERROR`, 'ERROR'],
   ])('%s with %s hides elections because of: %s', (name, text, cause) => {
-    expect(findHiddenLogging(`/conf/${name}`, Buffer.from(text))?.split(' ').at(-1)).toBe(cause);
+    expect(findLoggingProblem(`/conf/${name}`, Buffer.from(text))?.split(' ').at(-1)).toBe(cause);
   });
 });

@@ -200,7 +200,7 @@ describe('a new member that does not get the data', () => {
   ])('is removed, and the ensemble is as it was: from %i members to %i', async (from, to) => {
     const world = await createEnsemble(from);
     const before = await world.inventory();
-    world.zooKeeper.tell(`zkd-zk-${to}`, { silence: 'not-serving' });
+    world.zooKeeper.tell(`zkd-zk-${to}`, { probeFailure: 'not-serving' });
     const failure = await failureOf(world.up({ ...TIMEOUT, timeoutMs: 3000, explicitSettings: { size: to } }));
     expect(failure).toMatchObject({ code: 'timeout', details: { causes: [{ member: to }] } });
     expect(failure.message).toContain('Everything that was created has been removed');

@@ -216,7 +216,7 @@ describe('what was asked', () => {
     const world = await livingWorld();
     await world.up({ explicitSettings: HEAP_512 });
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
-    world.zooKeeper.tell('zkd-zk-1', { silence: 'silent' });
+    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
     expect((await failureOf(world.up())).code).toBe('timeout');
     world.zooKeeper.tell('zkd-zk-1', undefined);
     await world.down();
@@ -251,7 +251,7 @@ describe('a member that comes to itself', () => {
       const containers = await world.engine.listContainers({});
       running = Math.min(running, containers.filter(({ state }) => state === 'running').length);
     });
-    world.zooKeeper.tell('zkd-zk-1', { silence: 'silent' });
+    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
     const { plan, outages } = await world.up({ explicitSettings: HEAP_512, timeoutMs: 3000 });
     expect(plan[1]).toContain('replace member 1 (unhealthy)');
     expect(outages.map(({ member }) => member)).toContain(1);
@@ -263,7 +263,7 @@ describe('a roll that cannot go on', () => {
   it('takes away nothing that the same up has made before', async () => {
     const world = await livingWorld();
     await world.engine.removeContainer('zkd-zk-3', { force: true });
-    world.zooKeeper.tell('zkd-zk-2', { silence: 'silent' });
+    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
     expect(failure.code).toBe('timeout');
     expect(failure.message).not.toMatch(/another zkd|has been removed/);
@@ -286,7 +286,7 @@ describe('a roll that cannot go on', () => {
 
   it('touches no member that is well while another one is not in sync', async () => {
     const world = await livingWorld();
-    world.zooKeeper.tell('zkd-zk-2', { silence: 'silent' });
+    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: { restart: 'no' } }));
     expect(failure).toMatchObject({ code: 'timeout', details: { replaced: [2], failed: null, remaining: [1, 3] } });
     expect(failure.message).toMatch(/^Member 1 was not replaced: the command stopped there/);
@@ -499,7 +499,7 @@ describe('restart', () => {
   it('says so where a member that was down does not get in sync', async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
-    world.zooKeeper.tell('zkd-zk-2', { silence: 'silent' });
+    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
     expect((await failureOf(restart(world, { members: [2] }))).code).toBe('timeout');
   });
 

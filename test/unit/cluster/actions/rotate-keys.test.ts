@@ -42,7 +42,7 @@ async function filesOfMembers(world: World) {
       const read = async (path: string) => String(await world.engine.readFile(id, path));
       return {
         own: await read(TLS_FILE.member),
-        quorumTrust: await read(TLS_FILE.authority),
+        quorumTrust: await read(TLS_FILE.ca),
         clientTrust: await read(TLS_FILE.users),
         generation: parseKeys(await read(TLS_FILE.keys))?.generation,
         credential: (await read(CREDENTIAL_FILE)).trim(),

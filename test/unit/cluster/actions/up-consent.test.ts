@@ -1,6 +1,6 @@
 /** `up` validates and asks before its first change, also if it has to end a fault or set data aside. */
 import { describe, expect, it } from 'vitest';
-import { cutLabels } from '../../../../src/cluster/model/fault.js';
+import { partitionLabels } from '../../../../src/cluster/model/fault.js';
 import type { UpRequest } from '../../../../src/cluster/plan/up-request.js';
 import { LOG, SNAPSHOT } from '../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
@@ -33,7 +33,7 @@ async function createEnsemble(size = 3): Promise<Recorded> {
 }
 
 async function addFault({ engine }: World): Promise<void> {
-  const labels = cutLabels('zk', { kind: 'isolate', target: '1', members: [1], until: '2100-01-01T00:00:00Z' });
+  const labels = partitionLabels('zk', { kind: 'isolate', target: '1', members: [1], until: '2100-01-01T00:00:00Z' });
   await engine.startContainer(await engine.createContainer({ name: 'cut', image: TEST_IMAGE, labels }));
 }
 

@@ -93,7 +93,7 @@ describe('up, where nothing is there', () => {
 
   it('does not ask the servers to be ready where nobody wants to wait', async () => {
     const world = createWorld();
-    for (const id of [1, 2, 3]) world.zooKeeper.tell(`zkd-zk-${id}`, { silence: 'not-serving' });
+    for (const id of [1, 2, 3]) world.zooKeeper.tell(`zkd-zk-${id}`, { probeFailure: 'not-serving' });
     const { cluster, changed } = await world.up({ wait: false });
     expect(changed).toBe(true);
     expect(cluster).toMatchObject({ leader: null, members: [{ mode: null }, { mode: null }, { mode: null }] });
@@ -188,7 +188,7 @@ describe('up, where it is there already', () => {
     await world.up();
     await world.engine.removeContainer('zkd-zk-1', { force: true });
     await world.engine.removeVolume('zkd-zk-1-data');
-    world.zooKeeper.tell('zkd-zk-2', { silence: 'not-serving' });
+    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'not-serving' });
     const failure = await failureOf(world.up());
     expect(failure).toMatchObject({ code: 'refused', details: { override: '--accept-data-loss' } });
     expect(await world.inventory()).not.toContain('container zkd-zk-1 running');

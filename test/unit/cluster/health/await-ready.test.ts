@@ -25,19 +25,22 @@ const wait = async ({ engine, zooKeeper }: World, options: Partial<AwaitOptions>
 
 describe('waiting for an ensemble', () => {
   it('ends at once where it is ready', async () => {
-    expect(await wait(await upWorld(), { timeoutMs: 0 })).toMatchObject({ ended: 'ready', readiness: { ready: true } });
+    expect(await wait(await upWorld(), { timeoutMs: 0 })).toMatchObject({
+      outcome: 'ready',
+      readiness: { ready: true },
+    });
   });
 
   it('ends when it becomes ready, having told now and then what it waits for', async () => {
     const world = await upWorld();
-    world.zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' });
+    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
     setTimeout(() => world.zooKeeper.tell('zkd-zk-1', undefined), 1300);
     const told: string[] = [];
-    const { ended } = await wait(world, {
+    const { outcome } = await wait(world, {
       timeoutMs: 5000,
       onWait: ({ causes }) => told.push(causes.map(({ member }) => member).join()),
     });
-    expect(ended).toBe('ready');
+    expect(outcome).toBe('ready');
     expect(told.length).toBeGreaterThan(0);
     expect(told.every((members) => members.split(',').includes('1'))).toBe(true);
   });
@@ -46,9 +49,9 @@ describe('waiting for an ensemble', () => {
     const world = await upWorld();
     world.engine.log('zkd-zk-2', 'No space left on device');
     world.engine.log('zkd-zk-1', 'all is well');
-    world.zooKeeper.tell('zkd-zk-2', { silence: 'port-closed' });
-    const { ended, readiness, ensemble } = await wait(world);
-    expect(ended).toBe('timeout');
+    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'port-closed' });
+    const { outcome, readiness, ensemble } = await wait(world);
+    expect(outcome).toBe('timeout');
     expect(readiness.causes).toContainEqual({ member: 2, cause: 'there is no space left on its data volume' });
     expect(ensemble.members.map(({ evidence }) => evidence?.logTail)).toEqual([
       undefined,
@@ -64,9 +67,9 @@ describe('waiting for an ensemble', () => {
         world.engine.container('zkd-zk-1').state === 'running' && void world.engine.killContainer('zkd-zk-1', 'KILL'),
       50,
     );
-    world.zooKeeper.tell('zkd-zk-2', { silence: 'not-serving' });
+    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'not-serving' });
     const startedAt = performance.now();
-    expect((await wait(world, { timeoutMs: 30_000 })).ended).toBe('hopeless');
+    expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('hopeless');
     expect(performance.now() - startedAt).toBeLessThan(5000);
   });
 
@@ -76,29 +79,29 @@ describe('waiting for an ensemble', () => {
     const hasCrashed = (times: number): void =>
       void Object.assign(member, { restarts: times, startedAt: new Date().toISOString() });
     hasCrashed(7);
-    world.zooKeeper.tell('zkd-zk-1', { silence: 'port-closed' });
-    expect((await wait(world, { timeoutMs: 1200 })).ended).toBe('timeout');
+    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'port-closed' });
+    expect((await wait(world, { timeoutMs: 1200 })).outcome).toBe('timeout');
     setTimeout(() => hasCrashed(8), 300);
     const startedAt = performance.now();
-    expect((await wait(world, { timeoutMs: 30_000 })).ended).toBe('hopeless');
+    expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('hopeless');
     expect(performance.now() - startedAt).toBeLessThan(5000);
     setTimeout(() => world.zooKeeper.tell('zkd-zk-1', undefined), 300);
-    expect((await wait(world, { timeoutMs: 30_000 })).ended).toBe('ready');
+    expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('ready');
   });
 
   it('counts only the members it is told', async () => {
     const world = await upWorld();
     await world.engine.killContainer('zkd-zk-1', 'KILL');
-    expect((await wait(world, { only: [2, 3] })).ended).toBe('ready');
-    expect((await wait(world, { only: [1, 2] })).ended).not.toBe('ready');
+    expect((await wait(world, { only: [2, 3] })).outcome).toBe('ready');
+    expect((await wait(world, { only: [1, 2] })).outcome).not.toBe('ready');
   });
 
   it('judges them in view of all: with no quorum they are not in sync, and the cause says so', async () => {
     const world = await upWorld();
     await world.stop({ members: [2, 3], force: true });
-    const { ended, readiness } = await wait(world, { only: [1] });
-    expect({ ended, causes: readiness.causes }).toEqual({
-      ended: 'timeout',
+    const { outcome, readiness } = await wait(world, { only: [1] });
+    expect({ outcome, causes: readiness.causes }).toEqual({
+      outcome: 'timeout',
       causes: [{ member: 1, cause: 'no quorum: 1 of 3 voting members run, 2 are needed' }],
     });
   });
@@ -106,21 +109,21 @@ describe('waiting for an ensemble', () => {
   it('waits for members that do not run only where it is told to', async () => {
     const world = await upWorld();
     await world.stop();
-    expect((await wait(world, { timeoutMs: 30_000 })).ended).toBe('hopeless');
+    expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('hopeless');
     const waiting = wait(world, { timeoutMs: 30_000, untilStarted: true });
     await world.start({ wait: false });
-    expect((await waiting).ended).toBe('ready');
+    expect((await waiting).outcome).toBe('ready');
   });
 
   it('rejects with an interruption', async () => {
     const world = await upWorld();
-    world.zooKeeper.tell('zkd-zk-1', { silence: 'silent' });
+    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
     await expect(wait(world, { signal: AbortSignal.abort(new Error('interrupted')) })).rejects.toThrow('interrupted');
   });
 
   it('does not ask the engine at every look', async () => {
     const world = await upWorld();
-    world.zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' });
+    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
     await wait(world, { timeoutMs: 400 });
     const looks = world.zooKeeper.questions.filter((question) => question.startsWith('srvr')).length / 3;
     const listings = world.engine.calls.filter(({ method }) => method === 'listContainers').length;

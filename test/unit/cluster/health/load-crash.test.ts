@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { logProblem } from '../../../../src/cluster/health/problems/log-problems.js';
+import { findLogProblem } from '../../../../src/cluster/health/problems/log-problems.js';
 
 const START = 'Using config: /conf/zoo.cfg';
 const READING = 'INFO - Reading snapshot /data/version-2/snapshot.0';
@@ -16,7 +16,7 @@ describe('the data of a member', () => {
     ['a crash of Java', [READING, '# A fatal error has been detected by the Java Runtime Environment:']],
     ['a crash that the next start has not reached yet', [EXITING, FRAME, START, READING]],
   ])('counts as unusable after %s', (_, lines) => {
-    expect(logProblem(lines)?.cure.by).toBe('rebuild');
+    expect(findLogProblem(lines)?.remedy.action).toBe('rebuild');
   });
 
   it.each([
@@ -31,6 +31,6 @@ describe('the data of a member', () => {
     ['a kill, and then a bad setting', [READING, START, 'Invalid config, exiting abnormally']],
     ['a crash, and then a start that has loaded it', [EXITING, FRAME, START, READING, LOADED]],
   ])('does not count as unusable after %s', (_, lines) => {
-    expect(logProblem(lines)?.cure.by).not.toBe('rebuild');
+    expect(findLogProblem(lines)?.remedy.action).not.toBe('rebuild');
   });
 });

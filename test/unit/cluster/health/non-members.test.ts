@@ -1,6 +1,6 @@
 /** On real servers: test/soak/non-members.test.ts. */
 import { describe, expect, it } from 'vitest';
-import type { GivenSettings } from '../../../../src/cluster/model/settings.js';
+import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import { countUnlisted, readLearnerCounts } from '../../../../src/cluster/observe/servers/learners.js';
 import { checkStatus } from '../../../../src/cluster/health/status/status.js';
 import type { ServerProbe } from '../../../../src/zookeeper/index.js';
@@ -34,7 +34,7 @@ describe('the learners beyond a list of three voters and an observer', () => {
   });
 });
 
-async function upWorld(explicitSettings: GivenSettings = {}): Promise<World> {
+async function upWorld(explicitSettings: ExplicitSettings = {}): Promise<World> {
   const world = createWorld();
   await world.up({ explicitSettings, timeoutMs: 5000 });
   return world;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { GivenSettings } from '../../../../src/cluster/model/settings.js';
+import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import { readStatus } from '../../../../src/cluster/health/status/status.js';
 import type { ContainerSpec } from '../../../../src/engine/index.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
@@ -11,7 +11,7 @@ useFakeHostPorts();
 const MEBIBYTE = 1024 ** 2;
 
 /** Creates an ensemble with a large heap as earlier releases did. */
-async function earlierEnsemble(given: GivenSettings = {}): Promise<World> {
+async function earlierEnsemble(given: ExplicitSettings = {}): Promise<World> {
   let isEarlierRelease = true;
   const world = createWorld((engine) =>
     interceptEngine(engine, ({ method, args: [spec] }) => {

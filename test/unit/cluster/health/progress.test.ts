@@ -7,7 +7,7 @@ import {
   type MemberProgress,
   type Progress,
 } from '../../../../src/cluster/model/progress.js';
-import { readRuns } from '../../../../src/cluster/observe/files/log-runs.js';
+import { readZxidRanges } from '../../../../src/cluster/observe/files/log-runs.js';
 import { missingFiles, type RunningFiles } from '../../../../src/cluster/observe/files/running-files.js';
 import { readStatus } from '../../../../src/cluster/index.js';
 import { LOG, SNAPSHOT } from '../../../fakes/fake-data.js';
@@ -87,7 +87,7 @@ it('the zxids of a log are found wherever its chunks end', async () => {
     async function* chunks(): AsyncGenerator<Uint8Array> {
       for (let at = 0; at < log.length; at += size) yield log.subarray(at, at + size);
     }
-    expect(await readRuns(chunks())).toEqual([
+    expect(await readZxidRanges(chunks())).toEqual([
       { first: 5n, last: 7n },
       { first: 9n, last: 9n },
     ]);

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import {
-  epochUnder,
+  effectiveEpoch,
   lagBehind,
-  notAsked,
+  unprobedHealth,
   type MemberHealth,
 } from '../../../../src/cluster/observe/servers/probe-member.js';
 import { analyzeLog } from '../../../../src/cluster/health/log/analyze.js';
 import { readSample } from '../../../support/logs/samples.js';
-import { isCrashLoop, tellingLog } from '../../../../src/cluster/health/problems/container-problems.js';
+import { isCrashLoop, selectRelevantLog } from '../../../../src/cluster/health/problems/container-problems.js';
 import type { MemberView } from '../../../../src/cluster/health/member-view.js';
-import { judge } from '../../../../src/cluster/health/readiness.js';
+import { evaluateReadiness } from '../../../../src/cluster/health/readiness.js';
 import type { ContainerDetails } from '../../../../src/engine/index.js';
 import { observedMember } from '../../../support/worlds/observed-ensemble.js';
 import { sampleMembers, sampleRecord } from '../../../support/worlds/sample-ensemble.js';
@@ -38,12 +38,12 @@ function member(id: number, { health, mode, zxid = zxidOf(2, 5), container, view
   return {
     id,
     isAttached: true,
-    outOfReach: null,
+    unreachableReason: null,
     observed: observedMember(RECORD, id, container),
     health: {
       id,
       role,
-      silence: null,
+      probeFailure: null,
       status: {
         version: '3.9.3',
         mode: mode === undefined ? usual : mode,
@@ -61,14 +61,14 @@ function member(id: number, { health, mode, zxid = zxidOf(2, 5), container, view
       mismatches: 0,
       ...health,
     },
-    ...(!health?.silence &&
+    ...(!health?.probeFailure &&
       mode !== null && { roundTrip: { outcome: 'done', session: { id: 1n, password: Buffer.alloc(0) } } }),
     ...view,
   };
 }
 
-const silent = (silence: NonNullable<MemberHealth['silence']>) => ({
-  silence,
+const silent = (probeFailure: NonNullable<MemberHealth['probeFailure']>) => ({
+  probeFailure,
   status: null,
   epoch: null,
   servers: null,
@@ -78,26 +78,30 @@ const CUT_OFF = { roundTrip: { outcome: 'silent' } } as const;
 const ensemble = (differing: Readonly<Record<number, Differing>> = {}): MemberView[] =>
   [1, 2, 3, 4].map((id) => member(id, differing[id]));
 const causesOf = (differing: Readonly<Record<number, Differing>>) =>
-  Object.fromEntries(judge(ensemble(differing)).causes.map(({ member: id, cause }) => [id, cause]));
+  Object.fromEntries(evaluateReadiness(ensemble(differing)).causes.map(({ member: id, cause }) => [id, cause]));
 
 describe('an ensemble is ready', () => {
   it('when one leads and all others follow in sync in one epoch', () =>
-    expect(judge(ensemble())).toMatchObject({ ready: true, causes: [] }));
+    expect(evaluateReadiness(ensemble())).toMatchObject({ ready: true, causes: [] }));
 
   it('when the leader is fresh: its followers’ zxids still show the epoch before', () => {
     const before = { zxid: zxidOf(1, 9) };
-    expect(judge(ensemble({ 1: before, 2: { zxid: 0n }, 3: { zxid: zxidOf(2, 0) }, 4: before })).ready).toBe(true);
+    expect(
+      evaluateReadiness(ensemble({ 1: before, 2: { zxid: 0n }, 3: { zxid: zxidOf(2, 0) }, 4: before })).ready,
+    ).toBe(true);
   });
 
   it('when the one member runs standalone', () => {
-    expect(judge([member(1, { mode: 'standalone', health: { servers: null, serverId: null } })]).ready).toBe(true);
+    expect(
+      evaluateReadiness([member(1, { mode: 'standalone', health: { servers: null, serverId: null } })]).ready,
+    ).toBe(true);
   });
 
-  it('never when there is nobody', () => expect(judge([]).ready).toBe(false));
+  it('never when there is nobody', () => expect(evaluateReadiness([]).ready).toBe(false));
 
   it('also where servers do not say what they are configured with', () => {
     const silentOnConf = { health: { servers: null, serverId: null } };
-    expect(judge(ensemble({ 1: silentOnConf, 2: silentOnConf, 3: silentOnConf })).ready).toBe(true);
+    expect(evaluateReadiness(ensemble({ 1: silentOnConf, 2: silentOnConf, 3: silentOnConf })).ready).toBe(true);
   });
 });
 
@@ -126,7 +130,7 @@ describe('it is not, and the engine knows why', () => {
   });
 
   it('the container is gone', () => {
-    expect(causesOf({ 2: { health: notAsked(2, 'participant'), view: { observed: undefined } } })).toEqual({
+    expect(causesOf({ 2: { health: unprobedHealth(2, 'participant'), view: { observed: undefined } } })).toEqual({
       2: 'its container is gone',
     });
   });
@@ -149,7 +153,7 @@ describe('a crash loop', () => {
     expect(causesOf({ 1: looping })[1]).toBe(
       'crash loop: restarted 2 times: there is no space left on its data volume',
     );
-    expect(tellingLog(member(1, looping))).toEqual(evidence.lastCrash);
+    expect(selectRelevantLog(member(1, looping))).toEqual(evidence.lastCrash);
   });
 
   it('is none where the server serves, or has run for long, or restarted once', () => {
@@ -174,7 +178,9 @@ describe('it is not, and the servers tell why', () => {
     ['closed', 'its client port is closed'],
     ['silent', 'it does not answer on its client port (timeout)'],
     ['not-serving', 'looking for the leader (member 3 leads)'],
-  ] as const)('%s', (silence, cause) => expect(causesOf({ 1: { health: silent(silence) } })).toEqual({ 1: cause }));
+  ] as const)('%s', (probeFailure, cause) =>
+    expect(causesOf({ 1: { health: silent(probeFailure) } })).toEqual({ 1: cause }),
+  );
 
   it('the words are not whitelisted', () => {
     expect(causesOf({ 1: { health: silent('not-whitelisted') } })[1]).toContain('4lw.commands.whitelist');
@@ -188,7 +194,10 @@ describe('it is not, and the servers tell why', () => {
   });
 
   it('too few run: no quorum, and observers do not help', () => {
-    const stopped = { container: { state: 'exited', exitCode: 143 }, health: notAsked(1, 'participant') } as const;
+    const stopped = {
+      container: { state: 'exited', exitCode: 143 },
+      health: unprobedHealth(1, 'participant'),
+    } as const;
     const electing = { health: silent('not-serving') };
     const causes = causesOf({ 1: stopped, 2: stopped, 3: electing, 4: electing });
     expect(causes[3]).toBe('no quorum: 1 of 3 voting members run, 2 are needed');
@@ -198,14 +207,14 @@ describe('it is not, and the servers tell why', () => {
   it('a deposed leader still says that it leads', () => {
     const deposed = { 1: { mode: 'leader', zxid: zxidOf(1, 9), view: CUT_OFF } } as const;
     expect(causesOf(deposed)).toEqual({ 1: 'it says that it leads, but member 3 leads in epoch 2' });
-    expect(judge(ensemble(deposed)).leader).toBe(3);
+    expect(evaluateReadiness(ensemble(deposed)).leader).toBe(3);
   });
 
   it('all report their roles, but no write succeeds', () => {
     const cutOff = { view: CUT_OFF };
-    const result = judge(ensemble({ 1: cutOff, 2: cutOff, 3: cutOff, 4: cutOff }));
+    const result = evaluateReadiness(ensemble({ 1: cutOff, 2: cutOff, 3: cutOff, 4: cutOff }));
     expect(result).toMatchObject({ ready: false, leader: null });
-    expect(result.verdicts[2]).toMatchObject({ serves: true, inSync: false, sameData: null });
+    expect(result.evaluations[2]).toMatchObject({ serves: true, inSync: false, sameData: null });
     expect(result.causes[2]?.cause).toBe('it reports mode leader, but a write through it does not succeed (timeout)');
   });
 
@@ -262,9 +271,9 @@ describe('members with other data', () => {
   const having = (znodes: number, isMismatching = false): Differing => ({ view: { znodes, isMismatching } });
   const withDigest = (value: string): Differing => ({ view: { isMismatching: true, digest: { zxid: 128n, value } } });
   const curesOf = (...members: Differing[]) =>
-    judge(ensemble(Object.fromEntries(members.map((one, at) => [at + 1, one]))))
-      .verdicts.slice(0, 3)
-      .map(({ sameData, problem }) => problem?.cure.by ?? sameData);
+    evaluateReadiness(ensemble(Object.fromEntries(members.map((one, at) => [at + 1, one]))))
+      .evaluations.slice(0, 3)
+      .map(({ sameData, problem }) => problem?.remedy.action ?? sameData);
 
   it.each<[string, Differing[], unknown[]]>([
     ['none', [having(5), having(5), having(5)], [true, true, true]],
@@ -305,14 +314,19 @@ describe('members with other data', () => {
 
   it('do not block a repair', () => {
     const members = ensemble({ 1: having(4), 2: having(5), 3: having(5) });
-    expect([judge(members).ready, judge(members, { level: 'in-sync' }).ready]).toEqual([false, true]);
+    expect([evaluateReadiness(members).ready, evaluateReadiness(members, { level: 'in-sync' }).ready]).toEqual([
+      false,
+      true,
+    ]);
   });
 });
 
 describe('a member between two crashes', () => {
-  const crashed = (restarts: number, secondsAgo: number, line: string, hasRoom = false): MemberView[] => {
+  const crashed = (restarts: number, secondsAgo: number, line: string, hasFreeSpace = false): MemberView[] => {
     const container = { restarts, startedAt: new Date(Date.now() - secondsAgo * 1000).toISOString() };
-    return ensemble({ 1: { container, view: { evidence: { logTail: [], lastCrash: [line], myid: '1', hasRoom } } } });
+    return ensemble({
+      1: { container, view: { evidence: { logTail: [], lastCrash: [line], myid: '1', hasFreeSpace } } },
+    });
   };
 
   it.each<[string, Parameters<typeof crashed>, string | undefined]>([
@@ -324,8 +338,8 @@ describe('a member between two crashes', () => {
     ['killed once', [1, 5, ''], undefined],
     ['after a reboot', [0, 5, 'OutOfMemoryError'], undefined],
   ])('%s', (_, how, cure) => {
-    expect(judge(crashed(...how)).verdicts[0]?.problem?.cure.by).toBe(cure);
-    expect(judge(crashed(...how), { level: 'same-data' }).ready).toBe(true);
+    expect(evaluateReadiness(crashed(...how)).evaluations[0]?.problem?.remedy.action).toBe(cure);
+    expect(evaluateReadiness(crashed(...how), { level: 'same-data' }).ready).toBe(true);
   });
 });
 
@@ -346,8 +360,8 @@ describe('last words', () => {
     ['ConfigException: Error processing /conf/zoo.cfg', /^its configuration is not valid/],
   ])('say why a port is closed or silent: %s', (line, cause) => {
     const evidence = { logTail: ['INFO starting', line], myid: '1' };
-    for (const silence of ['port-closed', 'silent'] as const)
-      expect(causesOf({ 1: { health: silent(silence), view: { evidence } } })[1]).toMatch(cause);
+    for (const probeFailure of ['port-closed', 'silent'] as const)
+      expect(causesOf({ 1: { health: silent(probeFailure), view: { evidence } } })[1]).toMatch(cause);
     const exited = {
       container: { state: 'exited', exitCode: 1 },
       health: silent('port-closed'),
@@ -399,15 +413,15 @@ describe('epoch and lag', () => {
 
   it('are unknown across epochs, but for a fresh leader', () => {
     const earlier = member(1, { zxid: zxidOf(1, 2) }).health;
-    expect([lagBehind(leader, earlier), epochUnder(leader, earlier)]).toEqual([null, 1]);
-    expect([lagBehind(fresh, earlier), epochUnder(fresh, earlier)]).toEqual([0, 2]);
+    expect([lagBehind(leader, earlier), effectiveEpoch(leader, earlier)]).toEqual([null, 1]);
+    expect([lagBehind(fresh, earlier), effectiveEpoch(fresh, earlier)]).toEqual([0, 2]);
   });
 
   it('are unknown without a leader or an answer', () => {
-    expect([lagBehind(undefined, leader), epochUnder(undefined, leader)]).toEqual([null, 2]);
-    expect([lagBehind(leader, notAsked(1, 'participant')), epochUnder(fresh, notAsked(1, 'participant'))]).toEqual([
-      null,
-      null,
-    ]);
+    expect([lagBehind(undefined, leader), effectiveEpoch(undefined, leader)]).toEqual([null, 2]);
+    expect([
+      lagBehind(leader, unprobedHealth(1, 'participant')),
+      effectiveEpoch(fresh, unprobedHealth(1, 'participant')),
+    ]).toEqual([null, null]);
   });
 });

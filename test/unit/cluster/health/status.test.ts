@@ -98,27 +98,27 @@ describe('the status of an ensemble', () => {
     ['gone', ({ engine }) => engine.removeContainer('zkd-zk-1', { force: true }), 'its container is gone'],
     [
       'port closed',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { silence: 'port-closed' }),
+      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'port-closed' }),
       'its client port is closed',
     ],
     [
       'port closed behind a proxy',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { silence: 'closed' }),
+      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'closed' }),
       'its client port is closed',
     ],
     [
       'silent',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { silence: 'silent' }),
+      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' }),
       'it does not answer on its client port (timeout)',
     ],
     [
       'not whitelisted',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { silence: 'not-whitelisted' }),
+      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-whitelisted' }),
       /4lw\.commands\.whitelist/,
     ],
     [
       'electing',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' }),
+      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' }),
       'looking for the leader (member 3 leads)',
     ],
     [
@@ -180,12 +180,12 @@ describe('the status of an ensemble', () => {
 
 function silentWithMyid({ engine, zooKeeper }: World): void {
   engine.container('zkd-zk-1').files.put({ path: '/data/myid', content: '2\n', mode: 0o644, uid: 1000, gid: 1000 });
-  zooKeeper.tell('zkd-zk-1', { silence: 'port-closed' });
+  zooKeeper.tell('zkd-zk-1', { probeFailure: 'port-closed' });
 }
 
 function wordsOfMissing({ engine, zooKeeper }: World): void {
   engine.log('zkd-zk-1', 'java.lang.RuntimeException: My id 1 not in the peer list');
-  zooKeeper.tell('zkd-zk-1', { silence: 'not-serving' });
+  zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
 }
 
 function staleEpoch({ zooKeeper }: World): void {

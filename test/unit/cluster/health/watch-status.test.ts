@@ -141,7 +141,7 @@ describe('a watched status', () => {
     let isHanging = false;
     const engine = interceptEngine(world.engine, () => (isHanging ? new Promise(() => undefined) : undefined));
     const steps = [() => (isHanging = true), () => undefined, () => (isHanging = false)];
-    const { seen, failure } = await watched({ ...world, engine }, steps, { lookTimeoutMs: 30 });
+    const { seen, failure } = await watched({ ...world, engine }, steps, { checkTimeoutMs: 30 });
     expect(seen).toEqual(['new healthy', 'lost', 'back', 'same healthy']);
     expect(failure).toBeUndefined();
   });

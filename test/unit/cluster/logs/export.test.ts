@@ -135,7 +135,7 @@ describe('an export of what is half dead', () => {
     world.engine.failNext('readFiles', trouble('no configuration'));
     for (let time = 0; time < 3; time++) world.engine.failNext('logs', trouble('no log'));
     world.engine.failNext('info', trouble('no version'));
-    world.zooKeeper.tell('zkd-zk-2', { silence: 'silent' });
+    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
     const { missing } = await exported();
     expect(missing.map(({ error }) => error)).toEqual(
       expect.arrayContaining(['no configuration', 'no log', 'no version']),

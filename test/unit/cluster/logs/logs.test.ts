@@ -55,7 +55,7 @@ function follow(given: Partial<LogsRequest> = {}, signal = over.signal) {
       engine: world.engine,
       signal,
       clock: quick,
-      onEngine: (isThere: boolean) => void engine.push(isThere),
+      onEngineAvailability: (isThere: boolean) => void engine.push(isThere),
     };
     for await (const batch of readLogs(request({ follow: true, ...given }), context)) lines.push(...batch);
   })();

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { configureMember } from '../../../../src/cluster/member/configure.js';
-import { memberContainer } from '../../../../src/cluster/member/container-spec.js';
-import { secretsFrom } from '../../../../src/cluster/member/secrets.js';
+import { memberContainerSpec } from '../../../../src/cluster/member/container-spec.js';
+import { createSecrets } from '../../../../src/cluster/member/secrets.js';
 import { formatZooCfg, serverSettings } from '../../../../src/cluster/member/zoo-cfg.js';
 import { FakeEngine } from '../../../fakes/fake-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
@@ -24,7 +24,7 @@ async function memberOf(size: number) {
   const members = sampleMembers(record);
   const [member] = members;
   if (!member) throw new Error('no member');
-  const containerId = await engine.createContainer(memberContainer(member, members, record, 'zkd-zk'));
+  const containerId = await engine.createContainer(memberContainerSpec(member, members, record, 'zkd-zk'));
   const { files } = engine.container(containerId);
   return {
     put: (path: string, content: string) => files.put({ path, content, mode: 0o644, uid: 1000, gid: 1000 }),
@@ -112,7 +112,8 @@ describe('configuring a member', () => {
 
 describe('the credential of an ensemble', () => {
   const credentialOf = (containers: string[]) =>
-    secretsFrom(engine, sampleRecord(), { withKeys: () => [], withCredential: () => containers }).credential;
+    createSecrets(engine, sampleRecord(), { keyContainers: () => [], credentialContainers: () => containers })
+      .credential;
 
   it('is the one that is there, in the order of the containers', async () => {
     const member = await memberOf(3);

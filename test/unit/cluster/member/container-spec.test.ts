@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import { memberContainer } from '../../../../src/cluster/member/container-spec.js';
+import { memberContainerSpec } from '../../../../src/cluster/member/container-spec.js';
 import { memberLabels, volumeLabels } from '../../../../src/cluster/model/record.js';
-import type { GivenSettings } from '../../../../src/cluster/model/settings.js';
+import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import type { ContainerSpec } from '../../../../src/engine/index.js';
 import { IMAGE_ID, sampleMembers, sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 const MEBIBYTE = 1024 ** 2;
 
-function specOf(given: GivenSettings, index = 0): ContainerSpec {
+function specOf(given: ExplicitSettings, index = 0): ContainerSpec {
   const record = sampleRecord(given);
   const members = sampleMembers(record);
   const member = members[index];
   if (!member) throw new Error('no such member');
-  return memberContainer(member, members, record, 'zkd-zk');
+  return memberContainerSpec(member, members, record, 'zkd-zk');
 }
 
 describe('the container of a member', () => {
@@ -21,7 +21,7 @@ describe('the container of a member', () => {
     const members = sampleMembers(record);
     const [, member] = members;
     if (!member) throw new Error('no member');
-    expect(memberContainer(member, members, record, 'zkd-zk')).toEqual({
+    expect(memberContainerSpec(member, members, record, 'zkd-zk')).toEqual({
       name: 'zkd-zk-2',
       hostname: 'zkd-zk-2',
       image: IMAGE_ID,

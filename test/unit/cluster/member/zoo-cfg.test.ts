@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { memberFiles } from '../../../../src/cluster/member/files.js';
-import type { GivenSettings } from '../../../../src/cluster/model/settings.js';
+import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import {
   checkConfiguration,
   formatZooCfg,
@@ -14,9 +14,9 @@ import { sampleMembers, sampleRecord } from '../../../support/worlds/sample-ense
 
 const CREDENTIAL = 'super:secret';
 
-const settingsOf = (given: GivenSettings) => ({ ...sampleRecord(given).settings, internalPort: 2181 });
+const settingsOf = (given: ExplicitSettings) => ({ ...sampleRecord(given).settings, internalPort: 2181 });
 
-const zooCfg = (given: GivenSettings = {}): string => {
+const zooCfg = (given: ExplicitSettings = {}): string => {
   const record = sampleRecord(given);
   return formatZooCfg(settingsOf(given), sampleMembers(record), CREDENTIAL);
 };

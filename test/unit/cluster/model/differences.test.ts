@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { differences } from '../../../../src/cluster/model/differences.js';
+import { findDifferences } from '../../../../src/cluster/model/differences.js';
 import { SETTING_KEYS } from '../../../../src/cluster/model/settings.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 describe('differences', () => {
   it('compares only what was given', () => {
-    expect(differences({}, sampleRecord({ size: 5, heapBytes: 1024 ** 3 }))).toEqual([]);
+    expect(findDifferences({}, sampleRecord({ size: 5, heapBytes: 1024 ** 3 }))).toEqual([]);
   });
 
   it('finds none where the same is given again', () => {
     const record = sampleRecord({ size: 5, set: { b: '2', a: '1' }, network: 'n', cpus: 2 });
-    expect(differences({ ...record.settings, set: { a: '1', b: '2' } }, record)).toEqual([]);
+    expect(findDifferences({ ...record.settings, set: { a: '1', b: '2' } }, record)).toEqual([]);
   });
 
   it('names each one by its flag, as a person would write it', () => {
@@ -38,7 +38,7 @@ describe('differences', () => {
       tlsName: ['a', 'b'],
     } as const;
     expect(Object.keys(given)).toEqual(SETTING_KEYS);
-    expect(differences(given, sampleRecord())).toEqual([
+    expect(findDifferences(given, sampleRecord())).toEqual([
       { setting: 'size', is: '3', wanted: '5' },
       { setting: 'observers', is: '0', wanted: '1' },
       { setting: 'image', is: 'zookeeper:3.9', wanted: 'zookeeper:3.8' },
@@ -65,10 +65,10 @@ describe('differences', () => {
 
   it('compares zoo.cfg settings key by key, and only those that were given', () => {
     const record = sampleRecord({ set: { snapCount: '1000', initLimit: '10' } });
-    expect(differences({ set: {} }, record)).toEqual([]);
-    expect(differences({ set: { initLimit: '10' } }, record)).toEqual([]);
+    expect(findDifferences({ set: {} }, record)).toEqual([]);
+    expect(findDifferences({ set: { initLimit: '10' } }, record)).toEqual([]);
     expect(
-      differences({ set: { snapCount: '2000', syncLimit: '5', initLimit: '10', constructor: 'x' } }, record),
+      findDifferences({ set: { snapCount: '2000', syncLimit: '5', initLimit: '10', constructor: 'x' } }, record),
     ).toEqual([
       { setting: 'set snapCount', is: '1000', wanted: '2000' },
       { setting: 'set syncLimit', is: 'none', wanted: '5' },
@@ -78,18 +78,18 @@ describe('differences', () => {
 
   it('takes auto for the ports it has, and the first port for what it is', () => {
     const record = sampleRecord({}, 20_041);
-    expect(differences({ clientPort: 'auto' }, record)).toEqual([]);
-    expect(differences({ clientPort: 20_041 }, record)).toEqual([]);
-    expect(differences({ clientPort: 20_042 }, record)).toEqual([
+    expect(findDifferences({ clientPort: 'auto' }, record)).toEqual([]);
+    expect(findDifferences({ clientPort: 20_041 }, record)).toEqual([]);
+    expect(findDifferences({ clientPort: 20_042 }, record)).toEqual([
       { setting: 'client-port', is: '20041', wanted: '20042' },
     ]);
   });
 
   it('takes a fallback that runs already for what asking for the default gave', () => {
     const record = { ...sampleRecord(), image: { wanted: 'zookeeper:3.9', used: 'zkd/zookeeper:3.9', id: 'x' } };
-    expect(differences({ image: 'zookeeper:3.9' }, record)).toEqual([]);
-    expect(differences({ image: 'zkd/zookeeper:3.9' }, record)).toEqual([]);
-    expect(differences({ image: 'zookeeper:3.8' }, record)).toEqual([
+    expect(findDifferences({ image: 'zookeeper:3.9' }, record)).toEqual([]);
+    expect(findDifferences({ image: 'zkd/zookeeper:3.9' }, record)).toEqual([]);
+    expect(findDifferences({ image: 'zookeeper:3.8' }, record)).toEqual([
       { setting: 'image', is: 'zkd/zookeeper:3.9', wanted: 'zookeeper:3.8' },
     ]);
   });

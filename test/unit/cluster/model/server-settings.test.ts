@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { memberContainer } from '../../../../src/cluster/member/container-spec.js';
+import { memberContainerSpec } from '../../../../src/cluster/member/container-spec.js';
 import { staticSettings } from '../../../../src/cluster/member/zoo-cfg.js';
 import { parseZooSetting } from '../../../../src/cluster/model/further-settings.js';
-import { wantedMembers } from '../../../../src/cluster/model/members.js';
-import { settingWarning } from '../../../../src/cluster/model/server-settings.js';
+import { desiredMembers } from '../../../../src/cluster/model/members.js';
+import { findSettingWarning } from '../../../../src/cluster/model/server-settings.js';
 import { DEFAULT_SETTINGS, SETTINGS, type Settings } from '../../../../src/cluster/model/settings.js';
 
 const zooCfg = (set: Settings['set']) => staticSettings({ ...DEFAULT_SETTINGS, set, internalPort: 2181 }, 'super:word');
@@ -13,10 +13,10 @@ function javaFlags(given: Partial<Settings>): string {
   const settings = { ...DEFAULT_SETTINGS, size: 1, ...given };
   const image = { wanted: 'zookeeper:3.9', used: 'zookeeper:3.9', id: 'sha256:1' };
   const record = { cluster: 'zk', ensemble: 'e', settings, ports: { 1: 2181 }, image, revision: 1 };
-  const members = wantedMembers(record);
+  const members = desiredMembers(record);
   const [member] = members;
   if (!member) throw new Error('There is no member');
-  return memberContainer(member, members, record, 'net').env?.['SERVER_JVMFLAGS'] ?? '';
+  return memberContainerSpec(member, members, record, 'net').env?.['SERVER_JVMFLAGS'] ?? '';
 }
 
 describe('a setting that only Java takes', () => {
@@ -116,5 +116,5 @@ it.each([
   ['jute.maxbufer', '3.9.3', 'ZooKeeper 3.5 to 3.9 has no setting "jute.maxbufer"; did you mean "jute.maxbuffer"?'],
   ['something.else', '3.9.3', 'ZooKeeper 3.5 to 3.9 has no setting "something.else"'],
 ])('the warning for %s on ZooKeeper %s is %s', (key, version, warning) => {
-  expect(settingWarning(key, version)).toBe(warning);
+  expect(findSettingWarning(key, version)).toBe(warning);
 });

@@ -37,7 +37,7 @@ ephemeral: false
 `;
     expect(await parseSpecFile(text, 'zkd.yaml')).toEqual({
       name: 'dev',
-      given: {
+      settings: {
         size: 5,
         observers: 1,
         image: 'zookeeper:3.8',
@@ -57,17 +57,17 @@ ephemeral: false
   });
 
   it('counts as given only for the keys it has', async () => {
-    expect(await parseSpecFile('size: 3', 'f')).toEqual({ given: { size: 3 } });
-    expect(await parseSpecFile('{}', 'f')).toEqual({ given: {} });
+    expect(await parseSpecFile('size: 3', 'f')).toEqual({ settings: { size: 3 } });
+    expect(await parseSpecFile('{}', 'f')).toEqual({ settings: {} });
   });
 
   it('means what is written, not what YAML would make of it', async () => {
     expect(await parseSpecFile('name: 007\nimage: 3.10\ncpus: 1.50\ngrowable: True\n', 'f')).toEqual({
       name: '007',
-      given: { image: '3.10', cpus: 1.5, growable: true },
+      settings: { image: '3.10', cpus: 1.5, growable: true },
     });
     const set = `set: {w: 1.10, x: 0x10, y: 1e3, z: True, q: "a\\tb", o: 010, 1.20: &n 1_0.0, same: *n, text: 'it''s'}`;
-    expect((await parseSpecFile(set, 'f')).given.set).toEqual({
+    expect((await parseSpecFile(set, 'f')).settings.set).toEqual({
       w: '1.10',
       x: '0x10',
       y: '1e3',
@@ -83,13 +83,13 @@ ephemeral: false
   it('has yes and on as variables have them, and anchors in fields for other tools', async () => {
     const text = 'x-common: &common\n  snapCount: 5000\ngrowable: yes\nephemeral: Off\nset: *common\n';
     expect(await parseSpecFile(text, 'f')).toEqual({
-      given: { growable: true, ephemeral: false, set: { snapCount: '5000' } },
+      settings: { growable: true, ephemeral: false, set: { snapCount: '5000' } },
     });
   });
 
   it('is read from a stream for -', async () => {
     expect(await readSpecFile('-', Readable.from([Buffer.from('si'), Buffer.from('ze: 1')]))).toEqual({
-      given: { size: 1 },
+      settings: { size: 1 },
     });
   });
 });
@@ -101,7 +101,7 @@ describe('a wrong file', () => {
 
   it('has variables, except in fields for other tools', async () => {
     expect(await problemsOf('image: ${IMAGE}\n')).toEqual([expect.stringContaining('${IMAGE} is not replaced here')]);
-    expect(await parseSpecFile('x-common: {image: "${IMAGE}"}\nsize: 1\n', 'f')).toEqual({ given: { size: 1 } });
+    expect(await parseSpecFile('x-common: {image: "${IMAGE}"}\nsize: 1\n', 'f')).toEqual({ settings: { size: 1 } });
   });
 
   it('is named with the line of every wrong field, in the order of the lines', async () => {

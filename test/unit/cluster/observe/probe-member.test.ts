@@ -1,14 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { probeMember, type MemberHealth } from '../../../../src/cluster/observe/servers/probe-member.js';
 import { ZkdError } from '../../../../src/errors.js';
-import type { Silence } from '../../../../src/reasons.js';
+import type { ProbeFailure } from '../../../../src/reasons.js';
 import type { FourLetterProbe } from '../../../../src/zookeeper/index.js';
 
 const SRVR = 'Zookeeper version: 3.9.3-abc, built on 2024\nZxid: 0x200000005\nMode: leader\n';
 const MNTR = 'zk_synced_followers\t2\n';
 const CONF = 'serverId=1\nserver.1=a:2888:3888:participant;a:2181\nserver.2=b:2888:3888:participant;b:2181\n';
 
-const silent = (reason: Silence): ZkdError => new ZkdError('zookeeper-unavailable', reason, { details: { reason } });
+const silent = (reason: ProbeFailure): ZkdError =>
+  new ZkdError('zookeeper-unavailable', reason, { details: { reason } });
 
 /** Probes a member that answers this, word by word. */
 function probe(answers: Readonly<Record<string, string | Error>>, signal?: AbortSignal): Promise<MemberHealth> {
@@ -26,7 +27,7 @@ describe('probing a member', () => {
     expect(await probe({ srvr: SRVR, mntr: MNTR, conf: CONF })).toMatchObject({
       id: 1,
       role: 'participant',
-      silence: null,
+      probeFailure: null,
       status: { mode: 'leader', zxid: 0x200000005n },
       epoch: 2,
       serverId: 1,
@@ -38,7 +39,7 @@ describe('probing a member', () => {
     'keeps %s as its silence',
     async (reason) => {
       expect(await probe({ srvr: silent(reason), mntr: silent(reason), conf: silent(reason) })).toMatchObject({
-        silence: reason,
+        probeFailure: reason,
         status: null,
         epoch: null,
         servers: null,
@@ -50,13 +51,13 @@ describe('probing a member', () => {
 
   it('knows the membership of a server that does not serve yet', async () => {
     const health = await probe({ srvr: silent('not-serving'), mntr: silent('not-serving'), conf: CONF });
-    expect(health).toMatchObject({ silence: 'not-serving', serverId: 1 });
+    expect(health).toMatchObject({ probeFailure: 'not-serving', serverId: 1 });
     expect([...(health.servers?.keys() ?? [])]).toEqual([1, 2]);
   });
 
   it('does without mntr and conf', async () => {
     expect(await probe({ srvr: SRVR })).toMatchObject({
-      silence: null,
+      probeFailure: null,
       status: { mode: 'leader' },
       servers: null,
       syncedFollowers: null,

@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { outOfReach, reachOf, sayHowToReach } from '../../../../src/cluster/observe/reach.js';
-import { sharesHostNetwork, type Reach, type Vantage } from '../../../../src/cluster/topology/vantage.js';
+import {
+  describeUnreachable,
+  reachabilityOf,
+  unreachableNewEnsembleError,
+} from '../../../../src/cluster/observe/reach.js';
+import { sharesHostNetwork, type Reachability, type ClientLocation } from '../../../../src/cluster/topology/vantage.js';
 import type { ContainerDetails, ContainerNetwork, EngineEndpoint } from '../../../../src/engine/index.js';
 import { observedMember } from '../../../support/worlds/observed-ensemble.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
@@ -21,7 +25,7 @@ const inside = (...networks: ContainerNetwork[]): ContainerDetails => {
 const HOST_NETWORK: ContainerNetwork = { name: 'host', id: '', address: '' };
 
 /** As one line: how, and where. */
-function told(reach: Reach): string {
+function told(reach: Reachability): string {
   return reach.kind === 'internal' ? 'internal' : `${reach.kind} ${reach.host}`;
 }
 
@@ -84,25 +88,27 @@ describe('members are reached', () => {
     ['at that host, from a container of a remote engine', FAR, inside(on('bridge')), '10.0.0.5', 'published far'],
     ['not on the loopback of a remote engine', FAR, undefined, '127.0.0.1', 'none 127.0.0.1'],
   ])('%s', (_, endpoint, ownContainer, bind, expected) => {
-    expect(told(reachOf({ endpoint, ownContainer }, { network: 'zkd-zk', bind }))).toBe(expected);
+    expect(told(reachabilityOf({ endpoint, ownContainer }, { network: 'zkd-zk', bind }))).toBe(expected);
   });
 
   it('or it is said why not, and what to do', () => {
-    const off = reachOf(
+    const off = reachabilityOf(
       { endpoint: LOCAL, ownContainer: inside(on('bridge')) },
       { network: 'zkd-zk', bind: '127.0.0.1' },
     );
-    expect(outOfReach(off)).toBe(
+    expect(describeUnreachable(off)).toBe(
       'cannot be reached from here: zkd runs in container "ci", which is not on network "zkd-zk" (docker network connect zkd-zk ci)',
     );
-    const far = reachOf({ endpoint: FAR, ownContainer: undefined }, { network: 'zkd-zk', bind: '127.0.0.1' });
-    expect(outOfReach(far)).toBe('cannot be reached from here: its port is published on 127.0.0.1 of far only');
-    expect(outOfReach({ kind: 'internal' })).toBeNull();
+    const far = reachabilityOf({ endpoint: FAR, ownContainer: undefined }, { network: 'zkd-zk', bind: '127.0.0.1' });
+    expect(describeUnreachable(far)).toBe(
+      'cannot be reached from here: its port is published on 127.0.0.1 of far only',
+    );
+    expect(describeUnreachable({ kind: 'internal' })).toBeNull();
   });
 });
 
 describe('the network of the engine’s host', () => {
-  it.each<[string, Vantage, boolean]>([
+  it.each<[string, ClientLocation, boolean]>([
     ['is a process’s on that host', { endpoint: LOCAL, ownContainer: undefined }, true],
     ['is a container’s that was given it', { endpoint: LOCAL, ownContainer: inside(HOST_NETWORK) }, true],
     ['is not another container’s', { endpoint: LOCAL, ownContainer: inside(on('bridge')) }, false],
@@ -111,10 +117,10 @@ describe('the network of the engine’s host', () => {
 });
 
 describe('what is said before anything is made', () => {
-  const say = (vantage: Vantage): string[] => {
-    const reach = reachOf(vantage, { network: 'zkd-zk', bind: '127.0.0.1' });
+  const say = (vantage: ClientLocation): string[] => {
+    const reach = reachabilityOf(vantage, { network: 'zkd-zk', bind: '127.0.0.1' });
     if (reach.kind !== 'none') throw new Error('reached');
-    const { code, suggestions } = sayHowToReach('zk', reach, vantage);
+    const { code, suggestions } = unreachableNewEnsembleError('zk', reach, vantage);
     expect(code).toBe('usage');
     return suggestions.map(String);
   };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { saidName, selectCluster, type Selection } from '../../../../src/cluster/observe/select.js';
+import { explicitName, selectCluster, type Selection } from '../../../../src/cluster/observe/select.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { createWorld } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
@@ -18,9 +18,9 @@ async function select(names: readonly string[], selection: Partial<Selection> = 
   const name = await selectCluster(engine, {
     argument: undefined,
     flag: undefined,
-    isFlagTyped: false,
+    isFlagExplicit: false,
     prompt: undefined,
-    mustBeSaid: false,
+    requiresExplicitName: false,
     ...selection,
   });
   return { name, isAsked };
@@ -29,20 +29,24 @@ async function select(names: readonly string[], selection: Partial<Selection> = 
 describe('a name that was said', () => {
   it('counts without asking the engine', async () => {
     expect(await select(['zk'], { argument: 'dev' })).toEqual({ name: 'dev', isAsked: false });
-    expect(await select(['zk'], { flag: 'dev', mustBeSaid: true })).toEqual({ name: 'dev', isAsked: false });
+    expect(await select(['zk'], { flag: 'dev', requiresExplicitName: true })).toEqual({ name: 'dev', isAsked: false });
   });
 
   it('as an argument beats a variable, but not a typed flag', async () => {
-    expect(saidName({ argument: 'a', flag: 'b', isFlagTyped: false })).toBe('a');
-    expect((await failureOf(() => saidName({ argument: 'a', flag: 'b', isFlagTyped: true }))).code).toBe('usage');
-    expect(saidName({ argument: 'a', flag: 'a', isFlagTyped: true })).toBe('a');
+    expect(explicitName({ argument: 'a', flag: 'b', isFlagExplicit: false })).toBe('a');
+    expect((await failureOf(() => explicitName({ argument: 'a', flag: 'b', isFlagExplicit: true }))).code).toBe(
+      'usage',
+    );
+    expect(explicitName({ argument: 'a', flag: 'a', isFlagExplicit: true })).toBe('a');
   });
 
   it('must be a name', async () => {
-    expect((await failureOf(() => saidName({ argument: 'No', flag: undefined, isFlagTyped: false }))).code).toBe(
+    expect((await failureOf(() => explicitName({ argument: 'No', flag: undefined, isFlagExplicit: false }))).code).toBe(
       'usage',
     );
-    expect((await failureOf(() => saidName({ argument: undefined, flag: '', isFlagTyped: true }))).code).toBe('usage');
+    expect((await failureOf(() => explicitName({ argument: undefined, flag: '', isFlagExplicit: true }))).code).toBe(
+      'usage',
+    );
   });
 });
 
@@ -52,7 +56,13 @@ describe('no name', () => {
     const world = createWorld();
     await world.up({ name: 'dev', explicitSettings: { size: 1 } });
     await world.down({ name: 'dev' });
-    const none = { argument: undefined, flag: undefined, isFlagTyped: false, prompt: undefined, mustBeSaid: false };
+    const none = {
+      argument: undefined,
+      flag: undefined,
+      isFlagExplicit: false,
+      prompt: undefined,
+      requiresExplicitName: false,
+    };
     expect(await selectCluster(async () => world.engine, none)).toBe('dev');
   });
 
@@ -73,15 +83,15 @@ describe('no name', () => {
 
 describe('no name for a command that takes something away', () => {
   it('takes nothing but the default one by guessing, off a terminal', async () => {
-    expect((await select(['zk', 'a'], { mustBeSaid: true })).name).toBe('zk');
-    expect(await failureOf(select(['dev'], { mustBeSaid: true }))).toMatchObject({
+    expect((await select(['zk', 'a'], { requiresExplicitName: true })).name).toBe('zk');
+    expect(await failureOf(select(['dev'], { requiresExplicitName: true }))).toMatchObject({
       code: 'usage',
       details: { clusters: ['dev'] },
     });
-    expect((await failureOf(select(['a', 'b'], { mustBeSaid: true }))).code).toBe('usage');
+    expect((await failureOf(select(['a', 'b'], { requiresExplicitName: true }))).code).toBe('usage');
   });
 
   it('takes the default one where there is none: that is nothing to do', async () => {
-    expect((await select([], { mustBeSaid: true })).name).toBe('zk');
+    expect((await select([], { requiresExplicitName: true })).name).toBe('zk');
   });
 });

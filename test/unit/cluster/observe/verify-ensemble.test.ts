@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { groupByEnsemble, type Write } from '../../../../src/cluster/observe/servers/verify-ensemble.js';
+import { groupByEnsemble, type WriteProbe } from '../../../../src/cluster/observe/servers/verify-ensemble.js';
 
 const session = { id: 1n, password: Buffer.alloc(0) };
 
 /** The first letter of a server's name is its ensemble. `zxids` has the last zxid of each. */
 function group(names: string, zxids: Record<string, bigint>): Promise<string[][] | undefined> {
-  const write: Write = async ({ name }) => {
+  const write: WriteProbe = async ({ name }) => {
     const ensemble = name.charAt(0);
     const before = zxids[ensemble];
     if (before === undefined) return { outcome: 'closed' };

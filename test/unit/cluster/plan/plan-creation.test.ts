@@ -58,7 +58,7 @@ describe('the creation of an ensemble', () => {
   });
 
   it('creates no network where one was given', () => {
-    const plan = planFor({ explicitSettings: { size: 1, network: 'shared' } }, { foreignNetwork: 'shared' });
+    const plan = planFor({ explicitSettings: { size: 1, network: 'shared' } }, { externalNetwork: 'shared' });
     expect(orderOf(plan)).toEqual(['create-1 <-', 'configure-1 <- create-1', 'start-1 <- create-1 configure-1']);
     expect(plan.network).toBe('shared');
   });

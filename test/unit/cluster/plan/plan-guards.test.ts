@@ -75,7 +75,7 @@ describe('names that are taken', () => {
   it('joins that network when told to', () => {
     const lines = linesFor(
       { explicitSettings: { size: 1, network: 'zkd-zk' } },
-      { conflicts: { networks: ['abc'] }, foreignNetwork: 'zkd-zk' },
+      { conflicts: { networks: ['abc'] }, externalNetwork: 'zkd-zk' },
     );
     expect(lines[0]).toMatch(/^create member 1/);
   });

@@ -4,13 +4,13 @@ import type { MemberHealth } from '../../../../src/cluster/observe/servers/probe
 import { quorumOf } from '../../../../src/cluster/model/members.js';
 import { findQuorumLoss } from '../../../../src/cluster/plan/quorum-guard.js';
 import type { MemberView } from '../../../../src/cluster/health/member-view.js';
-import type { Silence } from '../../../../src/reasons.js';
+import type { ProbeFailure } from '../../../../src/reasons.js';
 import { observedMember } from '../../../support/worlds/observed-ensemble.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';
 
 const RECORD = sampleRecord({ size: 9 });
 
-type Is = 'serving' | 'observing' | 'cut-off' | Silence;
+type Is = 'serving' | 'observing' | 'cut-off' | ProbeFailure;
 
 function member(id: number, is: Is): MemberView {
   const isSilent = is !== 'serving' && is !== 'observing' && is !== 'cut-off';
@@ -18,7 +18,7 @@ function member(id: number, is: Is): MemberView {
   const health: MemberHealth = {
     id,
     role: is === 'observing' ? 'observer' : 'participant',
-    silence: isSilent ? is : null,
+    probeFailure: isSilent ? is : null,
     status: isSilent
       ? null
       : { version: '3.9.3', mode, zxid: 1n, nodeCount: 5, connections: 1, outstanding: 0, latencyMs: null },
@@ -29,7 +29,7 @@ function member(id: number, is: Is): MemberView {
     syncedFollowers: null,
     mismatches: null,
   };
-  const view = { id, health, observed: observedMember(RECORD, id), isAttached: true, outOfReach: null };
+  const view = { id, health, observed: observedMember(RECORD, id), isAttached: true, unreachableReason: null };
   if (is === 'cut-off') return { ...view, roundTrip: { outcome: 'silent' } };
   return isSilent ? view : { ...view, roundTrip: { outcome: 'done', session: { id: 1n, password: Buffer.alloc(0) } } };
 }
