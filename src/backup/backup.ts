@@ -6,15 +6,15 @@ import { gzip } from '../runtime/streams/compress.js';
 import type { Bytes } from '../runtime/streams/tar.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, endArchive } from './archive.js';
-import { CheckServer, unloadable } from './check-server.js';
+import { CheckServer, unloadable } from './verification-server.js';
 import { findCoveringMember } from './covering-member.js';
 import { isChange } from './formats/log-chain.js';
 import { formatManifest, MANIFEST, parseManifest, type BackupManifest } from './formats/manifest.js';
-import { missingSettings } from './needed-settings.js';
+import { missingSettings } from './required-settings.js';
 import { ContainerShell } from './sources/container-shell.js';
 import { watchedSource } from './sources/data-source.js';
 import { factsOf } from './sources/open-data.js';
-import { memberSource } from './sources/shell-place.js';
+import { memberSource } from './sources/shell-files.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
 import type { ActionContext } from '../action-context.js';
 

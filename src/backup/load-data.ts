@@ -1,7 +1,7 @@
 /** Goes through a server's files as ZooKeeper does at its start, and finds out whether anything is missing. */
 import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
-import { findCut, notCovered, type Cut } from './find-moment.js';
+import { findCut, notCovered, type Cut } from './find-cutoff.js';
 import { changesOf, type LoggedChange } from './formats/changes.js';
 import { Damage, onlyDamage, unpacked } from './formats/compressed.js';
 import { snapshotsIn, zxidIn } from './formats/data-files.js';

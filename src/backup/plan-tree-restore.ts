@@ -6,7 +6,7 @@ import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { FOLDERS } from './formats/data-files.js';
 import type { LoadRequest } from './load-data.js';
 import { readPastTree } from './past-tree.js';
-import type { SourceContext } from './sources/engine-places.js';
+import type { SourceContext } from './sources/engine-locations.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
 
 interface TreeRestoreRequest extends LoadRequest {

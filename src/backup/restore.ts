@@ -23,7 +23,7 @@ import { epochAfter, restoreLog } from './formats/restore-log.js';
 import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
 import { isPullSkipped, planRestore, refuseOlder, upRequest, type RestorePlan } from './plan-restore.js';
 import type { RestoreRequest, RestoreResult } from './restore-request.js';
-import { checkSavePresent, savePresent, saveSource, type SaveOptions } from './save-present.js';
+import { checkSavePresent, savePresent, saveSource, type SaveOptions } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
 import type { DataSource } from './sources/data-source.js';
 import { openData, type DataOrigin } from './sources/open-data.js';

@@ -11,5 +11,5 @@ export { parseCredentials, readCredentials, type Credentials } from './credentia
 export const loadTlsFiles = () => import('./tls-files.js');
 
 /** Loaded only by commands that look closely at servers. */
-export const loadServerInspector = () => import('./server-insight.js');
-export type { InspectorOptions, ServerInspector } from './server-insight.js';
+export const loadServerInspector = () => import('./server-inspector.js');
+export type { InspectorOptions, ServerInspector } from './server-inspector.js';

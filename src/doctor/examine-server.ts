@@ -6,7 +6,7 @@ import { hasCode, hasReason } from '../errors.js';
 import { KEEPER_VERSION, parsePairs, type Address, type ServerProbe } from '../zookeeper/index.js';
 import { examineActivity } from './examine-activity.js';
 import { examineLog } from './examine-log.js';
-import type { OwnSessions } from './own-sessions.js';
+import type { OwnSessions } from './probe-sessions.js';
 import { MONITORING_WORDS, type Activity, type Disk, type ServerFacts } from './server-facts.js';
 import { isLoopback } from '../runtime/loopback.js';
 

@@ -18,7 +18,7 @@ import { examineServer } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
 import type { Certificate, Facts, IdentityFacts } from './facts.js';
 import { leads } from './finding.js';
-import { OwnSessions } from './own-sessions.js';
+import { OwnSessions } from './probe-sessions.js';
 import { surveyTree } from './survey-tree.js';
 
 export interface DoctorRequest extends InspectorOptions {

@@ -11,7 +11,7 @@ import {
   type Owners,
   type SessionReport,
   type SessionlessLookupContext,
-} from './inquiry.js';
+} from './lookup.js';
 
 type SendWord = (server: DistinctServer, word: string) => Promise<string>;
 

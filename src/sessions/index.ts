@@ -7,8 +7,8 @@ export { declareSelf, newerDeclaration, readAtLeast, readDeclaration, readPermit
 export { watchedPathsOf, type SessionEntry } from './list-sessions.js';
 export type { DeclaredOwner, Owner } from './owner.js';
 export { type SessionsView } from './read-sessions.js';
-export { readOwners, reportSessions, type LookupContext, type Owners, type SessionReport } from './inquiry.js';
+export { readOwners, reportSessions, type LookupContext, type Owners, type SessionReport } from './lookup.js';
 export { readSessionWords, reportSessionWords, type SessionWords } from './child-watches.js';
-export { mayLackRoom } from './connection-room.js';
+export { mayLackRoom } from './connection-limit.js';
 export { measureSessions, type SessionActivity } from './measure-sessions.js';
 export { hostOf, identifyConnection } from './identify-owner.js';

@@ -12,7 +12,7 @@ import {
   type PathLoad,
 } from './measure.js';
 import { findNotes } from './notes.js';
-import { Series, type SeriesOptions } from './series.js';
+import { Series, type SeriesOptions } from './sample-series.js';
 import { SessionOwners, type SessionLoad } from './session-owners.js';
 import { describeFailure, type Ensemble } from './targets.js';
 

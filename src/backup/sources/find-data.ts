@@ -4,8 +4,8 @@ import { ZkdError } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import { FOLDERS, isDataFile, logsSince, snapshotsIn, VERSION_FOLDER, type Folder } from '../formats/data-files.js';
 import { sourceOf, type DataPlace, type DataSource, type FolderInPlace } from './data-source.js';
-import { containerPlace, readerPrefix, VOLUME_ROOT, volumePlace, type SourceContext } from './engine-places.js';
-import { folderPlace } from './folder-place.js';
+import { containerPlace, readerPrefix, VOLUME_ROOT, volumePlace, type SourceContext } from './engine-locations.js';
+import { folderPlace } from './local-files.js';
 import { removeAbandoned } from './temporary-containers.js';
 
 export interface NamedPlace {

@@ -6,11 +6,11 @@ import type { BackupManifest } from '../formats/manifest.js';
 import { combineMembers } from './combine-members.js';
 import { ContainerShell } from './container-shell.js';
 import type { DataSource } from './data-source.js';
-import type { SourceContext } from './engine-places.js';
+import type { SourceContext } from './engine-locations.js';
 import { findData, type NamedPlace } from './find-data.js';
-import { snapshotSource } from './folder-place.js';
+import { snapshotSource } from './local-files.js';
 import { backupSource, readBackup } from './read-backup.js';
-import { memberSource } from './shell-place.js';
+import { memberSource } from './shell-files.js';
 
 /** A backup or a snapshot, the places of a server's files, or a running ensemble. */
 export type DataOrigin =

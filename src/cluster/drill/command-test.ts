@@ -4,7 +4,7 @@ import { pause } from '../../runtime/async/pause.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { FaultContext } from '../faults/targets.js';
-import type { Application } from './application.js';
+import type { Application } from './application-monitor.js';
 import type { Scenario } from './scenarios.js';
 import type { RunningCommand } from './tested-command.js';
 

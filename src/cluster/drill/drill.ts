@@ -4,7 +4,7 @@ import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import type { Address, OpenSession } from '../../zookeeper/index.js';
 import { heal } from '../actions/heal.js';
-import { demandPerl } from '../faults/cut-members.js';
+import { demandPerl } from '../faults/partition.js';
 import type { FaultContext } from '../faults/targets.js';
 import { DRILL_LABEL, drillVolumeName, LABEL } from '../model/names.js';
 import { readEnvironment } from '../observe/environment.js';

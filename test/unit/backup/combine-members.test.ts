@@ -4,7 +4,7 @@ import { restoreLog } from '../../../src/backup/formats/restore-log.js';
 import { formatLog, LogReader } from '../../../src/backup/formats/transaction-log.js';
 import { parseLogPoint, type DataSource } from '../../../src/backup/index.js';
 import { loadData } from '../../../src/backup/load-data.js';
-import { DataNeeds } from '../../../src/backup/needed-settings.js';
+import { DataNeeds } from '../../../src/backup/required-settings.js';
 import { readLogs } from '../../../src/backup/read-logs.js';
 import { combineMembers } from '../../../src/backup/sources/combine-members.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';

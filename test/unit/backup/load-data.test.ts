@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { Damage, onlyDamage } from '../../../src/backup/formats/compressed.js';
 import { parseLogPoint, readPastTree, type DataSource } from '../../../src/backup/index.js';
 import { loadData } from '../../../src/backup/load-data.js';
-import { DataNeeds } from '../../../src/backup/needed-settings.js';
+import { DataNeeds } from '../../../src/backup/required-settings.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';
 import { readSnapshot } from '../../../src/backup/formats/snapshot.js';
 import { Scratch } from '../../../src/znodes/index.js';

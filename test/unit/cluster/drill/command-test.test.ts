@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Application, type MemberQuery } from '../../../../src/cluster/drill/application.js';
+import { Application, type MemberQuery } from '../../../../src/cluster/drill/application-monitor.js';
 import { CommandTest, type CommandOutcome } from '../../../../src/cluster/drill/command-test.js';
 import type { Scenario } from '../../../../src/cluster/drill/scenarios.js';
 import type { RunningCommand } from '../../../../src/cluster/drill/tested-command.js';

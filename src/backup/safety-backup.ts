@@ -8,7 +8,7 @@ import type { BackupManifest } from './formats/manifest.js';
 import type { RestorePlan } from './plan-restore.js';
 import { writeSource } from './save-source.js';
 import { ContainerShell } from './sources/container-shell.js';
-import { memberSource } from './sources/shell-place.js';
+import { memberSource } from './sources/shell-files.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { findVotingSources, type BackupMember, type FinalCopy } from '../cluster/index.js';

@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import type { FaultTarget, MemberFault } from '../model/fault.js';
 import { activePartition, observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { requireRunningMember } from '../observe/find-member.js';
-import { addressesOf, cutInForce, cutMembers, demandPerl, livingMembers, timeIn } from './cut-members.js';
+import { addressesOf, cutInForce, cutMembers, demandPerl, livingMembers, timeIn } from './partition.js';
 import { chooseTargets, type FaultContext } from './targets.js';
 
 interface FaultRequest {

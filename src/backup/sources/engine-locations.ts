@@ -9,9 +9,9 @@ import type { ServerProbe } from '../../zookeeper/index.js';
 import { isAnyDataFile } from '../formats/data-files.js';
 import { ContainerShell } from './container-shell.js';
 import type { DataPlace, ReadContext } from './data-source.js';
-import { shellPlace } from './shell-place.js';
+import { shellPlace } from './shell-files.js';
 import { LIFETIME_MS, temporaryImage, temporaryLabels } from './temporary-containers.js';
-import { TemporaryPlace } from './temporary-place.js';
+import { TemporaryPlace } from './temporary-store.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 export interface SourceContext extends ReadContext {
