@@ -27,7 +27,7 @@ export interface CommandContext {
   readonly openSession: OpenSession;
   startWatchdog(): Promise<Watchdog>;
   /** Call this only if the terminal is interactive. */
-  promptConsent(question: string): Promise<boolean>;
+  promptConsent(request: string): Promise<boolean>;
 }
 
 const CONTEXT = Symbol.for('zkd.context');
@@ -41,7 +41,7 @@ export function replaceContext<T extends { readonly options: object }>(config: T
 
 /** The context of a command: the real one, with the replacements from the configuration. Adapters load at first use. */
 export function contextOf(config: object): CommandContext {
-  const replaced = (config as { options?: { [CONTEXT]?: Partial<CommandContext> } }).options?.[CONTEXT];
+  const replacements = (config as { options?: { [CONTEXT]?: Partial<CommandContext> } }).options?.[CONTEXT];
   return {
     env: process.env,
     platform: process.platform,
@@ -50,12 +50,12 @@ export function contextOf(config: object): CommandContext {
     stderr: process.stderr,
     openEngine: async (options) => (await import('../engine/index.js')).openEngine(options),
     queryServer: Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
-      async (...question) => (await import('../zookeeper/index.js')).queryServer(...question),
-      { roundTrip: async (...question) => (await import('../zookeeper/index.js')).queryServer.roundTrip(...question) },
+      async (...request) => (await import('../zookeeper/index.js')).queryServer(...request),
+      { roundTrip: async (...request) => (await import('../zookeeper/index.js')).queryServer.roundTrip(...request) },
     ),
     openSession: async (options) => (await import('../zookeeper/index.js')).openSession(options),
     startWatchdog: async () => (await import('../runtime/watchdog/watchdog-client.js')).startWatchdog(process.env),
-    promptConsent: async (question) => (await import('./terminal/prompt.js')).promptConsent(question),
-    ...replaced,
+    promptConsent: async (request) => (await import('./terminal/prompt.js')).promptConsent(request),
+    ...replacements,
   };
 }

@@ -8,15 +8,15 @@ import { renderJunit } from './render/drill.js';
 
 const NOT_FINISHED = 'zkd is still running, or was killed';
 
-function reject(error: unknown): never {
+function throwUnwritable(error: unknown): never {
   throw new ZkdError('usage', `The file of --junit cannot be written: ${messageOf(error)}`, { cause: error });
 }
 
 /** Rejects if the report cannot be written. Changes nothing. */
 export async function checkReportFile(file: string): Promise<void> {
   const existing = await stat(file).catch(() => undefined);
-  if (existing?.isDirectory()) reject(new Error('It is a folder'));
-  await (existing ? access(file, constants.W_OK) : checkCreatable(dirname(file))).catch(reject);
+  if (existing?.isDirectory()) throwUnwritable(new Error('It is a folder'));
+  await (existing ? access(file, constants.W_OK) : checkCreatable(dirname(file))).catch(throwUnwritable);
 }
 
 export async function withJunitReport(
@@ -24,11 +24,11 @@ export async function withJunitReport(
   { cluster, names }: { readonly cluster: string; readonly names: readonly string[] },
   drill: (onProgress: DrillProgress) => Promise<DrillResult>,
 ): Promise<DrillResult> {
-  await mkdir(dirname(file), { recursive: true }).catch(reject);
+  await mkdir(dirname(file), { recursive: true }).catch(throwUnwritable);
   const existing = await stat(file).catch(() => undefined);
   const isStream = existing?.isFile() === false;
   // It is written in place, because a file that is mounted into a container cannot be replaced.
-  const save = (xml: string): Promise<void> => writeFile(file, xml).catch(reject);
+  const save = (xml: string): Promise<void> => writeFile(file, xml).catch(throwUnwritable);
   const startedAt = performance.now();
   let scenarios: readonly ScenarioResult[] = [];
   const saveUnfinished = (cause: string): Promise<void> => {

@@ -7,7 +7,7 @@ import type { ServerAddress } from '../zookeeper/index.js';
 import type { CommandContext } from './command-context.js';
 
 /** An engine that does not answer must not hold up such a command for long. */
-const ANSWER_MS = 3000;
+const ENGINE_TIMEOUT_MS = 3000;
 
 /** Returns the ensembles that have one of these servers. Without an engine, none is known. */
 export async function findOwners(
@@ -15,13 +15,13 @@ export async function findOwners(
   choice: EndpointOptions,
   context: CommandContext,
 ): Promise<AddressOwner[]> {
-  const opening = context.openEngine({ ...choice, answerMs: ANSWER_MS });
+  const opening = context.openEngine({ ...choice, answerMs: ENGINE_TIMEOUT_MS });
   const search = async (): Promise<AddressOwner[]> => {
     const [engine, { findAddressOwners }] = await Promise.all([opening, import('../cluster/index.js')]);
     return findAddressOwners(engine, servers);
   };
   try {
-    return (await waitAtMost(ANSWER_MS, search())) ?? [];
+    return (await waitAtMost(ENGINE_TIMEOUT_MS, search())) ?? [];
   } catch (error) {
     if (error instanceof ZkdError) return [];
     throw error;
@@ -31,7 +31,7 @@ export async function findOwners(
   }
 }
 
-interface Disagreement {
+interface VariableConflict {
   /** The ensemble that the connection string leads to. */
   readonly owner: string;
   readonly cluster: string;
@@ -41,16 +41,16 @@ interface Disagreement {
 }
 
 /** Returns the error for two variables that select different ensembles. */
-export function variableConflictError({ owner, cluster, chroot, flags }: Disagreement): ZkdError {
+export function variableConflictError({ owner, cluster, chroot, flags }: VariableConflict): ZkdError {
   const [connectVariable, clusterVariable] = flags.map((flag) => `ZKD_${flag.toUpperCase().replace('-', '_')}`);
   const message = `${connectVariable} leads to ensemble "${owner}", but ${clusterVariable} names "${cluster}"`;
   // Without its chroot, the same path is another znode.
-  const toCluster =
+  const useCluster =
     chroot === null
       ? `run: unset ${connectVariable}`
       : `set ${connectVariable} to its addresses, followed by the chroot ${chroot}`;
   return new ZkdError('usage', message, {
-    suggestions: [`To work on "${cluster}", ${toCluster}`, `To work on "${owner}", run: unset ${clusterVariable}`],
+    suggestions: [`To work on "${cluster}", ${useCluster}`, `To work on "${owner}", run: unset ${clusterVariable}`],
     details: { clusters: [owner, cluster] },
   });
 }

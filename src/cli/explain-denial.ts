@@ -31,7 +31,7 @@ export function findDenial(error: unknown): ZkdError | undefined {
   return isDenial ? error : findDenial(cause);
 }
 
-function locate(denied: ZkdError): Denial | undefined {
+function locateDenial(denied: ZkdError): Denial | undefined {
   const { path } = denied.details;
   if (typeof path !== 'string') return undefined;
   const permission = denied instanceof RequestError ? PERMISSIONS[denied.verb] : undefined;
@@ -45,10 +45,11 @@ const isAboutCredentials = (suggestion: Suggestion): boolean => String(suggestio
 export async function explainDenial(error: ZkdError, denied: ZkdError, command: DeniedCommand): Promise<ZkdError> {
   if (command.session.isSuperUser && !command.hasTwoSides) {
     const others = error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));
-    const why = "The member does not accept the super user's password. After a rotation of keys, run the command again";
-    return error.suggesting([...others, why]);
+    const reason =
+      "The member does not accept the super user's password. After a rotation of keys, run the command again";
+    return error.suggesting([...others, reason]);
   }
-  const denial = locate(denied);
+  const denial = locateDenial(denied);
   const explained = command.hasTwoSides ? error : await explainPassword(error, denial, command);
   return explained.suggesting([...explained.suggestions, ...suggestSuperUser(denial, command)]);
 }
@@ -57,17 +58,17 @@ async function explainPassword(error: ZkdError, denial: Denial | undefined, comm
   const passwords = passwordsIn(command.connection.credentials);
   if (passwords.length === 0) return error;
   const others = error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));
-  const wrong = (why: string, user: string): ZkdError =>
-    new ZkdError(error.code, `${error.message}. The password of "${user}" is wrong: ${why}`, {
+  const wrongPasswordError = (reason: string, user: string): ZkdError =>
+    new ZkdError(error.code, `${error.message}. The password of "${user}" is wrong: ${reason}`, {
       cause: error.cause,
       details: { ...error.details, wrongPasswordOf: user },
       suggestions: [CORRECT_PASSWORD, ...others],
     });
   if (command.isOwn && passwords.some((password) => password.startsWith('super:')))
-    return wrong('the super user is never denied', 'super');
+    return wrongPasswordError('the super user is never denied', 'super');
   const check = denial && (await checkPasswords(command.session, passwords, denial));
   if (!check) return error.suggesting([CHECK_PASSWORD, ...others]);
-  return check.isRight ? error : wrong(`the ACL of "${check.path}" has another one`, check.user);
+  return check.isRight ? error : wrongPasswordError(`the ACL of "${check.path}" has another one`, check.user);
 }
 
 function suggestSuperUser(denial: Denial | undefined, command: DeniedCommand): Suggestion[] {

@@ -60,7 +60,7 @@ function restoreFlag(flag: string, words: readonly string[]): string {
 }
 
 /** Removes the text that oclif's parser adds to an error thrown by a flag's parse function. */
-const withoutParserWords = (message: string): string =>
+const withoutParserText = (message: string): string =>
   message.replace(/^Parsing --\S+ \n\t/, '').replace(/\nSee more help with --help$/, '');
 
 /** The message of a parse error without oclif's additions and colour codes. */
@@ -69,11 +69,11 @@ function parseMessage(error: ParseError): string {
   if (unknown.length > 0) return `Unknown flag${unknown.length === 1 ? '' : 's'}: ${unknown.join(', ')}`;
   const unexpected = (error.args ?? []).filter((argument) => typeof argument === 'string');
   if (unexpected.length > 0) {
-    const shown = unexpected.map((argument) => maskValue(argument).replace(/\s+/g, ' '));
-    return `Unexpected argument${shown.length === 1 ? '' : 's'}: ${shown.join(', ')}`;
+    const masked = unexpected.map((argument) => maskValue(argument).replace(/\s+/g, ' '));
+    return `Unexpected argument${masked.length === 1 ? '' : 's'}: ${masked.join(', ')}`;
   }
   const plain = error.message.replace(new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g'), '');
-  const lines = withoutParserWords(plain)
+  const lines = withoutParserText(plain)
     .replace(/^The following errors? occurred:\s*/, '')
     .replace(/^Nonexistent flag/, 'Unknown flag')
     .split('\n')
@@ -93,7 +93,7 @@ export function toFailure(
   flags: readonly string[],
   hints: Hints = new Map(),
 ): Failure<Suggestion> {
-  const pointed = uniqueSuggestions([...hints.values()]);
+  const hintTexts = uniqueSuggestions([...hints.values()]);
   const help = cmd`zkd ${command.split(' ').filter(Boolean)} --help`;
   const build = (
     code: ExitCodeName,
@@ -110,30 +110,30 @@ export function toFailure(
   if (error instanceof ZkdError) {
     // oclif adds its own text to errors thrown by a flag's parse function.
     const suggestions = error.code === 'usage' && error.suggestions.length === 0 ? [help] : error.suggestions;
-    return build(error.code, withoutParserWords(error.message), [...pointed, ...suggestions], error.details);
+    return build(error.code, withoutParserText(error.message), [...hintTexts, ...suggestions], error.details);
   }
   // Depending on the flag, oclif wraps an error thrown by its parse function or passes it on unchanged.
   if (error instanceof Error && error.cause instanceof ZkdError) return toFailure(error.cause, command, flags, hints);
   if (isParseError(error)) {
-    const meant = unknownFlagsOf(error)
+    const similarFlags = unknownFlagsOf(error)
       .filter((flag) => flag.startsWith('--') && !hints.has(flag))
       .flatMap((flag) => findSimilarWords(flag.slice(2), flags))
       .map((flag) => `--${flag}`);
-    const didYouMean = meant.length > 0 ? [`Did you mean ${meant.join(' or ')}?`] : [];
-    return build('usage', parseMessage(error), [...pointed, ...didYouMean, help], {});
+    const didYouMean = similarFlags.length > 0 ? [`Did you mean ${similarFlags.join(' or ')}?`] : [];
+    return build('usage', parseMessage(error), [...hintTexts, ...didYouMean, help], {});
   }
   return build('failure', messageOf(error), [], {});
 }
 
 /** The text of a cause without what engines add to their answers: the HTTP status, and ids at full length. */
-const bareWords = (text: string): string =>
+const withoutEngineDetails = (text: string): string =>
   text.replace(/^HTTP \d+: /, '').replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1');
 
 /** The text for people: the message, the cause, and suggestions. */
 export function formatFailure(failure: Failure<Suggestion>, error: unknown, style: Style, width = Infinity): string {
   const cause = error instanceof Error && error.cause !== undefined ? messageOf(error.cause) : '';
   const lines = [`${style.bad('Error:')} ${failure.message}`];
-  if (cause && !bareWords(failure.message).includes(bareWords(cause)))
+  if (cause && !withoutEngineDetails(failure.message).includes(withoutEngineDetails(cause)))
     lines.push(`${style.faint('Caused by:')} ${cause}`);
   lines.push(
     ...failure.suggestions.map(

@@ -13,14 +13,21 @@ import { contextOf } from './command-context.js';
 import { unknownCommand } from './hints/unknown-command.js';
 
 /** The exit codes of every command. */
-const COMMON: readonly ExitCodeName[] = ['ok', 'failure', 'usage', 'engine-unavailable', 'interrupted', 'terminated'];
+const COMMON_EXIT_CODES: readonly ExitCodeName[] = [
+  'ok',
+  'failure',
+  'usage',
+  'engine-unavailable',
+  'interrupted',
+  'terminated',
+];
 
 type Row = [string, string];
 
 const rows = (names: readonly ExitCodeName[]): Row[] =>
   names.map((name) => [`${EXIT_CODES[name].number} ${name}`, EXIT_CODES[name].meaning] satisfies Row);
 
-const allNames = Object.keys(EXIT_CODES) as ExitCodeName[];
+const ALL_EXIT_CODES = Object.keys(EXIT_CODES) as ExitCodeName[];
 
 class ZkdCommandHelp extends CommandHelp {
   /** oclif trims a list, which takes the indent from a first flag without a letter. */
@@ -36,10 +43,10 @@ class ZkdCommandHelp extends CommandHelp {
 
   protected override sections(): ReturnType<CommandHelp['sections']> {
     const { exits } = this.command as Command.Loadable & { exits?: readonly ExitCodeName[] };
-    const late = ['FLAGS', 'FLAG DESCRIPTIONS'];
-    const sections = super.sections().sort((a, b) => late.indexOf(a.header) - late.indexOf(b.header));
+    const lastSections = ['FLAGS', 'FLAG DESCRIPTIONS'];
+    const sections = super.sections().sort((a, b) => lastSections.indexOf(a.header) - lastSections.indexOf(b.header));
     if (!exits) return sections;
-    const names = allNames.filter((name) => COMMON.includes(name) || exits.includes(name));
+    const names = ALL_EXIT_CODES.filter((name) => COMMON_EXIT_CODES.includes(name) || exits.includes(name));
     return [...sections, { header: 'EXIT CODES', generate: (_data, header) => [{ header, body: rows(names) }] }];
   }
 }
@@ -95,7 +102,7 @@ export default class ZkdHelp extends Help {
 
   protected override async showRootHelp(): Promise<void> {
     await super.showRootHelp();
-    this.log(this.section('EXIT CODES', rows(allNames)));
+    this.log(this.section('EXIT CODES', rows(ALL_EXIT_CODES)));
   }
 
   private isKnown(id: string): boolean {

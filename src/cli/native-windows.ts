@@ -7,10 +7,10 @@ const REASONS = {
   signals: 'Windows has no signals',
 } as const;
 
-/** Throws `refused` on native Windows. `what` names the command or flag, and `needs` what Windows does not have. */
-export function rejectOnWindows(platform: NodeJS.Platform, what: string, needs: keyof typeof REASONS): void {
+/** Throws `refused` on native Windows. `feature` names the command or flag, and `needs` what Windows does not have. */
+export function rejectOnWindows(platform: NodeJS.Platform, feature: string, needs: keyof typeof REASONS): void {
   if (platform !== 'win32') return;
-  throw new ZkdError('refused', `${what} is not supported on native Windows: ${REASONS[needs]}`, {
+  throw new ZkdError('refused', `${feature} is not supported on native Windows: ${REASONS[needs]}`, {
     suggestions: ['Install zkd in WSL2, and run the command there'],
     details: { platform, override: null },
   });

@@ -6,7 +6,7 @@ import type { Address, FourLetterProbe, ServerProbe } from '../zookeeper/index.j
 /** A `--timeout` of minutes is meant for the whole wait. A server that needs longer than this serves no client. */
 export const MAX_PROBE_TIMEOUT_MS = 20_000;
 /** Callers choose a shorter limit for answers that they can do without. It is never raised. */
-const SHORTEST_RAISED_MS = 2000;
+const MIN_RAISED_TIMEOUT_MS = 2000;
 /** A server that has used up the raised limit gets the normal one for so many times as long, or until it answers. */
 const PENALTY_FACTOR = 3;
 
@@ -16,21 +16,21 @@ interface Limit {
 }
 
 /** One probe that can be sent several times. */
-interface Probe<Answer> {
+interface Probe<Response> {
   readonly key: string;
-  send(limit: { readonly timeoutMs: number; readonly signal: AbortSignal }): Promise<Answer>;
-  isTimeout(result: PromiseSettledResult<Answer>): boolean;
+  send(limit: { readonly timeoutMs: number; readonly signal: AbortSignal }): Promise<Response>;
+  isTimeout(result: PromiseSettledResult<Response>): boolean;
   /** Whether the server is working on it. It is not repeated then, which would only add load. */
   isInProgress?(): boolean;
 }
 
 /** Returns probes that wait up to `timeoutMs`, but stall a wait only for a small part of its time. */
-export function withRaisedLimit(ask: ServerProbe, timeoutMs: number): ServerProbe {
+export function withRaisedLimit(serverProbe: ServerProbe, timeoutMs: number): ServerProbe {
   const limitMs = Math.min(timeoutMs, MAX_PROBE_TIMEOUT_MS);
   const penalizedUntil = new Map<string, number>();
-  const isRaised = (normal: Limit): boolean => normal.timeoutMs >= SHORTEST_RAISED_MS && normal.timeoutMs < limitMs;
+  const isRaised = (normal: Limit): boolean => normal.timeoutMs >= MIN_RAISED_TIMEOUT_MS && normal.timeoutMs < limitMs;
 
-  async function run<Answer>(probe: Probe<Answer>, normal: Limit): Promise<Answer> {
+  async function run<Response>(probe: Probe<Response>, normal: Limit): Promise<Response> {
     const isPenalized = performance.now() < (penalizedUntil.get(probe.key) ?? 0);
     const result = await firstResult(probe, normal, isPenalized ? undefined : limitMs);
     if (!probe.isTimeout(result)) penalizedUntil.delete(probe.key);
@@ -39,17 +39,17 @@ export function withRaisedLimit(ask: ServerProbe, timeoutMs: number): ServerProb
     return result.value;
   }
 
-  const askWord: FourLetterProbe = (address, word, options) => {
-    if (!isRaised(options)) return ask(address, word, options);
+  const sendWord: FourLetterProbe = (address, word, options) => {
+    if (!isRaised(options)) return serverProbe(address, word, options);
     const probe: Probe<string> = {
       key: keyOf(address, word),
-      send: (limit) => ask(address, word, { ...options, ...limit }),
+      send: (limit) => serverProbe(address, word, { ...options, ...limit }),
       isTimeout: (result) => result.status === 'rejected' && hasReason(result.reason, 'silent'),
     };
     return run(probe, options);
   };
   const roundTrip: ServerProbe['roundTrip'] = (address, options) => {
-    if (!isRaised(options)) return ask.roundTrip(address, options);
+    if (!isRaised(options)) return serverProbe.roundTrip(address, options);
     let isGranted = false;
     const onGrant = (): void => {
       isGranted = true;
@@ -57,14 +57,14 @@ export function withRaisedLimit(ask: ServerProbe, timeoutMs: number): ServerProb
     return run(
       {
         key: keyOf(address, 'round trip'),
-        send: (limit) => ask.roundTrip(address, { ...options, ...limit, onGrant }),
+        send: (limit) => serverProbe.roundTrip(address, { ...options, ...limit, onGrant }),
         isInProgress: () => isGranted,
         isTimeout: (result) => result.status === 'fulfilled' && result.value.outcome === 'silent',
       },
       options,
     );
   };
-  return Object.assign(askWord, { roundTrip });
+  return Object.assign(sendWord, { roundTrip });
 }
 
 const keyOf = ({ host, port }: Address, kind: string): string => `${host}:${port} ${kind}`;
@@ -73,20 +73,20 @@ const keyOf = ({ host, port }: Address, kind: string): string => `${host}:${port
  * Sends the probe with the raised limit, if there is one. Meanwhile it repeats it with the normal limit, because a
  * connection that was opened while the server was unreachable may never learn that it is back.
  */
-async function firstResult<Answer>(
-  probe: Probe<Answer>,
+async function firstResult<Response>(
+  probe: Probe<Response>,
   normal: Limit,
   raisedMs: number | undefined,
-): Promise<PromiseSettledResult<Answer>> {
+): Promise<PromiseSettledResult<Response>> {
   const done = new AbortController();
   const signal = normal.signal ? AbortSignal.any([normal.signal, done.signal]) : done.signal;
-  const send = async (timeoutMs: number): Promise<PromiseSettledResult<Answer>> => {
+  const send = async (timeoutMs: number): Promise<PromiseSettledResult<Response>> => {
     const [result] = await Promise.allSettled([probe.send({ timeoutMs, signal })]);
     return result;
   };
   if (raisedMs === undefined) return send(normal.timeoutMs);
   const first = send(raisedMs);
-  const repeat = async (): Promise<PromiseSettledResult<Answer>> => {
+  const repeat = async (): Promise<PromiseSettledResult<Response>> => {
     await sleep(normal.timeoutMs, undefined, { signal }).catch(() => undefined);
     while (!signal.aborted && !probe.isInProgress?.()) {
       const result = await send(normal.timeoutMs);

@@ -16,8 +16,8 @@ export async function rejectSettingsFile(path: string, topic: string): Promise<v
 
 async function isSettingsFile(path: string): Promise<boolean> {
   // A pipe or /dev/stdin can be read only once.
-  const found = await stat(path).catch(() => undefined);
-  if (!found?.isFile() || path.startsWith('/dev/')) return false;
+  const stats = await stat(path).catch(() => undefined);
+  if (!stats?.isFile() || path.startsWith('/dev/')) return false;
   const { readSpecFile } = await import('../cluster/index.js');
   const file = await readSpecFile(path).catch(() => undefined);
   // `{}` and a lone `name` are valid as settings, but more likely to be data.

@@ -13,15 +13,28 @@ import {
 } from './flags/target.js';
 
 /** They take addresses in place of a name, but do not read ZKD_CONNECT. */
-const FOR_ANY_SERVERS = ['status', 'wait'];
+const VERBS_FOR_ANY_SERVERS = ['status', 'wait'];
 /** These `cluster` commands take the same flags for their target as the commands of other topics. */
-const WITH_SESSION_FLAGS = ['query', 'top'];
+const VERBS_WITH_SESSION_FLAGS = ['query', 'top'];
 const TLS_FLAGS = ACCESS_FLAGS.filter((name) => name.startsWith('tls'));
-const READING = ['diff', 'env', 'get', 'inspect', 'logs', 'ls', 'ps', 'render', 'stat', 'status', 'top', 'trace'];
-const WITHOUT_NAME = ['ls', 'restore', 'user', ...WITH_SESSION_FLAGS];
-const WITHOUT_ROOT = ['config status', 'lb sync'];
-const WITHOUT_SUPER_USER = ['history', 'restore'];
-const WITHOUT_VALUE = ['to-plain', 'super-user'];
+const READ_ONLY_VERBS = [
+  'diff',
+  'env',
+  'get',
+  'inspect',
+  'logs',
+  'ls',
+  'ps',
+  'render',
+  'stat',
+  'status',
+  'top',
+  'trace',
+];
+const VERBS_WITHOUT_NAME = ['ls', 'restore', 'user', ...VERBS_WITH_SESSION_FLAGS];
+const COMMANDS_WITHOUT_ROOT = ['config status', 'lb sync'];
+const VERBS_WITHOUT_SUPER_USER = ['history', 'restore'];
+const FLAGS_WITHOUT_VALUE = ['to-plain', 'super-user'];
 const TOPICS = ['cluster', 'config', 'containers', 'lb', 'leader', 'lock', 'session', 'znode'];
 
 /** The parts of a suggested zkd command. */
@@ -60,15 +73,15 @@ function splitCommand([program, topic = '', ...words]: CommandLine): ZkdCommandL
   return { topic, verb, args, child };
 }
 
-const isReading = ({ verb }: ZkdCommandLine): boolean => verb === undefined || READING.includes(verb);
+const isReadOnly = ({ verb }: ZkdCommandLine): boolean => verb === undefined || READ_ONLY_VERBS.includes(verb);
 const takesTwoSides = ({ topic, verb }: ZkdCommandLine): boolean =>
   topic === 'znode' && (verb === 'cp' || verb === 'diff');
 const takesAnyServers = ({ topic, verb = '', args }: ZkdCommandLine): boolean =>
-  topic === 'cluster' && FOR_ANY_SERVERS.includes(verb) && args.length === 0;
+  topic === 'cluster' && VERBS_FOR_ANY_SERVERS.includes(verb) && args.length === 0;
 
 function changesOneSide(words: CommandLine): boolean {
   const command = splitCommand(words);
-  return command?.topic === 'znode' && !isReading(command) && !takesTwoSides(command);
+  return command?.topic === 'znode' && !isReadOnly(command) && !takesTwoSides(command);
 }
 
 function addTarget(words: CommandLine, target: CommandTarget, side: number): CommandLine {
@@ -80,10 +93,10 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
   const flags = sides[side] ?? sides[0] ?? all;
   const { topic, verb, args, child } = command;
   const start = verb === undefined ? ['zkd', topic] : ['zkd', topic, verb];
-  const spell = (groups: readonly (readonly string[])[]): string[] =>
-    groups.flatMap((names) => spellFirstFlag(names, flags, args));
+  const formatFlags = (groups: readonly (readonly string[])[]): string[] =>
+    groups.flatMap((names) => formatFirstFlag(names, flags, args));
   if (takesAnyServers(command) && flags['connect'] && !flags['cluster'])
-    return [...start, ...spell([['connect'], ...TLS_FLAGS.map((name) => [name]), ENGINE_FLAGS])];
+    return [...start, ...formatFlags([['connect'], ...TLS_FLAGS.map((name) => [name]), ENGINE_FLAGS])];
   // A pasted repetition of a dry run must not be the real change.
   const isRepetition = [...start.slice(1), ...args, ''].join(' ').startsWith(`${target.dryRunOf} `);
   const dryRun = target.dryRunOf !== undefined && isRepetition && !args.includes('--dry-run') ? ['--dry-run'] : [];
@@ -91,7 +104,7 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
     ...start,
     ...nameFor(command, flags),
     ...args,
-    ...spell(flagGroupsOf(command, target.topic)),
+    ...formatFlags(flagGroupsOf(command, target.topic)),
     ...dryRun,
     ...child,
   ];
@@ -100,7 +113,7 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
 /** A variable may have been set for one command only. So a command that changes something spells it out. */
 function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   const all = withImplied(target);
-  if (!isReading(command)) return all;
+  if (!isReadOnly(command)) return all;
   const needsAddresses = takesAnyServers(command) && all['cluster'] === undefined;
   return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
@@ -120,16 +133,16 @@ function sidesOf(flags: TargetFlags): TargetFlags[] {
 }
 
 /** Returns the first flag of a group that has a value, unless the command already has one of the group. */
-function spellFirstFlag(names: readonly string[], flags: TargetFlags, args: readonly string[]): string[] {
+function formatFirstFlag(names: readonly string[], flags: TargetFlags, args: readonly string[]): string[] {
   if (names.some((name) => args.includes(`--${name}`))) return [];
-  const name = names.find((one) => flags[one] !== undefined);
+  const name = names.find((candidate) => flags[candidate] !== undefined);
   if (name === undefined) return [];
-  return WITHOUT_VALUE.includes(name) ? [`--${name}`] : [`--${name}`, flags[name] ?? ''];
+  return FLAGS_WITHOUT_VALUE.includes(name) ? [`--${name}`] : [`--${name}`, flags[name] ?? ''];
 }
 
 /** Returns the arguments that name the ensemble of a `cluster` command. */
 function nameFor({ topic, verb = '', args }: ZkdCommandLine, { cluster, connect }: TargetFlags): string[] {
-  if (topic !== 'cluster' || WITHOUT_NAME.includes(verb) || args.includes('--connect')) return [];
+  if (topic !== 'cluster' || VERBS_WITHOUT_NAME.includes(verb) || args.includes('--connect')) return [];
   // Servers that were given by their addresses may belong to any ensemble, or to none of zkd's.
   const name = cluster ?? (connect && 'NAME');
   if (!name || args.includes('--cluster')) return [];
@@ -139,15 +152,15 @@ function nameFor({ topic, verb = '', args }: ZkdCommandLine, { cluster, connect 
 }
 
 /** Returns the flags of the target that the command takes, in groups of alternatives. */
-function flagGroupsOf({ topic, verb = '' }: ZkdCommandLine, from: string): (readonly string[])[] {
-  if (topic === 'cluster' && !WITH_SESSION_FLAGS.includes(verb)) return [ENGINE_FLAGS];
+function flagGroupsOf({ topic, verb = '' }: ZkdCommandLine, currentTopic: string): (readonly string[])[] {
+  if (topic === 'cluster' && !VERBS_WITH_SESSION_FLAGS.includes(verb)) return [ENGINE_FLAGS];
   if (topic === 'lb' && ['ls', 'rm'].includes(verb)) return [ENGINE_FLAGS];
-  const isOfRegistry = (one: string): boolean => one === 'containers' || one === 'lb';
-  const hasSameRoot = topic === 'config' ? from === topic : isOfRegistry(topic) && isOfRegistry(from);
-  const root = hasSameRoot && !WITHOUT_ROOT.includes(`${topic} ${verb}`) ? ['root'] : [];
+  const usesRegistry = (candidate: string): boolean => candidate === 'containers' || candidate === 'lb';
+  const hasSameRoot = topic === 'config' ? currentTopic === topic : usesRegistry(topic) && usesRegistry(currentTopic);
+  const root = hasSameRoot && !COMMANDS_WITHOUT_ROOT.includes(`${topic} ${verb}`) ? ['root'] : [];
   // Only the name of an ensemble identifies its network.
-  const ensemble = isOfRegistry(topic) ? ENSEMBLE_FLAGS.toReversed() : ENSEMBLE_FLAGS;
-  const superUser = topic === 'znode' && !WITHOUT_SUPER_USER.includes(verb) ? ['super-user'] : [];
+  const ensemble = usesRegistry(topic) ? ENSEMBLE_FLAGS.toReversed() : ENSEMBLE_FLAGS;
+  const superUser = topic === 'znode' && !VERBS_WITHOUT_SUPER_USER.includes(verb) ? ['super-user'] : [];
   return [
     ensemble,
     ...[...root, ...superUser, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS].map((name) => [name]),

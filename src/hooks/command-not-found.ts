@@ -17,12 +17,12 @@ const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
   const known = config.commands.find((command) => id.startsWith(`${command.id}:`))?.id;
   if (known) return config.runCommand(known, [...id.slice(known.length + 1).split(':'), ...argv]);
   const { env, stdin, stdout, stderr } = contextOf(config);
-  const typed = id.replaceAll(':', ' ');
-  const error = unknownCommand(typed, config);
-  const words = typed.startsWith('-') ? [typed, ...argv] : argv;
+  const input = id.replaceAll(':', ' ');
+  const error = unknownCommand(input, config);
+  const words = input.startsWith('-') ? [input, ...argv] : argv;
   const json = hasJsonFlag(words);
-  const bare = toFailure(error, typed, []);
-  const failure: Failure = { ...bare, suggestions: bare.suggestions.map(String) };
+  const unrendered = toFailure(error, input, []);
+  const failure: Failure = { ...unrendered, suggestions: unrendered.suggestions.map(String) };
   if (json) {
     const document: UnknownCommand = { error: failure };
     stdout.write(`${formatJson(document, 2)}\n`);

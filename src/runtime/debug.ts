@@ -10,8 +10,8 @@ export function debugLog(channel: 'engine' | 'zookeeper'): DebugLog | undefined 
   return (request) => {
     const startedAt = performance.now();
     return (outcome) => {
-      const took = (performance.now() - startedAt).toFixed(1);
-      process.stderr.write(`${escapeLine(`${channel}: ${request}: ${outcome} (${took} ms)`)}\n`);
+      const tookMs = (performance.now() - startedAt).toFixed(1);
+      process.stderr.write(`${escapeLine(`${channel}: ${request}: ${outcome} (${tookMs} ms)`)}\n`);
     };
   };
 }

@@ -8,7 +8,7 @@ export interface ReplaceOptions {
   /** Makes the error for a failure of the file system. */
   readonly toWriteError: (error: unknown, step: 'open' | 'write') => Error;
   /** Called when the new file is complete. If it rejects, the old one stays. */
-  readonly beforeRename?: (part: string) => Promise<void>;
+  readonly beforeRename?: (temporaryPath: string) => Promise<void>;
 }
 
 /**
@@ -20,22 +20,22 @@ export async function replaceFile<T>(
   { temporaryPathOf, toWriteError, beforeRename }: ReplaceOptions,
   fill: (write: (data: string | Uint8Array) => Promise<void>, handle: FileHandle) => Promise<T>,
 ): Promise<T> {
-  const failed = (step: 'open' | 'write') => (error: unknown) => Promise.reject(toWriteError(error, step));
+  const rejectAt = (step: 'open' | 'write') => (error: unknown) => Promise.reject(toWriteError(error, step));
   const target = await realpath(path).catch(() => path);
   const isDirect = (await stat(path).catch(() => undefined))?.isFile() === false;
-  const part = isDirect ? path : temporaryPathOf(target);
-  const discard = async () => isDirect || rm(part, { force: true }).catch(() => undefined);
+  const temporaryPath = isDirect ? path : temporaryPathOf(target);
+  const discard = async () => isDirect || rm(temporaryPath, { force: true }).catch(() => undefined);
   await discard();
-  const handle = await open(part, isDirect ? 'w' : 'wx', 0o600).catch(failed('open'));
+  const handle = await open(temporaryPath, isDirect ? 'w' : 'wx', 0o600).catch(rejectAt('open'));
   try {
-    const result = await fill((data) => handle.writeFile(data).catch(failed('write')), handle);
+    const result = await fill((data) => handle.writeFile(data).catch(rejectAt('write')), handle);
     if (isDirect) return result;
     await handle
       .sync()
       .then(() => handle.close())
-      .catch(failed('write'));
-    await beforeRename?.(part);
-    await rename(part, target).catch(failed('write'));
+      .catch(rejectAt('write'));
+    await beforeRename?.(temporaryPath);
+    await rename(temporaryPath, target).catch(rejectAt('write'));
     return result;
   } finally {
     await handle.close();
@@ -52,8 +52,8 @@ export async function checkReplaceable(
   const existing = await stat(path).catch(() => undefined);
   if (existing?.isDirectory())
     throw toWriteError(Object.assign(new Error('It is a folder'), { code: 'EISDIR' }), 'open');
-  const written = existing?.isFile() === false ? path : `${dirname(target)}/`;
-  await access(written, constants.W_OK).catch((error: unknown) => Promise.reject(toWriteError(error, 'open')));
+  const checkedPath = existing?.isFile() === false ? path : `${dirname(target)}/`;
+  await access(checkedPath, constants.W_OK).catch((error: unknown) => Promise.reject(toWriteError(error, 'open')));
 }
 
 export const isFolderError = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EISDIR';

@@ -39,12 +39,12 @@ export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): 
     }
   }
   if (failures.length === 0) return error;
-  const first = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error), { cause: error });
+  const original = error instanceof ZkdError ? error : new ZkdError('failure', messageOf(error), { cause: error });
   const lines = failures.map(describeFailedRollback);
-  return new ZkdError(first.code, [first.message, ...lines].join('\n'), {
-    cause: first.cause,
-    suggestions: uniqueSuggestions([...suggestions, ...first.suggestions]),
-    details: { ...first.details, failedRollbacks: [...failedRollbacksOf(first), ...failures] },
+  return new ZkdError(original.code, [original.message, ...lines].join('\n'), {
+    cause: original.cause,
+    suggestions: uniqueSuggestions([...suggestions, ...original.suggestions]),
+    details: { ...original.details, failedRollbacks: [...failedRollbacksOf(original), ...failures] },
   });
 }
 

@@ -14,19 +14,19 @@ export interface FormatVersions {
 
 /**
  * Returns an error if the stored version is newer than the known one, else undefined. Callers throw it before they
- * change anything, or show it if they can continue without the data. `about` becomes part of the error's details.
+ * change anything, or show it if they can continue without the data. `details` becomes part of the error's details.
  */
 export function newerFormatError(
-  what: string,
+  subject: string,
   { version, known }: FormatVersions,
-  about: object = {},
+  details: object = {},
 ): ZkdError | undefined {
   const number = typeof version === 'string' ? Number(version) : version;
   if (version === undefined || (Number.isInteger(number) && Number(number) >= 1 && Number(number) <= Number(known)))
     return undefined;
-  return new ZkdError('refused', `${what} was written by a newer zkd; update this one`, {
+  return new ZkdError('refused', `${subject} was written by a newer zkd; update this one`, {
     suggestions: ['Use the version of zkd that wrote it, or a later one'],
-    details: { reason: 'newer-format', version, known, ...about },
+    details: { reason: 'newer-format', version, known, ...details },
   });
 }
 
@@ -46,7 +46,7 @@ export function parseStoredObject(data: Uint8Array | string): Readonly<Record<st
  * Labels of images that `bin/setup` has built. A container inherits them from its image, so they must not be copied to
  * a successor, which may use another image.
  */
-const OF_IMAGE = /^zkd\.(build|[^.]+\.version)$/;
+const IMAGE_LABEL = /^zkd\.(build|[^.]+\.version)$/;
 
 /**
  * Returns zkd's own labels that this version does not know. A newer zkd has set them on a container, and they have to
@@ -57,6 +57,6 @@ export function unknownLabels(
   known: readonly string[],
 ): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(labels).filter(([key]) => key.startsWith('zkd.') && !known.includes(key) && !OF_IMAGE.test(key)),
+    Object.entries(labels).filter(([key]) => key.startsWith('zkd.') && !known.includes(key) && !IMAGE_LABEL.test(key)),
   );
 }

@@ -29,7 +29,7 @@ export const addMs = ({ monotonicMs, wallMs }: Timestamp, ms: number): Timestamp
 });
 
 /** Takes the earlier time on each of the two clocks. Pure. */
-export const earlierOf = (one: Timestamp, other: Timestamp): Timestamp => ({
-  monotonicMs: Math.min(one.monotonicMs, other.monotonicMs),
-  wallMs: Math.min(one.wallMs, other.wallMs),
+export const earlierOf = (a: Timestamp, b: Timestamp): Timestamp => ({
+  monotonicMs: Math.min(a.monotonicMs, b.monotonicMs),
+  wallMs: Math.min(a.wallMs, b.wallMs),
 });

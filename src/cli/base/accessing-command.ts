@@ -9,20 +9,20 @@ import { SelectingCommand, type Flags, type TargetSelection } from './selecting-
 
 export abstract class AccessingCommand<Result extends object> extends SelectingCommand<Result> {
   /** `needsTls`: an attempt without TLS has failed. `--super-user` is only for the first side. */
-  protected async resolveAccess(flags: Flags, named: TargetSelection, needsTls: boolean): Promise<Access> {
-    const name = await this.selectTarget(flags, named);
-    if (flags['super-user'] && named.names[0] === 'connect') return this.#superUserAccess(flags, name);
-    if (name !== undefined) return this.#ensembleAccess(flags, named, name);
-    const { servers, chroot } = named.connect as ConnectTarget;
-    const given: Access = { servers, ...(chroot !== null && { chroot }) };
-    const tls = await this.#readTls(flags, named);
-    if (tls) return { ...given, tls };
+  protected async resolveAccess(flags: Flags, selection: TargetSelection, needsTls: boolean): Promise<Access> {
+    const name = await this.selectTarget(flags, selection);
+    if (flags['super-user'] && selection.names[0] === 'connect') return this.#superUserAccess(flags, name);
+    if (name !== undefined) return this.#ensembleAccess(flags, selection, name);
+    const { servers, chroot } = selection.connect as ConnectTarget;
+    const explicit: Access = { servers, ...(chroot !== null && { chroot }) };
+    const tls = await this.#readTls(flags, selection);
+    if (tls) return { ...explicit, tls };
     // `cluster env` sets both variables. The ensemble's keys are only for its own addresses.
-    if (named.cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === named.cluster)) {
-      const own = await this.#ensembleAccess(flags, named, named.cluster).catch(() => undefined);
-      if (own && sharesServer(own.servers, servers)) return { ...own, ...given };
+    if (selection.cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === selection.cluster)) {
+      const ensembleAccess = await this.#ensembleAccess(flags, selection, selection.cluster).catch(() => undefined);
+      if (ensembleAccess && sharesServer(ensembleAccess.servers, servers)) return { ...ensembleAccess, ...explicit };
     }
-    return given;
+    return explicit;
   }
 
   /** Returns the ensemble that the flags name, or the one whose running members have the given addresses. */
@@ -46,12 +46,12 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     return { ...(await readSuperUserAccess(await this.engine(flags), name)), ...(chroot !== null && { chroot }) };
   }
 
-  async #ensembleAccess(flags: Flags, named: TargetSelection, name: string): Promise<Access> {
+  async #ensembleAccess(flags: Flags, selection: TargetSelection, name: string): Promise<Access> {
     const { readAccess } = await import('../../cluster/index.js');
     const engine = await this.engine(flags);
-    let given: TlsOptions | undefined;
-    const access = await readAccess(engine, name, async () => (given = await this.#readTls(flags, named)));
-    const hasOwnKeys = access.tls !== undefined && given === undefined;
+    let explicit: TlsOptions | undefined;
+    const access = await readAccess(engine, name, async () => (explicit = await this.#readTls(flags, selection)));
+    const hasOwnKeys = access.tls !== undefined && explicit === undefined;
     return hasOwnKeys ? withRenewedKeys(access, () => readAccess(engine, name)) : access;
   }
 
@@ -60,7 +60,7 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     flags: Flags & OtherSideFlagValues,
     { names, connect }: TargetSelection,
   ): Promise<TlsOptions | undefined> {
-    const isApart = names[0] === 'to-connect' && (flags['to-plain'] === true || hasTls(flags, 'to-tls') || !connect);
-    return readTls(flags, this.context.env, isApart ? 'to-tls' : 'tls');
+    const hasOwnTls = names[0] === 'to-connect' && (flags['to-plain'] === true || hasTls(flags, 'to-tls') || !connect);
+    return readTls(flags, this.context.env, hasOwnTls ? 'to-tls' : 'tls');
   }
 }

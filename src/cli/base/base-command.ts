@@ -76,17 +76,17 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   override async init(): Promise<void> {
     restoreAccountVariables();
     this.context = contextOf(this.config);
-    const cut = this.argv.indexOf('--');
-    this.hasChildSeparator = cut !== -1;
+    const separatorIndex = this.argv.indexOf('--');
+    this.hasChildSeparator = separatorIndex !== -1;
     if (this.hasChildSeparator) {
-      this.childArgv = this.argv.slice(cut + 1);
-      this.argv = this.argv.slice(0, cut);
+      this.childArgv = this.argv.slice(separatorIndex + 1);
+      this.argv = this.argv.slice(0, separatorIndex);
     }
     const { env } = this.context;
     removeCarriageReturns(env);
     await this.openOutput();
     normalizeBooleanVariables(this.#withVariables({ ...this.ctor.baseFlags, ...this.ctor.flags }), env);
-    if (cut !== -1 && !(this.ctor as typeof ZkdCommand).takesChild) {
+    if (separatorIndex !== -1 && !(this.ctor as typeof ZkdCommand).takesChild) {
       throw new ZkdError('usage', `"--" cannot be used here: "zkd ${this.commandName}" does not run another command`, {
         suggestions: [cmd`zkd ${this.commandName.split(' ')} --help`],
       });
@@ -102,20 +102,22 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     // oclif finds a class's static properties through inheritance, but a copy of the options loses inherited ones, so
     // they are copied explicitly.
     const inherited = { ...(baseFlags && { baseFlags }), enableJsonFlag };
-    const own = flags && dropExcludedVariables(this.#withVariables(flags), argv);
-    const input = { ...options, ...inherited, ...(own && { flags: own }) };
+    const ownFlags = flags && dropExcludedVariables(this.#withVariables(flags), argv);
+    const input = { ...options, ...inherited, ...(ownFlags && { flags: ownFlags }) };
     const parsed = await super.parse(input, argv).catch(async (error: unknown) => {
       if (!hasReason(error, 'invalid-path')) throw error;
       // oclif takes the value of an unknown flag for the path, and rejects it before it reports the flag.
-      const earlier = await super.parse({ ...input, args: {}, strict: false }, argv).catch((other: unknown) => other);
-      throw unknownFlagsOf(earlier).length > 0 ? earlier : error;
+      const flagError = await super
+        .parse({ ...input, args: {}, strict: false }, argv)
+        .catch((parseError: unknown) => parseError);
+      throw unknownFlagsOf(flagError).length > 0 ? flagError : error;
     });
-    this.#target = readTarget(this.#topic, parsed.raw, { ...baseFlags, ...own }, this.context.env);
+    this.#target = readTarget(this.#topic, parsed.raw, { ...baseFlags, ...ownFlags }, this.context.env);
     this.#input = { ...parsed.args, ...parsed.flags };
-    this.#sharedVariables = findSharedVariables({ ...own }, parsed, this.context.env);
+    this.#sharedVariables = findSharedVariables({ ...ownFlags }, parsed, this.context.env);
     this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
     if (this.isChanging) await this.#checkVariables();
-    for (const { text, isWarning } of explainFlags({ ...own }, parsed.flags)) {
+    for (const { text, isWarning } of explainFlags({ ...ownFlags }, parsed.flags)) {
       if (isWarning) this.printWarning(text);
       else this.printInfo(text);
     }
@@ -134,8 +136,8 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     const file = this.#sharedVariables.find(({ name }) => name === 'ZKD_FILE');
     if (file && this.#topic !== 'cluster') await rejectSettingsFile(file.value, this.#topic);
     for (const variable of this.#sharedVariables) this.printInfo(describeSharedVariable(variable, this.#topic));
-    const isRehearsal = parseBoolean(this.context.env['ZKD_DRY_RUN'] ?? '') === true;
-    if (isRehearsal && !('dry-run' in this.#input))
+    const isDryRunSet = parseBoolean(this.context.env['ZKD_DRY_RUN'] ?? '') === true;
+    if (isDryRunSet && !('dry-run' in this.#input))
       this.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.commandName}": this is not a dry run`);
   }
 
@@ -250,9 +252,9 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
    * Returns the engine that the flags select, opened once. `explicit`: the arguments in which a typed flag overrides an
    * environment variable.
    */
-  protected async engine(flags: EngineFlagValues, typed: readonly string[] = this.argv): Promise<Engine> {
+  protected async engine(flags: EngineFlagValues, argv: readonly string[] = this.argv): Promise<Engine> {
     const { timeout: answerMs } = flags;
-    const choice = { ...engineChoice(flags, typed), ...(answerMs === undefined ? {} : { answerMs }) };
+    const choice = { ...engineChoice(flags, argv), ...(answerMs === undefined ? {} : { answerMs }) };
     return this.#engine.get(() => this.context.openEngine(choice));
   }
 
@@ -280,10 +282,10 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     this.parsed = true;
     this.#hasFailed = true;
     this.closeProgress();
-    const bare = await this.#toFailure(error);
-    const exitCode = bare.exitCode + (this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
+    const unrendered = await this.#toFailure(error);
+    const exitCode = unrendered.exitCode + (this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
     if (this.isDryRun) this.#target = { ...this.#target, dryRunOf: this.commandName };
-    const failure: Failure = { ...bare, exitCode, suggestions: this.renderSuggestions(bare.suggestions) };
+    const failure: Failure = { ...unrendered, exitCode, suggestions: this.renderSuggestions(unrendered.suggestions) };
     const { stderr } = this.context;
     if (this.jsonEnabled()) this.logJson({ error: failure });
     else if (!this.isNormalInterruption(error))
@@ -299,13 +301,13 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
     const failure = toFailure(error, name, flags);
     if (failure.code !== 'usage' && failure.code !== 'not-found') return failure;
-    const explained = await this.#pointToEnsemble(error, { name, flags });
+    const explained = await this.#explainContainerName(error, { name, flags });
     if (failure.code === 'not-found') return toFailure(explained, name, flags);
     const { findHints } = await import('../hints/usage-error.js');
     return toFailure(explained, name, flags, findHints(error, { name, flags }, this.argv));
   }
 
-  async #pointToEnsemble(error: Error, command: FailedCommand): Promise<Error> {
+  async #explainContainerName(error: Error, command: FailedCommand): Promise<Error> {
     if (!(error instanceof ZkdError) || !('cluster' in error.details)) return error;
     const engine = await this.#engine.peek();
     if (!engine) return error;

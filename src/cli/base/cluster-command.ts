@@ -10,7 +10,7 @@ import { rejectOnWindows } from '../native-windows.js';
 import { promptChoice } from '../terminal/prompt.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
 
-interface Named {
+interface ClusterInput {
   readonly args: { readonly name?: string | undefined };
   readonly flags: {
     readonly cluster?: string | undefined;
@@ -24,7 +24,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
 
   /** The ensemble from the argument, the flag or the variable, or else the only one that exists. */
   protected async clusterName(
-    { args, flags }: Named,
+    { args, flags }: ClusterInput,
     options: { readonly requiresExplicitName?: boolean } = {},
   ): Promise<string> {
     const name = await selectCluster(() => this.engine(flags), {
@@ -39,7 +39,7 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
   }
 
   /** For commands that do harm: the ensemble is never guessed. */
-  protected requireClusterName({ args, flags }: Named): string {
+  protected requireClusterName({ args, flags }: ClusterInput): string {
     const name = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
     if (name === undefined) {
       throw new ZkdError('usage', 'No ensemble is named: give --cluster or ZKD_CLUSTER', {
@@ -55,10 +55,10 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     if (!parseContainerName(name)) return;
     const member = await findMemberByContainer(await this.engine(flags), name);
     if (!member) return;
-    const fact = `"${name}" is the container of member ${member.id} of ensemble "${member.cluster}"`;
+    const finding = `"${name}" is the container of member ${member.id} of ensemble "${member.cluster}"`;
     const command = cmd`zkd cluster up ${member.cluster}`;
     this.printWarning(
-      advice`${fact}, but here it names a separate ensemble. For the member's ensemble, run: ${command}`,
+      advice`${finding}, but here it names a separate ensemble. For the member's ensemble, run: ${command}`,
     );
   }
 

@@ -46,7 +46,7 @@ interface KeysPlan extends Pick<ChangePlan<ChangeDocument>, 'steps' | 'questions
   readonly isConfirmed?: boolean;
 }
 
-interface ShownFlags {
+interface DifferenceOptions {
   readonly root: string;
   readonly 'show-secrets': boolean;
   readonly isBrief?: boolean;
@@ -126,13 +126,13 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
   protected async describeDifferences(
     session: ZooKeeperSession,
     differences: readonly KeyDifference[],
-    { root, 'show-secrets': isShown, isBrief = false }: ShownFlags,
+    { root, 'show-secrets': showsSecrets, isBrief = false }: DifferenceOptions,
   ): Promise<string[]> {
     if (this.jsonEnabled()) return [];
     if (isBrief) return differences.map((difference) => renderKey(difference, this.style.stdout));
     const keys = differences.map(({ key }) => key);
-    const known = new Map(differences.flatMap(({ key, before }) => (before ? [[key, before]] : [])));
-    const secrets = isShown ? new Set() : await findSecrets(session, { root, keys, known });
+    const storedKeys = new Map(differences.flatMap(({ key, before }) => (before ? [[key, before]] : [])));
+    const secrets = showsSecrets ? new Set() : await findSecrets(session, { root, keys, known: storedKeys });
     return differences.map((difference) =>
       renderDifference(difference, secrets.has(difference.key), this.style.stdout),
     );

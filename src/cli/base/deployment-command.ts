@@ -9,7 +9,7 @@ import { timeoutFlag } from '../flags/wait.js';
 import { verboseFlag } from '../flags/verbose.js';
 import { SessionCommand } from './session-command.js';
 
-const CONNECT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 
 export abstract class DeploymentCommand<Result extends object> extends SessionCommand<Result> {
   static override exits: readonly ExitCodeName[] = [
@@ -28,7 +28,7 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
     const signal = this.interruption();
     const [engine, session, observer] = await Promise.all([
       this.engine(flags),
-      this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_MS) }),
+      this.session({ ...flags, timeout: Math.min(flags.timeout, CONNECT_TIMEOUT_MS) }),
       this.observer(),
     ]);
     const cluster = await this.identifyCluster(flags);

@@ -34,15 +34,15 @@ export abstract class ExecCommand extends ClusterCommand<ExecResult> {
     target: ExecTarget,
     { cluster, command, user, tty, input }: ExecRequest,
   ): Promise<ExecResult> {
-    const how = chooseAttachment({ tty, input }, this.context);
+    const attachment = chooseAttachment({ tty, input }, this.context);
     const startedAt = performance.now();
     const term = this.context.env['TERM'];
     const start = async (): Promise<AttachedExec> => {
       const exec = await target.start({
         command,
-        hasInput: how.hasInput,
+        hasInput: attachment.hasInput,
         ...(user !== undefined && { user }),
-        ...(how.isTerminal && {
+        ...(attachment.isTerminal && {
           terminal: terminalSize(this.context),
           ...(term !== undefined && { env: { TERM: term } }),
         }),
@@ -50,7 +50,7 @@ export abstract class ExecCommand extends ClusterCommand<ExecResult> {
       this.childReport.isStarted = true;
       return exec;
     };
-    const { exitCode, startError } = await runAttached(start, this.context, how);
+    const { exitCode, startError } = await runAttached(start, this.context, attachment);
     if (startError !== null) {
       this.printError(`Cannot run ${JSON.stringify(command[0])} in member ${target.member}: ${startError}`);
     }

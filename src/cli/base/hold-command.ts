@@ -65,8 +65,8 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
   }
 
   /** Throws `refused` if zkd could not stop the processes of its work after a lost lock. */
-  protected checkCanStopWork(what: string, { runsCommand }: { readonly runsCommand: boolean }): void {
-    rejectOnWindows(this.context.platform, what, 'process-tree');
+  protected checkCanStopWork(feature: string, { runsCommand }: { readonly runsCommand: boolean }): void {
+    rejectOnWindows(this.context.platform, feature, 'process-tree');
     const error = runsCommand ? findProcessTableError() : null;
     if (error === null) return;
     const cause = `zkd cannot list processes (there is no /proc, and ${error})`;

@@ -23,7 +23,7 @@ import { wrapLine, wrapMessage } from '../terminal/wrap.js';
 export type Streamed = Record<string, never>;
 
 /** How long an interrupted command waits for the reader of its last output, which may include an error. */
-const UNREAD_MS = 500;
+const UNREAD_OUTPUT_TIMEOUT_MS = 500;
 
 export abstract class OutputCommand extends Command {
   protected terminal!: Terminal;
@@ -187,10 +187,12 @@ export abstract class OutputCommand extends Command {
 
   /** If the reader has stopped reading, a signal ends the wait: this rejects with the signal's reason. */
   async #write(data: string | Uint8Array): Promise<boolean> {
-    const writing = writeAndWait(this.context.stdout, data);
-    const isRead = await (this.#interruption ? unlessAborted(writing, this.#interruption.signal) : writing);
-    if (!isRead) this.#readerGone.abort();
-    return isRead;
+    const pendingWrite = writeAndWait(this.context.stdout, data);
+    const wasWritten = await (this.#interruption
+      ? unlessAborted(pendingWrite, this.#interruption.signal)
+      : pendingWrite);
+    if (!wasWritten) this.#readerGone.abort();
+    return wasWritten;
   }
 
   /** Writes a message on stderr, unless `--quiet` is given. */
@@ -253,6 +255,7 @@ export abstract class OutputCommand extends Command {
   /** After a signal, ends the process soon if a reader has stopped reading. */
   protected abandonUnreadOutput(): void {
     const isUnread = (this.context.stdout.writableLength ?? 0) > 0;
-    if (this.#interruption?.signal.aborted && isUnread) setTimeout(() => process.exit(), UNREAD_MS).unref();
+    if (this.#interruption?.signal.aborted && isUnread)
+      setTimeout(() => process.exit(), UNREAD_OUTPUT_TIMEOUT_MS).unref();
   }
 }

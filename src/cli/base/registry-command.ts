@@ -19,11 +19,11 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     query: RegistryQuery,
   ): Promise<Registrations> {
     const view = this.engineView(flags);
-    const found = await listRegistrations(session, query, view);
-    for (const warning of found.warnings) this.printWarning(warning);
-    for (const path of found.denied) this.printWarning(`"${path}" is not shown: access control denies it`);
-    if (found.denied.length > 0) this.setExitCode('partial');
-    return found;
+    const registrations = await listRegistrations(session, query, view);
+    for (const warning of registrations.warnings) this.printWarning(warning);
+    for (const path of registrations.denied) this.printWarning(`"${path}" is not shown: access control denies it`);
+    if (registrations.denied.length > 0) this.setExitCode('partial');
+    return registrations;
   }
 
   /** Reads the containers of the engine; undefined if no engine answers, which is reported once. */

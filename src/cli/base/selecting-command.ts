@@ -34,7 +34,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   /** The results of {@link #compareVariables}, by the flag of the connection string. */
   readonly #comparisons = new Map<string, Promise<boolean>>();
   /** Names of the selected ensembles, by the flag that selects them. */
-  readonly #chosen = new Map<string, string>();
+  readonly #chosenClusters = new Map<string, string>();
 
   /** Selects and names one side. Returns the name of its ensemble, or undefined for a connection string. */
   protected async selectTarget(flags: Flags, named: TargetSelection): Promise<string | undefined> {
@@ -45,7 +45,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
 
   /** Returns the ensemble that was selected for one side by its name. */
   protected chosenCluster({ names }: TargetSelection): string | undefined {
-    return this.#chosen.get(names[1]);
+    return this.#chosenClusters.get(names[1]);
   }
 
   async #describeServers({ connect, cluster, names }: TargetSelection): Promise<string> {
@@ -68,11 +68,11 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     { names }: TargetSelection,
   ): Promise<boolean> {
     const owners = await this.ownersOf(flags, servers);
-    const other = owners.find(({ name }) => name !== cluster);
-    if (!other) return owners.length > 0;
-    const conflict = variableConflictError({ owner: other.name, cluster, chroot, flags: names });
+    const otherOwner = owners.find(({ name }) => name !== cluster);
+    if (!otherOwner) return owners.length > 0;
+    const conflict = variableConflictError({ owner: otherOwner.name, cluster, chroot, flags: names });
     if (this.isChanging) throw conflict;
-    this.printWarning(`${conflict.message}. This command reads "${other.name}"`);
+    this.printWarning(`${conflict.message}. This command reads "${otherOwner.name}"`);
     return false;
   }
 
@@ -90,10 +90,10 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     const { cluster, connect, network } = flags;
     if (cluster === undefined || network !== undefined || this.isExplicit('connect')) return flags;
     const owners = connect && !this.isExplicit('cluster') ? await this.ownersOf(flags, connect.servers) : [];
-    const other = owners.find(({ name }) => name !== cluster);
-    if (other)
+    const otherOwner = owners.find(({ name }) => name !== cluster);
+    if (otherOwner)
       this.printWarning(
-        `this command uses ZKD_CLUSTER, which names "${cluster}", but most others use ZKD_CONNECT, which leads to "${other.name}"`,
+        `this command uses ZKD_CLUSTER, which names "${cluster}", but most others use ZKD_CONNECT, which leads to "${otherOwner.name}"`,
       );
     return { ...flags, connect: undefined };
   }
@@ -101,13 +101,13 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   /** The same as {@link selectedCluster}, but also after `cluster env`, whose connection string is the ensemble's. */
   protected async findOwnCluster(flags: Flags): Promise<string | undefined> {
     const { cluster, connect } = flags;
-    const meant = await this.selectedCluster(flags);
-    if (meant !== undefined || cluster === undefined || connect?.chroot !== null) return meant;
+    const selected = await this.selectedCluster(flags);
+    if (selected !== undefined || cluster === undefined || connect?.chroot !== null) return selected;
     const { readAccess } = await import('../../cluster/index.js');
-    const own = await this.engine(flags)
+    const access = await this.engine(flags)
       .then((engine) => readAccess(engine, cluster))
       .catch(() => undefined);
-    return own && sharesServer(own.servers, connect.servers) ? cluster : undefined;
+    return access && sharesServer(access.servers, connect.servers) ? cluster : undefined;
   }
 
   /** Returns the name of the ensemble that a name or addresses select; undefined if it is not on this engine. */
@@ -144,7 +144,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     const { selectCluster } = await import('../../cluster/index.js');
     // Remember the answer, so that the user is not asked again when the session is reopened.
     const name =
-      this.#chosen.get(names[1]) ??
+      this.#chosenClusters.get(names[1]) ??
       (await selectCluster(() => this.engine(flags), {
         argument: undefined,
         flag: cluster,
@@ -156,7 +156,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
         // None was named and none was found: it may run elsewhere.
         throw error.suggesting([...error.suggestions, `--${names[0]} HOST:PORT`]);
       }));
-    this.#chosen.set(names[1], name);
+    this.#chosenClusters.set(names[1], name);
     this.setImpliedTarget(names[1], name);
     return name;
   }

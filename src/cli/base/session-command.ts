@@ -27,9 +27,9 @@ import { firstSide, type Flags, type TargetSelection } from './selecting-command
 
 export abstract class SessionCommand<Result extends object> extends AccessingCommand<Result> {
   protected readonly sessions = new OpenSessions();
-  #isEngineAway = false;
+  #isEngineUnavailable = false;
   /** The latest session with the first side. */
-  #first: (Connected & { readonly flags: Flags }) | undefined;
+  #firstSide: (Connected & { readonly flags: Flags }) | undefined;
   /**
    * Leaves sessions and their ephemeral nodes to expire at the servers, and ends the process together with the command.
    */
@@ -44,13 +44,13 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     work: (session: ZooKeeperSession, signal: AbortSignal, connection: Connection) => Promise<T>,
   ): Promise<T> {
     const signal = this.interruption();
-    const whole = async (): Promise<T> => {
+    const connectAndWork = async (): Promise<T> => {
       const { session, connection } = await this.connect(flags);
       return work(session, signal, connection).catch(async (error: unknown) => {
         throw await connection.explain(error, session);
       });
     };
-    return unlessAborted(whole(), signal);
+    return unlessAborted(connectAndWork(), signal);
   }
 
   /** The same for a look at who is connected. What cannot be read ends the command with `partial`. */
@@ -68,33 +68,33 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     };
   }
 
-  /** Each of its warnings is printed once. `missing`: see {@link queryEngine}. */
-  protected inspectorOptions(flags: Flags, missing: string): InspectorOptions {
-    const said = new Set<string>();
+  /** Each of its warnings is printed once. `consequence`: see {@link queryEngine}. */
+  protected inspectorOptions(flags: Flags, consequence: string): InspectorOptions {
+    const reported = new Set<string>();
     return {
       adminUrls: adminUrlsOf(flags),
       warn: (text) => {
-        if (!said.has(text)) this.printWarning(text);
-        said.add(text);
+        if (!reported.has(text)) this.printWarning(text);
+        reported.add(text);
       },
-      queryEngine: (ask) => this.queryEngine(flags, missing, ask),
+      queryEngine: (query) => this.queryEngine(flags, consequence, query),
     };
   }
 
-  /** For what only adds to a result. Undefined if no engine answers: the user then learns once what is `missing`. */
+  /** For what only adds to a result. Undefined if no engine answers: the user then learns once what is `consequence`. */
   protected async queryEngine<T>(
     flags: EngineFlagValues,
-    missing: string,
-    ask: (engine: Engine) => Promise<T>,
+    consequence: string,
+    query: (engine: Engine) => Promise<T>,
   ): Promise<T | undefined> {
     try {
-      const answer = await ask(await this.engine(flags));
-      this.#isEngineAway = false;
-      return answer;
+      const result = await query(await this.engine(flags));
+      this.#isEngineUnavailable = false;
+      return result;
     } catch (error) {
       if (!hasCode(error, 'engine-unavailable')) throw error;
-      if (!this.#isEngineAway) this.printWarning(`${missing}: ${messageOf(error)}`);
-      this.#isEngineAway = true;
+      if (!this.#isEngineUnavailable) this.printWarning(`${consequence}: ${messageOf(error)}`);
+      this.#isEngineUnavailable = true;
       return undefined;
     }
   }
@@ -107,7 +107,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   protected async connect(flags: Flags): Promise<Connected> {
     if (this.isFromSharedVariable('ephemeral')) await this.#rejectEnsembleVariable(flags);
     const connected = await this.#open(flags, firstSide(flags), await this.#credentials(flags));
-    this.#first = { ...connected, flags };
+    this.#firstSide = { ...connected, flags };
     return connected;
   }
 
@@ -124,23 +124,23 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
 
   /** Opens sessions for work that outlasts outages. Once it has begun, each new cause of a failure is named. */
   protected sessionOpener(flags: Flags): () => Promise<ZooKeeperSession> {
-    let hasBegun = false;
+    let hasConnected = false;
     let reported: string | undefined;
     return async () => {
       try {
         const session = await this.session(flags);
-        hasBegun = true;
+        hasConnected = true;
         reported = undefined;
         return session;
       } catch (error) {
         const cause = messageOf(error);
-        if (hasBegun && cause !== reported && !this.interruption().aborted) this.#tellOutage((reported = cause));
+        if (hasConnected && cause !== reported && !this.interruption().aborted) this.#reportOutage((reported = cause));
         throw error;
       }
     };
   }
 
-  #tellOutage(cause: string): void {
+  #reportOutage(cause: string): void {
     this.printWarning(`${cause}; trying again`);
   }
 
@@ -148,9 +148,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   protected async connectOtherSide(flags: Flags & OtherSideFlagValues): Promise<Connected | undefined> {
     const { 'to-connect': connect, 'to-cluster': cluster, 'to-auth-file': authFile } = flags;
     if (connect === undefined && cluster === undefined) {
-      const loose = authFile === undefined ? OTHER_SIDE_FLAGS.find((name) => this.isExplicit(name)) : 'to-auth-file';
-      if (loose === undefined) return undefined;
-      throw new ZkdError('usage', `--${loose} is for another ZooKeeper: name it with --to-connect or --to-cluster`);
+      const strayFlag =
+        authFile === undefined ? OTHER_SIDE_FLAGS.find((name) => this.isExplicit(name)) : 'to-auth-file';
+      if (strayFlag === undefined) return undefined;
+      throw new ZkdError('usage', `--${strayFlag} is for another ZooKeeper: name it with --to-connect or --to-cluster`);
     }
     const auth = authFile === undefined ? [] : await readCredentials(authFile);
     try {
@@ -168,11 +169,16 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   /** Finds the servers again each time: an ensemble may have got other members or ports. */
-  async #connection(flags: Flags, named: TargetSelection, auth: Credentials, needsTls: boolean): Promise<Connection> {
-    const found = await this.resolveAccess(flags, named, needsTls);
+  async #connection(
+    flags: Flags,
+    selection: TargetSelection,
+    auth: Credentials,
+    needsTls: boolean,
+  ): Promise<Connection> {
+    const target = await this.resolveAccess(flags, selection, needsTls);
     const access: Access = {
-      ...found,
-      ...(auth.length > 0 && { auth: [...auth, ...(found.auth ?? [])] }),
+      ...target,
+      ...(auth.length > 0 && { auth: [...auth, ...(target.auth ?? [])] }),
       ...(flags['read-only'] && { mayBeReadOnly: true }),
       sessionTimeoutMs: flags['session-timeout'],
       timeoutMs: flags.timeout,
@@ -180,19 +186,20 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return new Connection(access, this.context);
   }
 
-  async #open(flags: Flags, named: TargetSelection, auth: Credentials, needsTls = false): Promise<Connected> {
-    const connection = await this.#connection(flags, named, auth, needsTls);
+  async #open(flags: Flags, selection: TargetSelection, auth: Credentials, needsTls = false): Promise<Connected> {
+    const connection = await this.#connection(flags, selection, auth, needsTls);
     try {
       const connected = await this.sessions.open(connection, {
         signal: this.interruption(),
-        onOutage: (cause) => this.#tellOutage(cause),
+        onOutage: (cause) => this.#reportOutage(cause),
       });
       if (connected.session.isReadOnly) this.printWarning('no server has a quorum: the data may be old');
       return connected;
     } catch (error) {
       // The ensemble may have been converted since the variables were set.
-      if (!needsTls && named.cluster !== undefined && requiresTls(error)) return this.#open(flags, named, auth, true);
-      const cluster = this.chosenCluster(named);
+      if (!needsTls && selection.cluster !== undefined && requiresTls(error))
+        return this.#open(flags, selection, auth, true);
+      const cluster = this.chosenCluster(selection);
       throw cluster === undefined ? error : withManagedFipsAdvice(error, cluster);
     }
   }
@@ -200,11 +207,11 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   /** For a result that is incomplete because of ACLs. */
   protected async reportPartialAccess(): Promise<void> {
     this.setExitCode('partial');
-    const first = this.#first;
-    if (first && !first.session.isSuperUser && (await this.#isOwn(first.flags))) this.suggestNext(USE_SUPER_USER);
+    const first = this.#firstSide;
+    if (first && !first.session.isSuperUser && (await this.#isManaged(first.flags))) this.suggestNext(USE_SUPER_USER);
   }
 
-  async #isOwn(flags: Flags): Promise<boolean> {
+  async #isManaged(flags: Flags): Promise<boolean> {
     return (await this.findClusterForSuperUser(flags)) !== undefined;
   }
 
@@ -214,11 +221,11 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
 
   async #explain(error: Error): Promise<Error> {
     const denied = findDenial(error);
-    if (!this.#first || !denied) return error;
-    const { flags, ...connected } = this.#first;
+    if (!this.#firstSide || !denied) return error;
+    const { flags, ...connected } = this.#firstSide;
     return explainDenial(error as ZkdError, denied, {
       ...connected,
-      isOwn: await this.#isOwn(flags),
+      isOwn: await this.#isManaged(flags),
       hasSuperUserFlag: 'super-user' in { ...this.ctor.flags },
       hasTwoSides: this.hasOtherSide,
     });

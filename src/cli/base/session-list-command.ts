@@ -23,12 +23,12 @@ export abstract class SessionListCommand<Result extends object> extends SessionC
     if (!(await mayLackRoom(probeLookup))) {
       return this.withLookup(flags, async (lookup) => report(lookup, await readSessionWords(lookup, withWatches)));
     }
-    const reportSparingly = async (): Promise<OwnReport> => {
+    const reportWithOneConnection = async (): Promise<OwnReport> => {
       const words = await readSessionWords(probeLookup, withWatches);
       const { session } = await this.sessions.open(connection, { signal, isProbe: true });
       return report({ ...probeLookup, session }, words);
     };
-    return unlessAborted(reportSparingly(), signal);
+    return unlessAborted(reportWithOneConnection(), signal);
   }
 }
 

@@ -82,8 +82,8 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       async parse(input) {
         const [, from, to] = /^([^=\s]+)=([^=\s]+)$/.exec(input) ?? [];
         if (from !== undefined && to !== undefined) return { from, to };
-        const words = `Hosts ${JSON.stringify(input)} are not valid: use OLD=NEW, with names as in docker node ls`;
-        throw new ZkdError('usage', words);
+        const message = `Hosts ${JSON.stringify(input)} are not valid: use OLD=NEW, with names as in docker node ls`;
+        throw new ZkdError('usage', message);
       },
     })(),
     ...dryRunFlag,
@@ -104,17 +104,21 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
     return result;
   }
 
-  protected async buildRequest({ args, flags }: UpInput, usualName: string): Promise<UpRequest> {
+  protected async buildRequest({ args, flags }: UpInput, defaultName: string): Promise<UpRequest> {
     for (const flag of ['replace-host', 'rebuild', 'rotate-keys'] as const)
       if (this.mode === 'run' && flags[flag])
         throw new ZkdError('usage', `--${flag} is for an ensemble that exists: give it to cluster up`);
     const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);
-    const said = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
+    const selectedName = explicitName({
+      argument: args.name,
+      flag: flags.cluster,
+      isFlagExplicit: this.isExplicit('cluster'),
+    });
     const typed = args.name ?? (this.isExplicit('cluster') ? flags.cluster : undefined);
     if (typed !== undefined && file.name !== undefined && typed !== file.name) {
       throw new ZkdError('usage', `Two ensembles are named: "${typed}" and "${file.name}" in ${flags.file}`);
     }
-    const name = said ?? file.name ?? usualName;
+    const name = selectedName ?? file.name ?? defaultName;
     if (file.name !== undefined && file.name !== name)
       this.printWarning(
         `ZKD_CLUSTER selects ensemble "${name}", so the name "${file.name}" in ${flags.file} is ignored`,

@@ -28,22 +28,23 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
         this.printInfo(`Watching "${path}", which does not exist yet`);
       return this.lookupContext(flags, connected);
     };
-    const onConnection = (isThere: boolean): void =>
-      this.printInfo(isThere ? 'Connected again' : 'The session has ended; opening a new one');
+    const onConnection = (isConnected: boolean): void =>
+      this.printInfo(isConnected ? 'Connected again' : 'The session has ended; opening a new one');
     await this.stream(async (signal) => {
       for await (const { type, time, holder } of (await loadInspection()).reportHolders(path, topic, {
         openLookup,
         signal,
         onConnection,
       }))
-        if (!(await this.writePart({ type, time, path, holder }, () => this.#line(labels[type], time, holder)))) break;
+        if (!(await this.writePart({ type, time, path, holder }, () => this.#formatLine(labels[type], time, holder))))
+          break;
     });
     return {};
   }
 
-  #line(word: string, time: string, holder: Contender): string {
+  #formatLine(label: string, time: string, holder: Contender): string {
     const style = this.style.stdout;
     const { session, mode } = holder;
-    return `${style.faint(time)} ${word} ${describeContender(holder)}${style.faint(`  ${mode}, ${session ?? 'no session'}`)}`;
+    return `${style.faint(time)} ${label} ${describeContender(holder)}${style.faint(`  ${mode}, ${session ?? 'no session'}`)}`;
   }
 }

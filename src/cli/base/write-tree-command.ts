@@ -39,8 +39,8 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
 
   /** Names the extra znodes that are not removed. */
   protected reportKept({ keptEphemerals, keptParents }: WriteTreeResult): void {
-    const report = (what: string, paths: readonly string[]): void => {
-      if (paths.length > 0) this.printInfo(`${what}: ${listPaths(paths)}`);
+    const report = (heading: string, paths: readonly string[]): void => {
+      if (paths.length > 0) this.printInfo(`${heading}: ${listPaths(paths)}`);
     };
     report('Ephemeral or unreadable znodes are kept', keptEphemerals);
     report('Their parents are kept', keptParents);
@@ -102,8 +102,8 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
       'ephemeral, left out': leftOut,
       'extra but kept': keptEphemerals.length + keptParents.length,
     };
-    const words = Object.entries(counts).flatMap(([word, count]) => (count > 0 ? `${count} ${word}` : []));
-    const outcome = words.length > 0 ? words.join(', ') : 'nothing to do';
+    const totals = Object.entries(counts).flatMap(([label, count]) => (count > 0 ? `${count} ${label}` : []));
+    const outcome = totals.length > 0 ? totals.join(', ') : 'nothing to do';
     this.summarize(`${target}: ${this.isDryRun ? 'dry run, ' : ''}${outcome}`);
     this.reportKept(result);
     if (kept > 0) this.printInfo('Existing nodes that differ were not changed; --mode overwrite writes them, too');

@@ -25,11 +25,11 @@ export type Expectation = { readonly prefix: string; readonly partial: string; r
   | { readonly type: 'ensemble' | 'member' | 'file' | 'folder' }
 );
 
-type Kind = Exclude<Expectation['type'], 'words'> | readonly Candidate[];
+type CandidateSource = Exclude<Expectation['type'], 'words'> | readonly Candidate[];
 
 const EMPTY_LINE: ParsedLine = { args: [], flags: new Map(), pending: undefined, isChild: false };
 /** Commands whose NAME must not exist yet. */
-const MAKES_NEW_NAME = ['cluster:run'];
+const COMMANDS_WITH_NEW_NAME = ['cluster:run'];
 const HELP: Candidate = { value: '--help', description: 'Show the help.' };
 const VERSION: Candidate = { value: '--version', description: 'Print the version.' };
 
@@ -39,23 +39,23 @@ export function expectationAt(surface: Surface, words: readonly string[]): Expec
   const partial = words.at(-1) ?? '';
   const found = findCommand(surface, prefix);
   if (!found)
-    return expect(
-      partial.startsWith('-') ? outsideCommands(prefix) : nextWords(surface, prefix),
+    return toExpectation(
+      partial.startsWith('-') ? globalFlags(prefix) : nextWords(surface, prefix),
       '',
       partial,
       EMPTY_LINE,
     );
   const { command, rest } = found;
   const line = parseLine(command, rest);
-  if (line.isChild) return expect(command.takesChild ? 'file' : [], '', partial, line);
-  if (line.pending) return expect(valuesOf(line.pending, line), '', partial, line);
-  const cut = partial.startsWith('--') ? partial.indexOf('=') : -1;
-  if (cut !== -1) {
+  if (line.isChild) return toExpectation(command.takesChild ? 'file' : [], '', partial, line);
+  if (line.pending) return toExpectation(valuesOf(line.pending, line), '', partial, line);
+  const equalsIndex = partial.startsWith('--') ? partial.indexOf('=') : -1;
+  if (equalsIndex !== -1) {
     const { flag } = findFlag(command, partial);
     const kind = flag?.type === 'option' ? valuesOf(flag, line) : [];
-    return expect(kind, partial.slice(0, cut + 1), partial.slice(cut + 1), line);
+    return toExpectation(kind, partial.slice(0, equalsIndex + 1), partial.slice(equalsIndex + 1), line);
   }
-  return expect(
+  return toExpectation(
     partial.startsWith('-') ? flagsOf(command, line) : argumentOf(surface, command, line),
     '',
     partial,
@@ -63,13 +63,13 @@ export function expectationAt(surface: Surface, words: readonly string[]): Expec
   );
 }
 
-function expect(kind: Kind, prefix: string, partial: string, line: ParsedLine): Expectation {
+function toExpectation(kind: CandidateSource, prefix: string, partial: string, line: ParsedLine): Expectation {
   return typeof kind === 'string'
     ? { type: kind, prefix, partial, line }
     : { type: 'words', words: kind, prefix, partial, line };
 }
 
-const outsideCommands = (prefix: readonly string[]): readonly Candidate[] =>
+const globalFlags = (prefix: readonly string[]): readonly Candidate[] =>
   prefix.length === 0 ? [HELP, VERSION] : [HELP];
 
 /** The words that may follow on the way to a command. */
@@ -88,13 +88,13 @@ function nextWords(surface: Surface, prefix: readonly string[]): readonly Candid
 
 /** The long names of the command's flags, without those that were already given and cannot be repeated. */
 function flagsOf(command: SurfaceCommand, line: ParsedLine): readonly Candidate[] {
-  const open = Object.values(command.flags).filter(
+  const available = Object.values(command.flags).filter(
     ({ name, hidden, multiple }) => !hidden && (multiple || !line.flags.has(name)),
   );
-  const words = open.flatMap(({ name, allowNo, summary, description }) => {
+  const words = available.flatMap(({ name, allowNo, summary, description }) => {
     const text = summary ?? description ?? '';
-    const own = { value: `--${name}`, description: text };
-    return allowNo ? [own, { value: `--no-${name}`, description: `Turn off --${name}: ${text}` }] : [own];
+    const candidate = { value: `--${name}`, description: text };
+    return allowNo ? [candidate, { value: `--no-${name}`, description: `Turn off --${name}: ${text}` }] : [candidate];
   });
   return [...words, HELP];
 }
@@ -103,25 +103,25 @@ function flagsOf(command: SurfaceCommand, line: ParsedLine): readonly Candidate[
  * The kind of values that a flag takes, derived from its name or its help value. Lower-case words in a help value are
  * literal values (`PORT|auto`).
  */
-function valuesOf({ name, options, helpValue }: SurfaceFlag, line: ParsedLine): Kind {
+function valuesOf({ name, options, helpValue }: SurfaceFlag, line: ParsedLine): CandidateSource {
   if (name === 'cluster') return 'ensemble';
   if (name === 'member') return 'member';
   const help = (typeof helpValue === 'string' ? helpValue : '').split('|');
   if (name === 'file' || help.includes('FILE')) return 'file';
   if (help.includes('DIR')) return 'folder';
-  const given = line.flags.get(name) ?? [];
-  return wordsOf(options ?? help.filter((word) => /^[a-z][a-z-]*$/.test(word))).filter(
-    ({ value }) => !given.includes(value),
+  const usedValues = line.flags.get(name) ?? [];
+  return toCandidates(options ?? help.filter((word) => /^[a-z][a-z-]*$/.test(word))).filter(
+    ({ value }) => !usedValues.includes(value),
   );
 }
 
-const wordsOf = (values: readonly string[]): readonly Candidate[] =>
+const toCandidates = (values: readonly string[]): readonly Candidate[] =>
   values.map((value) => ({ value, description: '' }));
 
-function argumentOf(surface: Surface, command: SurfaceCommand, line: ParsedLine): Kind {
+function argumentOf(surface: Surface, command: SurfaceCommand, line: ParsedLine): CandidateSource {
   if (command.id === 'help') return findCommand(surface, line.args) ? [] : nextWords(surface, line.args);
   const argument = Object.values(command.args)[line.args.length];
-  if (argument?.options) return wordsOf(argument.options);
+  if (argument?.options) return toCandidates(argument.options);
   const isEnsemble = argument?.name === 'name' && command.id.startsWith('cluster:');
-  return isEnsemble && !MAKES_NEW_NAME.includes(command.id) ? 'ensemble' : [];
+  return isEnsemble && !COMMANDS_WITH_NEW_NAME.includes(command.id) ? 'ensemble' : [];
 }

@@ -71,7 +71,7 @@ export function findCommand(
 export function parseLine(command: SurfaceCommand, words: readonly string[]): ParsedLine {
   const args: string[] = [];
   const flags = new Map<string, string[]>();
-  const give = (name: string, ...values: string[]): void =>
+  const addFlag = (name: string, ...values: string[]): void =>
     void flags.set(name, [...(flags.get(name) ?? []), ...values]);
   for (let index = 0; index < words.length; index += 1) {
     const word = words[index] ?? '';
@@ -82,9 +82,9 @@ export function parseLine(command: SurfaceCommand, words: readonly string[]): Pa
     }
     const { flag, value } = findFlag(command, word);
     if (!flag) continue;
-    if (flag.type === 'boolean') give(flag.name);
-    else if (value !== undefined) give(flag.name, value);
-    else if (index + 1 < words.length) give(flag.name, words[(index += 1)] ?? '');
+    if (flag.type === 'boolean') addFlag(flag.name);
+    else if (value !== undefined) addFlag(flag.name, value);
+    else if (index + 1 < words.length) addFlag(flag.name, words[(index += 1)] ?? '');
     else return { args, flags, pending: flag, isChild: false };
   }
   return { args, flags, pending: undefined, isChild: false };
@@ -102,11 +102,11 @@ export function findFlag(
     const flag = Object.values(command.flags).find(({ char }) => char === word[1]);
     return { flag, value: word.length > 2 ? word.slice(2).replace(/^=/, '') : undefined };
   }
-  const cut = word.indexOf('=');
-  const name = word.slice(2, cut === -1 ? undefined : cut);
+  const equalsIndex = word.indexOf('=');
+  const name = word.slice(2, equalsIndex === -1 ? undefined : equalsIndex);
   const negated = name.startsWith('no-') ? command.flags[name.slice(3)] : undefined;
   return {
     flag: command.flags[name] ?? (negated?.allowNo ? negated : undefined),
-    value: cut === -1 ? undefined : word.slice(cut + 1),
+    value: equalsIndex === -1 ? undefined : word.slice(equalsIndex + 1),
   };
 }

@@ -104,7 +104,7 @@ const REMOVABLE = SETTING_NAMES.filter((name) => !REQUIRED_SETTINGS.includes(nam
 
 function parseRemoval(input: string): Removal {
   const [name, key, ...rest] = input.split('=');
-  const setting = REMOVABLE.find((one) => one === name);
+  const setting = REMOVABLE.find((removable) => removable === name);
   // The errors leave out the input, which may contain the value of a variable.
   if (setting === undefined) throw new ZkdError('usage', `--unset requires one of ${REMOVABLE.join(', ')}`);
   if (key === undefined) return { setting };

@@ -17,7 +17,7 @@ import { readFileAtMost } from '../../runtime/streams/read-at-most.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { durationFlag } from './duration.js';
 
-const read = async (label: string, path: string): Promise<string> =>
+const readTextFile = async (label: string, path: string): Promise<string> =>
   asUtf8(await readFileAtMost(path, { label, maxKilobytes: 1024 })).toString();
 
 /** Does not repeat a private key that was given instead of its file. */
@@ -84,7 +84,8 @@ export const balancerFlags = {
   'haproxy-config': custom<LiveSettings['furtherLines']>({
     env: 'ZKD_HAPROXY_CONFIG',
     helpValue: 'FILE|none',
-    parse: async (input) => (input === 'none' ? [] : parseCustomLines(await read('The HAProxy configuration', input))),
+    parse: async (input) =>
+      input === 'none' ? [] : parseCustomLines(await readTextFile('The HAProxy configuration', input)),
     summary: "File with lines for HAProxy's global, defaults, frontend and backend. [default when created: none]",
   })(),
   hold: durationFlag({
@@ -116,7 +117,7 @@ interface BalancerFlagValues {
 
 /** Returns the settings that were given, without the certificate. */
 export function explicitBalancerSettings(flags: BalancerFlagValues): Partial<LiveSettings> {
-  const given = {
+  const settings = {
     mode: flags.mode,
     checkPath: flags['check-path'],
     checkHost: flags['check-host'],
@@ -128,7 +129,7 @@ export function explicitBalancerSettings(flags: BalancerFlagValues): Partial<Liv
     holdMs: flags.hold,
     slots: flags.slots,
   };
-  return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
 }
 
 /** Returns null for "none", and undefined if the certificate stays as it is. */
@@ -138,9 +139,9 @@ export async function readCertificate(flags: {
 }): Promise<Certificate | null | undefined> {
   const { certificate: path, 'certificate-key': keyPath } = flags;
   if (path === undefined || path === 'none') return path && null;
-  const file = { path, text: await read('The certificate', path) };
+  const file = { path, text: await readTextFile('The certificate', path) };
   return parseCertificate(
     file,
-    keyPath === undefined ? file : { path: keyPath, text: await read('The private key', keyPath) },
+    keyPath === undefined ? file : { path: keyPath, text: await readTextFile('The private key', keyPath) },
   );
 }

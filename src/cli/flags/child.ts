@@ -28,8 +28,8 @@ export const childFlags = {
  * The value of `--own-exit-base` or its variable, read before the arguments are parsed; 0 if there is no valid value.
  */
 export function ownExitBase(argv: readonly string[], env: Readonly<Record<string, string | undefined>>): number {
-  const at = argv.findLastIndex((arg) => /^--own-exit-base(=|$)/.test(arg));
-  const typed = at === -1 ? undefined : (argv[at]?.split('=')[1] ?? argv[at + 1]);
-  const base = Number(typed ?? env['ZKD_OWN_EXIT_BASE'] ?? 0);
+  const index = argv.findLastIndex((arg) => /^--own-exit-base(=|$)/.test(arg));
+  const explicit = index === -1 ? undefined : (argv[index]?.split('=')[1] ?? argv[index + 1]);
+  const base = Number(explicit ?? env['ZKD_OWN_EXIT_BASE'] ?? 0);
   return Number.isInteger(base) && base >= 0 && base <= MAX_BASE ? base : 0;
 }

@@ -16,12 +16,12 @@ export const configurationRootFlag = {
 
 function parseRoot(input: string): string {
   const [, top = ''] = checkPath(input).split('/');
-  const why = WHY.get(top);
-  if (why === undefined) return input;
-  throw new ZkdError('usage', `Configuration cannot be stored in "${input}": ${why}`);
+  const reason = RESERVED_ROOTS.get(top);
+  if (reason === undefined) return input;
+  throw new ZkdError('usage', `Configuration cannot be stored in "${input}": ${reason}`);
 }
 
-const WHY: ReadonlyMap<string, string> = new Map([
+const RESERVED_ROOTS: ReadonlyMap<string, string> = new Map([
   ['', 'that is the root of the whole tree'],
   ['zkd', 'zkd keeps its own data there'],
   ['zookeeper', 'ZooKeeper keeps its own data there'],

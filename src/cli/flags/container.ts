@@ -12,12 +12,12 @@ import { GIB, MIB } from '../../runtime/bytes.js';
 import { durationFlag } from './duration.js';
 
 const GROUP = 'CONTAINER';
-const many = { multiple: true, multipleNonGreedy: true, helpGroup: GROUP } as const;
+const REPEATABLE = { multiple: true, multipleNonGreedy: true, helpGroup: GROUP } as const;
 /** The least memory that engines accept, and more than any machine has. */
-const LEAST_MEMORY = 6 * MIB;
-const MOST_MEMORY = 1024 * GIB;
+const MIN_MEMORY_BYTES = 6 * MIB;
+const MAX_MEMORY_BYTES = 1024 * GIB;
 
-const duration = (name: string, summary: string) =>
+const healthDurationFlag = (name: string, summary: string) =>
   durationFlag({
     env: `ZKD_${name.toUpperCase().replaceAll('-', '_')}`,
     dependsOn: ['health-cmd'],
@@ -27,7 +27,7 @@ const duration = (name: string, summary: string) =>
 
 export const containerFlags = {
   env: string({
-    ...many,
+    ...REPEATABLE,
     char: 'e',
     env: 'ZKD_ENV',
     helpValue: 'NAME[=VALUE]',
@@ -36,13 +36,13 @@ export const containerFlags = {
   }),
   // The name is not `env-file`, because Node 20 interprets that option itself, wherever it is given.
   'env-from': string({
-    ...many,
+    ...REPEATABLE,
     env: 'ZKD_ENV_FROM',
     helpValue: 'FILE',
     summary: 'Read variables from a file, as docker run --env-file does. --env takes precedence. Can be repeated.',
   }),
   publish: string({
-    ...many,
+    ...REPEATABLE,
     char: 'p',
     env: 'ZKD_PUBLISH',
     helpValue: '[[ADDRESS:]HOST:]PORT',
@@ -50,7 +50,7 @@ export const containerFlags = {
       'Publish a port, by default on 127.0.0.1. Without HOST the engine chooses the host port. Can be repeated; ZKD_PUBLISH takes one per line.',
   }),
   volume: string({
-    ...many,
+    ...REPEATABLE,
     char: 'v',
     env: 'ZKD_VOLUME',
     helpValue: 'NAME|/PATH:/TARGET[:ro]',
@@ -59,7 +59,7 @@ export const containerFlags = {
   memory: custom<number>({
     env: 'ZKD_MEMORY',
     helpValue: 'SIZE',
-    parse: async (input) => parseBytes(input, 'Memory', LEAST_MEMORY, MOST_MEMORY),
+    parse: async (input) => parseBytes(input, 'Memory', MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
     summary: 'Memory limit, including swap.',
     helpGroup: GROUP,
   })(),
@@ -84,7 +84,7 @@ export const containerFlags = {
     helpGroup: GROUP,
   })(),
   label: string({
-    ...many,
+    ...REPEATABLE,
     env: 'ZKD_LABEL',
     helpValue: 'KEY[=VALUE]',
     summary: 'Add a label. Can be repeated; ZKD_LABEL takes one per line.',
@@ -95,9 +95,15 @@ export const containerFlags = {
     summary: `Health check, run by the shell of the image. For an image without a shell, use JSON: '["server", "check"]'.`,
     helpGroup: GROUP,
   }),
-  'health-interval': duration('health-interval', "Time between two health checks. [default: the engine's, 30s]"),
-  'health-timeout': duration('health-timeout', "Time limit of a health check. [default: the engine's, 30s]"),
-  'health-start-period': duration('health-start-period', 'Time after the start in which failures do not count.'),
+  'health-interval': healthDurationFlag(
+    'health-interval',
+    "Time between two health checks. [default: the engine's, 30s]",
+  ),
+  'health-timeout': healthDurationFlag('health-timeout', "Time limit of a health check. [default: the engine's, 30s]"),
+  'health-start-period': healthDurationFlag(
+    'health-start-period',
+    'Time after the start in which failures do not count.',
+  ),
   'health-retries': custom<number>({
     env: 'ZKD_HEALTH_RETRIES',
     helpValue: 'N',
@@ -126,19 +132,19 @@ export interface ContainerFlagValues {
   readonly 'health-retries'?: number | undefined;
 }
 
-/** `own` is zkd's own environment. Rejects with `usage` for invalid values and unreadable files. */
+/** `processEnv` is zkd's own environment. Rejects with `usage` for invalid values and unreadable files. */
 export async function containerSettings(
   flags: ContainerFlagValues,
-  own: NodeJS.ProcessEnv,
+  processEnv: NodeJS.ProcessEnv,
 ): Promise<Omit<ContainerSettings, 'image' | 'command'>> {
   const { memory: memoryBytes, cpus, user, restart } = flags;
   const healthCheck = parseHealthCheck(flags);
   const files = await Promise.all(repeatedValues(flags['env-from']).map(readVariables));
   return {
-    env: parseVariables([...files.flat(), ...lines(flags.env)], own),
-    ports: lines(flags.publish).map(parsePublish),
-    mounts: lines(flags.volume).map(parseVolume),
-    labels: Object.fromEntries(lines(flags.label).map(parseLabel)),
+    env: parseVariables([...files.flat(), ...splitVariableLines(flags.env)], processEnv),
+    ports: splitVariableLines(flags.publish).map(parsePublish),
+    mounts: splitVariableLines(flags.volume).map(parseVolume),
+    labels: Object.fromEntries(splitVariableLines(flags.label).map(parseLabel)),
     ...(restart !== undefined && { restart }),
     ...(memoryBytes !== undefined && { memoryBytes }),
     ...(cpus !== undefined && { cpus }),
@@ -148,7 +154,7 @@ export async function containerSettings(
 }
 
 /** Returns typed values unchanged, and splits the text of a variable into lines. */
-function lines(values: readonly string[] | undefined): readonly string[] {
+function splitVariableLines(values: readonly string[] | undefined): readonly string[] {
   return Array.isArray(values)
     ? (values as readonly string[])
     : repeatedValues(values).flatMap((text) => splitLines(text).filter(Boolean));
@@ -165,13 +171,13 @@ async function readVariables(path: string): Promise<string[]> {
     .filter((line) => line !== '' && !line.startsWith('#'));
 }
 
-function parseVariables(words: readonly string[], own: NodeJS.ProcessEnv): Record<string, string> {
+function parseVariables(entries: readonly string[], processEnv: NodeJS.ProcessEnv): Record<string, string> {
   return Object.fromEntries(
-    words.map((word) => {
-      const [name, value] = pair(word, 'Variable', 'NAME=VALUE or NAME');
+    entries.map((entry) => {
+      const [name, value] = splitKeyValue(entry, 'Variable', 'NAME=VALUE or NAME');
       if (/\s/.test(name)) throw wrong('Variable', name, 'a name without spaces');
       if (value !== undefined) return [name, value];
-      const inherited = own[name];
+      const inherited = processEnv[name];
       if (inherited === undefined)
         throw new ZkdError('usage', `Variable "${name}" is not set here: give ${name}=VALUE`);
       return [name, inherited];
@@ -179,23 +185,23 @@ function parseVariables(words: readonly string[], own: NodeJS.ProcessEnv): Recor
   );
 }
 
-function parseLabel(word: string): [string, string] {
-  const [name, value = ''] = pair(word, 'Label', 'KEY=VALUE or KEY');
+function parseLabel(entry: string): [string, string] {
+  const [name, value = ''] = splitKeyValue(entry, 'Label', 'KEY=VALUE or KEY');
   return [name, value];
 }
 
 /** The error names only the key, because the value may be a secret. */
-function pair(word: string, what: string, allowed: string): [string, string | undefined] {
-  const cut = word.indexOf('=');
-  if (cut === 0 || word === '') throw new ZkdError('usage', `${what} without a name: give ${allowed}`);
-  return cut === -1 ? [word, undefined] : [word.slice(0, cut), word.slice(cut + 1)];
+function splitKeyValue(entry: string, subject: string, expected: string): [string, string | undefined] {
+  const equalsIndex = entry.indexOf('=');
+  if (equalsIndex === 0 || entry === '') throw new ZkdError('usage', `${subject} without a name: give ${expected}`);
+  return equalsIndex === -1 ? [entry, undefined] : [entry.slice(0, equalsIndex), entry.slice(equalsIndex + 1)];
 }
 
-function wrong(what: string, input: string, allowed: string): ZkdError {
-  return new ZkdError('usage', `${what} ${JSON.stringify(input)} is not valid: use ${allowed}`);
+function wrong(subject: string, input: string, expected: string): ZkdError {
+  return new ZkdError('usage', `${subject} ${JSON.stringify(input)} is not valid: use ${expected}`);
 }
 
-const PUBLISH = 'PORT, HOST:PORT or ADDRESS:HOST:PORT, such as 8080:80';
+const PUBLISH_SYNTAX = 'PORT, HOST:PORT or ADDRESS:HOST:PORT, such as 8080:80';
 
 /** What `docker run --publish` takes and zkd does not, with what to do instead. */
 const UNSUPPORTED_PORTS: readonly (readonly [RegExp, string])[] = [
@@ -210,10 +216,10 @@ function parsePublish(input: string): PortBinding {
   const parts = input.replace(/\/tcp$/, '').split(':');
   const [port = '', host = '', address = '127.0.0.1', ...rest] = parts.reverse();
   if (rest.length > 0 || !isIPv4(address))
-    throw wrong('Published port', input, `${PUBLISH}; ADDRESS must be an IPv4 address`);
+    throw wrong('Published port', input, `${PUBLISH_SYNTAX}; ADDRESS must be an IPv4 address`);
   const isEmptyHost = parts.length === 3 && host === '';
   if (!isPort(port) || !(isPort(host) || isEmptyHost || parts.length === 1))
-    throw wrong('Published port', input, PUBLISH);
+    throw wrong('Published port', input, PUBLISH_SYNTAX);
   return { containerPort: Number(port), hostAddress: address, hostPort: Number(host) };
 }
 
@@ -236,10 +242,10 @@ function parseHealthCheck(flags: ContainerFlagValues): HealthCheck | undefined {
   const { 'health-cmd': command, 'health-interval': intervalMs, 'health-timeout': timeoutMs } = flags;
   const { 'health-start-period': startPeriodMs, 'health-retries': retries } = flags;
   if (command === undefined) return undefined;
-  const times = { intervalMs, timeoutMs, startPeriodMs, retries };
+  const timings = { intervalMs, timeoutMs, startPeriodMs, retries };
   return {
     test: parseTest(command),
-    ...Object.fromEntries(Object.entries(times).filter(([, value]) => value !== undefined)),
+    ...Object.fromEntries(Object.entries(timings).filter(([, value]) => value !== undefined)),
   };
 }
 
@@ -247,9 +253,9 @@ function parseTest(command: string): NonNullable<ContainerSpec['healthCheck']>['
   if (command.trim() === '') throw wrong('Health check', command, 'a command');
   if (!command.startsWith('[')) return ['CMD-SHELL', command];
   try {
-    const words: unknown = JSON.parse(command);
-    if (Array.isArray(words) && words.length > 0 && words.every((word) => typeof word === 'string'))
-      return ['CMD', ...words];
+    const entries: unknown = JSON.parse(command);
+    if (Array.isArray(entries) && entries.length > 0 && entries.every((entry) => typeof entry === 'string'))
+      return ['CMD', ...entries];
   } catch {
     // The error is thrown below.
   }

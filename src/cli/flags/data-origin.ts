@@ -4,24 +4,24 @@ import type { DataOrigin, NamedPlace } from '../../backup/index.js';
 import { ZkdError } from '../../errors.js';
 import { repeatedValues } from './repeated.js';
 
-const several = { multiple: true, multipleNonGreedy: true } as const;
+const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 
 /** `variables`: those that a command has had since its release. */
 export const locationFlags = (variables: { readonly dir?: string; readonly volume?: string } = {}) => ({
   'from-dir': string({
-    ...several,
+    ...REPEATABLE,
     ...(variables.dir && { env: variables.dir }),
     helpValue: 'DIR',
     summary: "Take a server's files from anywhere below this folder. Name a second place if its logs are elsewhere.",
   }),
   'from-volume': string({
-    ...several,
+    ...REPEATABLE,
     ...(variables.volume && { env: variables.volume }),
     helpValue: 'VOLUME[:PATH]',
     summary: 'The same for a volume of the engine.',
   }),
   'from-container': string({
-    ...several,
+    ...REPEATABLE,
     helpValue: 'NAME[:PATH]',
     summary: 'The same for a container, running or not.',
   }),
@@ -39,9 +39,11 @@ export const filesFlags = {
   ...locationFlags(),
 };
 
-type Places = { readonly [Kind in NamedPlace['kind'] as `from-${Kind}`]?: readonly string[] | undefined };
+type LocationFlagValues = { readonly [Kind in NamedPlace['kind'] as `from-${Kind}`]?: readonly string[] | undefined };
 
-export function dataOriginOf(flags: Places & { readonly backup?: string | undefined }): DataOrigin | undefined {
+export function dataOriginOf(
+  flags: LocationFlagValues & { readonly backup?: string | undefined },
+): DataOrigin | undefined {
   if (flags.backup !== undefined) return { file: flags.backup };
   const places = (['dir', 'volume', 'container'] as const).flatMap((kind) =>
     repeatedValues(flags[`from-${kind}`]).map((name) => ({ kind, name })),

@@ -37,13 +37,13 @@ export interface EngineFlagValues {
  * typed.
  */
 export function engineChoice(flags: EngineFlagValues, argv: readonly string[]): EndpointOptions {
-  const isHostTyped = isExplicit(argv, 'docker-host', 'H');
-  const isContextTyped = isExplicit(argv, 'context');
-  if (isHostTyped && isContextTyped)
+  const isHostExplicit = isExplicit(argv, 'docker-host', 'H');
+  const isContextExplicit = isExplicit(argv, 'context');
+  if (isHostExplicit && isContextExplicit)
     throw new ZkdError('usage', 'Two engines are named: give --docker-host or --context, not both');
-  const dockerHost = isContextTyped ? undefined : flags['docker-host'];
-  const context = isHostTyped ? undefined : flags.context;
-  if (dockerHost !== undefined) return { dockerHost, ...(isHostTyped ? {} : { source: 'ZKD_DOCKER_HOST' }) };
-  if (context !== undefined) return { context, ...(isContextTyped ? {} : { source: 'ZKD_CONTEXT' }) };
+  const dockerHost = isContextExplicit ? undefined : flags['docker-host'];
+  const context = isHostExplicit ? undefined : flags.context;
+  if (dockerHost !== undefined) return { dockerHost, ...(isHostExplicit ? {} : { source: 'ZKD_DOCKER_HOST' }) };
+  if (context !== undefined) return { context, ...(isContextExplicit ? {} : { source: 'ZKD_CONTEXT' }) };
   return {};
 }

@@ -16,10 +16,13 @@ export function dropExcludedVariables<Flags extends Readonly<Record<string, Flag
   flags: Flags,
   argv: readonly string[],
 ): Flags {
-  const typed = Object.keys(flags).filter((name) => isExplicit(argv, name, flags[name]?.char));
+  const explicitNames = Object.keys(flags).filter((name) => isExplicit(argv, name, flags[name]?.char));
   const isExcluded = (name: string): boolean =>
-    !typed.includes(name) &&
-    typed.some((other) => flags[name]?.exclusive?.includes(other) || flags[other]?.exclusive?.includes(name));
+    !explicitNames.includes(name) &&
+    explicitNames.some(
+      (explicitName) =>
+        flags[name]?.exclusive?.includes(explicitName) || flags[explicitName]?.exclusive?.includes(name),
+    );
   return Object.fromEntries(
     Object.entries(flags).map(([name, flag]) => [name, isExcluded(name) ? { ...flag, env: undefined } : flag]),
   ) as Flags;

@@ -11,9 +11,9 @@ import { durationFlag } from './duration.js';
 /** For other commands, the variable with the same name contains yes or no, so those words are accepted, too. */
 function parseWait(input: string): number {
   if (/^0+(ms|s|m|h)$/.test(input)) return 0;
-  const word = parseBoolean(input);
-  if (word === undefined) return parseDurationMs(input, 'Time to wait');
-  return word ? Infinity : 0;
+  const shouldWait = parseBoolean(input);
+  if (shouldWait === undefined) return parseDurationMs(input, 'Time to wait');
+  return shouldWait ? Infinity : 0;
 }
 
 export const holdFlags = {

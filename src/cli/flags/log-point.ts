@@ -14,11 +14,11 @@ const pointFlag = custom<LogPoint>({ helpValue: 'ZXID|TIME', parse: async (input
 export function logPointFlag(options: {
   readonly summary: string;
 }): OptionFlag<LogPoint | undefined> & Explainable<LogPoint> {
-  return { ...pointFlag(options), explain: explainMoment };
+  return { ...pointFlag(options), explain: explainLogPoint };
 }
 
 /** A bare date is UTC and a time without a zone is local, so every time is shown in UTC. */
-function explainMoment(point: LogPoint): Explanation | undefined {
+function explainLogPoint(point: LogPoint): Explanation | undefined {
   if ('timeMs' in point) return { text: `${point.text} is ${formatPoint(point)} (UTC)`, isWarning: false };
   const time = asTime(point.text);
   if (time === undefined) return undefined;
@@ -30,8 +30,8 @@ function explainMoment(point: LogPoint): Explanation | undefined {
 function asTime(number: string): string | undefined {
   const [, year, month, day, hour, minute, second = '00'] = COMPACT_DATE.exec(number) ?? [];
   const date = `${year}-${month}-${day}`;
-  const spelled = hour === undefined ? date : `${date}T${hour}:${minute}:${second}`;
-  if (year !== undefined && !Number.isNaN(Date.parse(spelled))) return spelled;
+  const isoTime = hour === undefined ? date : `${date}T${hour}:${minute}:${second}`;
+  if (year !== undefined && !Number.isNaN(Date.parse(isoTime))) return isoTime;
   const [, seconds] = UNIX_TIME.exec(number) ?? [];
   return seconds === undefined ? undefined : new Date(Number(seconds) * 1000).toISOString();
 }

@@ -6,8 +6,8 @@ export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
 /** Whether `--json` was typed. It counts only before `--`, and has no environment variable. */
 export function hasJsonFlag(argv: readonly string[]): boolean {
-  const cut = argv.indexOf('--');
-  return (cut === -1 ? argv : argv.slice(0, cut)).includes('--json');
+  const separatorIndex = argv.indexOf('--');
+  return (separatorIndex === -1 ? argv : argv.slice(0, separatorIndex)).includes('--json');
 }
 
 export const outputFlag = {

@@ -27,11 +27,11 @@ export const registryFlag = {
   })(),
 };
 
-const many = { multiple: true, multipleNonGreedy: true } as const;
+const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 
 const tagFlag = {
   tag: string({
-    ...many,
+    ...REPEATABLE,
     env: 'ZKD_TAG',
     helpValue: 'TAG',
     parse: async (input) => parseTag(input),
@@ -90,7 +90,7 @@ export const serviceFlags = {
 export const instanceDetailFlags = {
   ...tagFlag,
   metadata: string({
-    ...many,
+    ...REPEATABLE,
     env: 'ZKD_METADATA',
     helpValue: 'KEY=VALUE',
     summary: 'Metadata of the instance. Can be repeated.',
@@ -143,9 +143,9 @@ function parseWeight(input: string): number {
 function parseMetadata(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     pairs.map((pair) => {
-      const cut = pair.indexOf('=');
-      if (cut < 1) throw new ZkdError('usage', `Metadata ${JSON.stringify(pair)} is not valid: use KEY=VALUE`);
-      return [pair.slice(0, cut), pair.slice(cut + 1)];
+      const equalsIndex = pair.indexOf('=');
+      if (equalsIndex < 1) throw new ZkdError('usage', `Metadata ${JSON.stringify(pair)} is not valid: use KEY=VALUE`);
+      return [pair.slice(0, equalsIndex), pair.slice(equalsIndex + 1)];
     }),
   );
 }

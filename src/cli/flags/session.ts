@@ -123,11 +123,11 @@ export const adminUrlsOf = (flags: SessionFlagValues): URL[] =>
 export function rewordForOtherSide(error: ZkdError): ZkdError {
   const { code, message, cause, details, suggestions } = error;
   if (code === 'usage') return error;
-  const other = (text: string): string =>
+  const reword = (text: string): string =>
     text
       .replace('--connect, or ZKD_CONNECT', '--to-connect, or ZKD_TO_CONNECT')
       .replace('Connect without TLS', '--to-plain')
       .replaceAll('--tls-', '--to-tls-');
-  const reworded = suggestions.map((one) => rewordSuggestion(one, other));
-  return new ZkdError(code, other(message), { cause, details, suggestions: reworded });
+  const reworded = suggestions.map((suggestion) => rewordSuggestion(suggestion, reword));
+  return new ZkdError(code, reword(message), { cause, details, suggestions: reworded });
 }

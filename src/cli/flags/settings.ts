@@ -45,13 +45,13 @@ export function mergeExplicitSettings(
   flags: Readonly<Record<string, unknown>>,
   file: ExplicitSettings,
 ): ExplicitSettings {
-  const typed = SETTING_KEYS.flatMap((key) => {
+  const entries = SETTING_KEYS.flatMap((key) => {
     const { flag, parse, isRepeated } = SETTINGS[key];
     const value = flags[flag];
     return value === undefined
       ? []
       : [[key, isRepeated ? parse(repeatedValues(value as string).join('\n')) : value] as const];
   });
-  const given: ExplicitSettings = Object.fromEntries(typed);
-  return { ...file, ...given, ...(given.set && { set: { ...file.set, ...given.set } }) };
+  const explicit: ExplicitSettings = Object.fromEntries(entries);
+  return { ...file, ...explicit, ...(explicit.set && { set: { ...file.set, ...explicit.set } }) };
 }

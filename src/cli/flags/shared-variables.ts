@@ -41,7 +41,7 @@ export function findSharedVariables(
 }
 
 export function describeSharedVariable({ name, value, flag }: SharedVariable, topic: string): string {
-  const own = topicVariableOf(name, topic);
-  const remedy = own === name ? '' : ` Only ${topic} commands read ${own}.`;
+  const topicVariable = topicVariableOf(name, topic);
+  const remedy = topicVariable === name ? '' : ` Only ${topic} commands read ${topicVariable}.`;
   return `Using --${flag} from ${name}=${value}, which other commands read too.${remedy}`;
 }

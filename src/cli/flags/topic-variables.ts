@@ -25,7 +25,7 @@ const isDuration = (text: string): boolean => /^\d[\d.]*\s*[a-z]/.test(text);
 const FORMATS = ['shell', 'dotenv', 'json', 'github', 'yaml', 'properties'];
 
 /** Whether the value is one for another command's flag of the same name. */
-function isForeign({ type, env, options }: Flag, topic: string, value: string): boolean {
+function isForOtherCommand({ type, env, options }: Flag, topic: string, value: string): boolean {
   const isYesOrNo = parseBoolean(value) !== undefined;
   switch (env) {
     case 'ZKD_WAIT':
@@ -72,13 +72,13 @@ export function withTopicVariables<Flags extends Readonly<Record<string, Flag>>>
   env: Readonly<Record<string, string | undefined>>,
 ): Flags {
   const variableOf = (flag: Flag): string | undefined => {
-    const short = flag.env;
-    if (short === undefined || !SHARED_VARIABLES.includes(short)) return short;
+    const shortName = flag.env;
+    if (shortName === undefined || !SHARED_VARIABLES.includes(shortName)) return shortName;
     // A balancer follows the registry of the topic `containers`.
-    const topics = topic === 'lb' && short === 'ZKD_ROOT' ? [topic, 'containers'] : [topic];
-    const own = topics.map((name) => topicVariableOf(short, name)).find((name) => env[name]);
-    if (own !== undefined) return own;
-    return isForeign(flag, topic, env[short] ?? '') ? undefined : short;
+    const topics = topic === 'lb' && shortName === 'ZKD_ROOT' ? [topic, 'containers'] : [topic];
+    const topicVariable = topics.map((name) => topicVariableOf(shortName, name)).find((name) => env[name]);
+    if (topicVariable !== undefined) return topicVariable;
+    return isForOtherCommand(flag, topic, env[shortName] ?? '') ? undefined : shortName;
   };
   return Object.fromEntries(
     Object.entries(flags).map(([name, flag]) => {

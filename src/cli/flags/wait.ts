@@ -26,7 +26,7 @@ export const waitFlag = {
   wait: boolean({ env: 'ZKD_WAIT', allowNo: true, default: true, summary: 'Wait until the ensemble is ready.' }),
 };
 
-const SHORTEST_INTERVAL_MS = 100;
+const MIN_INTERVAL_MS = 100;
 
 /** An `--interval` in milliseconds, for commands that poll. */
 export const intervalFlag = (options: { readonly default: string; readonly meaning?: string }) => ({
@@ -36,7 +36,7 @@ export const intervalFlag = (options: { readonly default: string; readonly meani
     default: options.default,
     parse: (input) => {
       const intervalMs = parseDurationMs(input, 'Interval');
-      if (intervalMs < SHORTEST_INTERVAL_MS)
+      if (intervalMs < MIN_INTERVAL_MS)
         throw new ZkdError('usage', `Interval "${input}" is not valid: use 100ms or more`);
       return intervalMs;
     },

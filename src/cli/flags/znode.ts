@@ -33,7 +33,7 @@ export const dataFlag = {
   file: string({ char: 'f', env: 'ZKD_FILE', helpValue: 'FILE', summary: 'Read the data from a file.' }),
 };
 
-interface GivenData {
+interface DataInput {
   readonly data: string | undefined;
   readonly file: string | undefined;
   /** Whether `--file` itself was typed: an argument overrides the environment variable, but not a typed flag. */
@@ -41,32 +41,32 @@ interface GivenData {
 }
 
 /** No server accepts this much data in one request. */
-const DATA: InputLimit = { label: 'Thedata', maxKilobytes: 64 * 1024 };
+const DATA_LIMIT: InputLimit = { label: 'Thedata', maxKilobytes: 64 * 1024 };
 
 /** Returns the given data, byte for byte; undefined if there is none. */
 export async function readData(
-  { data, file, isFileExplicit }: GivenData,
+  { data, file, isFileExplicit }: DataInput,
   stdin: CommandContext['stdin'],
 ): Promise<Buffer | undefined> {
   if (data !== undefined && file !== undefined && isFileExplicit)
     throw new ZkdError('usage', 'The data is given twice: as an argument and with --file');
   if (data === '-') return readInput(data, stdin);
   if (data !== undefined) return Buffer.from(data);
-  return file === undefined ? undefined : readFileAtMost(file, DATA);
+  return file === undefined ? undefined : readFileAtMost(file, DATA_LIMIT);
 }
 
 /** Reads all of {@link openInput}; rejects with `usage` if it exceeds the limit. */
-export async function readInput(file: string, stdin: CommandContext['stdin'], limit = DATA): Promise<Buffer> {
+export async function readInput(file: string, stdin: CommandContext['stdin'], limit = DATA_LIMIT): Promise<Buffer> {
   return readAtMost(await openInput(file, stdin), limit);
 }
 
 /** The expected version: any other version is a conflict. */
-export const versionFlag = (what: string) => ({
+export const versionFlag = (subject: string) => ({
   version: custom<number>({
     env: 'ZKD_VERSION',
     helpValue: 'N',
     parse: async (input) => parseWholeNumber(input, 'Version', 0, 2 ** 31 - 1),
-    summary: `Proceed only if ${what} has this version; exit 4 otherwise.`,
+    summary: `Proceed only if ${subject} has this version; exit 4 otherwise.`,
   })(),
 });
 
@@ -90,7 +90,7 @@ export const aclFlag = {
 };
 
 /** Parses ACL entries. In a variable they may be on separate lines. */
-export const aclOf = (given: readonly string[]): readonly AclEntry[] => given.flatMap(parseEntries);
+export const aclOf = (entries: readonly string[]): readonly AclEntry[] => entries.flatMap(parseEntries);
 
 const parseEntries = (text: string): readonly AclEntry[] => parseAcl(text.trim().replaceAll('\n', ','));
 

@@ -34,13 +34,13 @@ export interface ArgumentHint {
 }
 
 /** Returns a function that builds the pointers of these topics. `words` are separated by spaces. */
-const after =
+const hintsFor =
   (...topics: string[]) =>
   (words: string, ...suggestions: string[]): CommandHint => ({ words: words.split(' '), topics, suggestions });
 
-const topLevel = after('');
-const zkCli = after('', 'znode');
-const ensemble = after('', 'cluster');
+const topLevel = hintsFor('');
+const zkCli = hintsFor('', 'znode');
+const ensemble = hintsFor('', 'cluster');
 
 /** Returns a pointer for each word: first the command that sends it, then the alternatives. */
 const fourLetterWords = (words: string, ...alternatives: string[]): CommandHint[] =>
@@ -71,8 +71,8 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   zkCli('getAllChildrenNumber', 'zkd znode du PATH --count'),
   zkCli('reconfig', 'To add or remove members: zkd cluster up NAME --size N'),
   zkCli('sync setquota listquota delquota whoami', SHELL),
-  after('znode')('config', 'zkd znode get /zookeeper/config'),
-  after('', 'cluster', 'znode')('zkCli zkCli.sh cli', SHELL),
+  hintsFor('znode')('config', 'zkd znode get /zookeeper/config'),
+  hintsFor('', 'cluster', 'znode')('zkCli zkCli.sh cli', SHELL),
 
   // Four-letter words.
   ...fourLetterWords('ruok srvr stat isro', 'To check the health of the ensemble: zkd cluster status'),
@@ -86,25 +86,25 @@ export const COMMAND_HINTS: readonly CommandHint[] = [
   ensemble('stats monitor zktop', 'zkd cluster top'),
   ensemble('metrics', 'zkd cluster top', 'For Prometheus: zkd doctor --output prometheus'),
 
-  after('cluster')('version', ...STATUS),
-  after('cluster')('config describe settings', 'zkd cluster inspect'),
-  after('cluster')('create', 'zkd cluster up NAME'),
-  after('cluster')('delete destroy', 'zkd cluster down NAME'),
-  after('cluster')('scale resize', 'zkd cluster up NAME --size N'),
+  hintsFor('cluster')('version', ...STATUS),
+  hintsFor('cluster')('config describe settings', 'zkd cluster inspect'),
+  hintsFor('cluster')('create', 'zkd cluster up NAME'),
+  hintsFor('cluster')('delete destroy', 'zkd cluster down NAME'),
+  hintsFor('cluster')('scale resize', 'zkd cluster up NAME --size N'),
 ];
 
-const named =
+const isCommand =
   (...names: string[]): Scope =>
   ({ name }) =>
     names.includes(name);
 
-const having =
+const hasFlag =
   (flag: string): Scope =>
   ({ flags }) =>
     flags.includes(flag);
 
-const creating = named('cluster up', 'cluster run');
-const isOfOwnEnsembles: Scope = ({ name, flags }) => name.startsWith('cluster ') && !flags.includes('connect');
+const createsEnsemble = isCommand('cluster up', 'cluster run');
+const isForManagedEnsembles: Scope = ({ name, flags }) => name.startsWith('cluster ') && !flags.includes('connect');
 
 function instead(flags: string, appliesTo: Scope, advice: string): FlagHint {
   return { flags: flags.split(' '), appliesTo, suggest: (flag) => `Instead of ${flag}, ${advice}` };
@@ -115,7 +115,7 @@ function omit(flags: string, appliesTo: Scope, reason: string): FlagHint {
 }
 
 /** For a flag without which the command would work on other servers or other data, so that "omit" is bad advice. */
-function reject(flags: string, appliesTo: Scope, reason: string): FlagHint {
+function unsupported(flags: string, appliesTo: Scope, reason: string): FlagHint {
   return { flags: flags.split(' '), appliesTo, suggest: (flag) => `There is no ${flag}, because ${reason}` };
 }
 
@@ -124,91 +124,95 @@ const SERVER_FLAGS = '-server --server --servers --zookeeper --host --connect';
 /** For each unknown flag, the first entry that applies is used. */
 export const FLAG_HINTS: readonly FlagHint[] = [
   // docker run
-  omit('-d --detach', creating, 'members always run in the background'),
-  omit('-d --detach', named('containers run', 'lb up'), 'containers always run in the background'),
-  instead('--name', creating, 'pass the name as an argument: zkd cluster up NAME'),
-  instead('-p --publish --port', creating, 'use --client-port PORT; the other ports are not published'),
-  instead('-p', named('lb up'), 'use --publish 127.0.0.1:8080'),
+  omit('-d --detach', createsEnsemble, 'members always run in the background'),
+  omit('-d --detach', isCommand('containers run', 'lb up'), 'containers always run in the background'),
+  instead('--name', createsEnsemble, 'pass the name as an argument: zkd cluster up NAME'),
+  instead('-p --publish --port', createsEnsemble, 'use --client-port PORT; the other ports are not published'),
+  instead('-p', isCommand('lb up'), 'use --publish 127.0.0.1:8080'),
   instead(
     '-e --env --env-file',
-    creating,
+    createsEnsemble,
     'use --set KEY=VALUE for zoo.cfg, and --heap SIZE or --java-options OPTIONS for Java',
   ),
-  reject(
+  unsupported(
     '-v --volume --mount',
-    creating,
+    createsEnsemble,
     'zkd creates named volumes. To start with existing data: zkd cluster restore NAME --from-volume VOLUME',
   ),
-  instead('-m', having('memory'), 'use --memory SIZE'),
-  instead('-u', having('user'), 'use --user USER'),
-  instead('--network-alias --net-alias --hostname', having('alias'), 'use --alias NAME'),
-  instead('--net', having('network'), 'use --network NAME'),
-  instead('-i -t -it -ti -dit -itd --interactive --tty', creating, 'open zkCli.sh afterwards: zkd cluster shell'),
-  omit('-i -t -it -ti', named('cluster shell'), 'the shell uses your terminal'),
-  instead('--rm', creating, 'use --ephemeral, or run an ensemble for one command: zkd cluster run -- COMMAND'),
-  instead('--replicas --scale --nodes --members', having('size'), 'use --size N'),
-  instead('--size --scale', having('replicas'), 'use --replicas N'),
+  instead('-m', hasFlag('memory'), 'use --memory SIZE'),
+  instead('-u', hasFlag('user'), 'use --user USER'),
+  instead('--network-alias --net-alias --hostname', hasFlag('alias'), 'use --alias NAME'),
+  instead('--net', hasFlag('network'), 'use --network NAME'),
+  instead(
+    '-i -t -it -ti -dit -itd --interactive --tty',
+    createsEnsemble,
+    'open zkCli.sh afterwards: zkd cluster shell',
+  ),
+  omit('-i -t -it -ti', isCommand('cluster shell'), 'the shell uses your terminal'),
+  instead('--rm', createsEnsemble, 'use --ephemeral, or run an ensemble for one command: zkd cluster run -- COMMAND'),
+  instead('--replicas --scale --nodes --members', hasFlag('size'), 'use --size N'),
+  instead('--size --scale', hasFlag('replicas'), 'use --replicas N'),
 
   // Other commands of docker
-  omit('-a --all', named('cluster ps', 'cluster ls'), 'the list includes what is stopped'),
-  instead('-n', having('tail'), 'use --tail N'),
-  instead('-t', having('timestamps'), 'use --timestamps'),
-  instead('-f', having('force'), 'use --force'),
-  instead('-v', having('volumes'), 'use --volumes'),
+  omit('-a --all', isCommand('cluster ps', 'cluster ls'), 'the list includes what is stopped'),
+  instead('-n', hasFlag('tail'), 'use --tail N'),
+  instead('-t', hasFlag('timestamps'), 'use --timestamps'),
+  instead('-f', hasFlag('force'), 'use --force'),
+  instead('-v', hasFlag('volumes'), 'use --volumes'),
 
   // zkCli.sh
-  instead(SERVER_FLAGS, having('connect'), 'use --connect HOST:PORT'),
-  reject(
+  instead(SERVER_FLAGS, hasFlag('connect'), 'use --connect HOST:PORT'),
+  unsupported(
     SERVER_FLAGS,
-    named('cluster backup', 'cluster restore'),
+    isCommand('cluster backup', 'cluster restore'),
     "zkd needs a server's files. To take the data of another server (see docs/backup.md): " +
       'zkd cluster restore NAME --from-container CONTAINER',
   ),
-  reject(
+  unsupported(
     '-server --server --connect',
-    isOfOwnEnsembles,
+    isForManagedEnsembles,
     "this command is only for zkd's own ensembles. To list them: zkd cluster ls",
   ),
-  instead('--auth -u --user --password', having('auth-file'), USE_AUTH),
-  instead('-s', named('znode get', 'znode ls', 'znode set'), 'run: zkd znode stat PATH'),
-  instead('-w', named('znode get', 'znode ls', 'znode stat'), 'run: zkd znode watch PATH'),
-  instead('-r -R', having('recursive'), 'use --recursive'),
-  instead('-f', named('znode rm', 'config rm'), 'use --yes'),
-  instead('-v', having('version'), 'use --version N'),
-  instead('-c', named('znode create'), 'use --container'),
-  instead('-t', named('znode create'), 'use --ttl DURATION'),
+  instead('--auth -u --user --password', hasFlag('auth-file'), USE_AUTH),
+  instead('-s', isCommand('znode get', 'znode ls', 'znode set'), 'run: zkd znode stat PATH'),
+  instead('-w', isCommand('znode get', 'znode ls', 'znode stat'), 'run: zkd znode watch PATH'),
+  instead('-r -R', hasFlag('recursive'), 'use --recursive'),
+  instead('-f', isCommand('znode rm', 'config rm'), 'use --yes'),
+  instead('-v', hasFlag('version'), 'use --version N'),
+  instead('-c', isCommand('znode create'), 'use --container'),
+  instead('-t', isCommand('znode create'), 'use --ttl DURATION'),
 ];
 
 /** For an argument that was rejected, the first entry that applies is used. */
 export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
-  { pattern: /^[\w.]+=/, appliesTo: creating, suggestion: 'Pass a setting of zoo.cfg with --set KEY=VALUE' },
-  { pattern: /compose[^/]*\.ya?ml$/, appliesTo: creating, suggestion: COMPOSE },
-  { pattern: /\.ya?ml$/, appliesTo: creating, suggestion: 'Pass a file of settings with --file zkd.yaml' },
+  { pattern: /^[\w.]+=/, appliesTo: createsEnsemble, suggestion: 'Pass a setting of zoo.cfg with --set KEY=VALUE' },
+  { pattern: /compose[^/]*\.ya?ml$/, appliesTo: createsEnsemble, suggestion: COMPOSE },
+  { pattern: /\.ya?ml$/, appliesTo: createsEnsemble, suggestion: 'Pass a file of settings with --file zkd.yaml' },
   {
     pattern: /^(zookeeper|[a-z][\w.-]*([:/@][\w.-]+)+)$/,
-    appliesTo: creating,
+    appliesTo: createsEnsemble,
     suggestion: 'Pass an image with --image REFERENCE; the argument is the name of the ensemble',
   },
   {
     pattern: /^[\w.-]+:\d+(,|$)/,
-    appliesTo: named('cluster status', 'cluster wait', 'cluster top', 'cluster query'),
+    appliesTo: isCommand('cluster status', 'cluster wait', 'cluster top', 'cluster query'),
     suggestion: 'Pass the addresses of servers with --connect HOST:PORT',
   },
   {
     pattern: /\.(log|txt|out|gz)(\.\d+)?$/,
-    appliesTo: named('doctor', 'cluster trace'),
+    appliesTo: isCommand('doctor', 'cluster trace'),
     suggestion: 'Pass each saved log with its own --log FILE',
   },
-  { pattern: /./, appliesTo: named('doctor'), suggestion: 'Use --connect HOST:PORT or --cluster NAME' },
-  { pattern: /zkCli/, appliesTo: named('cluster exec'), suggestion: SHELL },
+  { pattern: /./, appliesTo: isCommand('doctor'), suggestion: 'Use --connect HOST:PORT or --cluster NAME' },
+  { pattern: /zkCli/, appliesTo: isCommand('cluster exec'), suggestion: SHELL },
   {
     pattern: /./,
-    appliesTo: named('cluster exec'),
+    appliesTo: isCommand('cluster exec'),
     suggestion: 'Put the command after "--": zkd cluster exec NAME --member ID -- COMMAND',
   },
   {
     pattern: /^zkd-.+-\d+$/,
-    appliesTo: having('cluster'),
+    appliesTo: hasFlag('cluster'),
     suggestion: "Pass the name of the ensemble, not that of a member's container: zkd cluster ls",
   },
 ];

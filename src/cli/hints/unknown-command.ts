@@ -13,31 +13,31 @@ interface KnownCommands {
 const withSpaces = (id: string): string => id.replaceAll(':', ' ');
 
 /**
- * Returns the error with pointers, or else with similar commands. `typed` has the command's words, and may have its
+ * Returns the error with pointers, or else with similar commands. `input` has the command's words, and may have its
  * arguments. Of these only a path is repeated, because data and credentials may be secrets.
  */
-export function unknownCommand(typed: string, { commands, topics }: KnownCommands): ZkdError {
-  const enclosing = topics.map(({ name }) => withSpaces(name)).filter((name) => typed.startsWith(`${name} `));
+export function unknownCommand(input: string, { commands, topics }: KnownCommands): ZkdError {
+  const enclosing = topics.map(({ name }) => withSpaces(name)).filter((name) => input.startsWith(`${name} `));
   const topic = enclosing.toSorted((a, b) => b.length - a.length)[0] ?? '';
-  const [word = '', argument] = typed.slice(topic.length).trim().split(' ');
+  const [word = '', argument] = input.slice(topic.length).trim().split(' ');
   const path = argument?.startsWith('/') ? argument : '';
   const known = commands.filter(({ hidden }) => !hidden).map(({ id }) => withSpaces(id));
-  const similar = findSimilarCommands(typed, known).map((command) => `zkd ${command}`);
+  const similar = findSimilarCommands(input, known).map((command) => `zkd ${command}`);
   // In `4lw mntr`, the four-letter word is the argument.
-  const ofArgument = word === '4lw' ? findHints(topic, argument ?? '') : [];
-  const hints = ofArgument.length > 0 ? ofArgument : findHints(topic, word);
+  const argumentHints = word === '4lw' ? findHints(topic, argument ?? '') : [];
+  const hints = argumentHints.length > 0 ? argumentHints : findHints(topic, word);
   // Without a path, `zkd ls` may also mean `zkd cluster ls`.
-  const namesakes = similar.filter((command) => path === '' && command.endsWith(` ${word}`));
-  const others = namesakes.filter((command) => !hints.some((hint) => hint.startsWith(command)));
+  const sameName = similar.filter((command) => path === '' && command.endsWith(` ${word}`));
+  const others = sameName.filter((command) => !hints.some((hint) => hint.startsWith(command)));
   const suggestions = hints.length > 0 ? [...others, ...hints] : similar;
-  const shown = ['zkd', topic, withoutValue(word), path].filter(Boolean).join(' ');
-  return new ZkdError('usage', `Unknown command: ${shown}`, {
+  const displayed = ['zkd', topic, withoutValue(word), path].filter(Boolean).join(' ');
+  return new ZkdError('usage', `Unknown command: ${displayed}`, {
     suggestions: [...suggestions, topic ? `zkd ${topic} --help` : 'zkd --help'],
   });
 }
 
-function findHints(topic: string, typed: string): string[] {
-  const name = withoutValue(typed).toLowerCase();
+function findHints(topic: string, input: string): string[] {
+  const name = withoutValue(input).toLowerCase();
   return COMMAND_HINTS.filter(({ topics }) => topics.includes(topic))
     .filter(({ words }) => words.some((word) => word.toLowerCase() === name))
     .flatMap(({ suggestions }) => suggestions);

@@ -11,12 +11,12 @@ const WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
 export function findHints(error: unknown, command: FailedCommand, argv: readonly string[]): Hints {
   const hints = new Map<string, string>();
   for (const flag of unknownFlagsOf(error).flatMap((word) => splitFlags(word, command))) {
-    const found = findFlagHint(flag, command);
-    if (found) hints.set(flag, found.suggest(flag));
+    const hint = findFlagHint(flag, command);
+    if (hint) hints.set(flag, hint.suggest(flag));
   }
   for (const argument of suspectArguments(error, argv)) {
-    const found = ARGUMENT_HINTS.find(({ pattern, appliesTo }) => pattern.test(argument) && appliesTo(command));
-    if (found) hints.set(argument, found.suggestion);
+    const hint = ARGUMENT_HINTS.find(({ pattern, appliesTo }) => pattern.test(argument) && appliesTo(command));
+    if (hint) hints.set(argument, hint.suggestion);
   }
   return hints;
 }

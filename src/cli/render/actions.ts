@@ -4,9 +4,9 @@ import type { Style } from '../terminal/style.js';
 
 /** One line, e.g. `zk: stopped zkd-zk-1, zkd-zk-2`. `verb` completes the line if there was nothing to do. */
 export function renderActions({ cluster, members }: ActionResult, verb: string, style: Style): string {
-  const acted = members.filter(({ action }) => action !== 'unchanged');
-  const what = acted.map(({ container }) => container).join(', ');
-  return `${style.strong(cluster)}: ${acted[0] ? `${acted[0].action} ${what}` : `nothing to ${verb}`}`;
+  const changed = members.filter(({ action }) => action !== 'unchanged');
+  const containers = changed.map(({ container }) => container).join(', ');
+  return `${style.strong(cluster)}: ${changed[0] ? `${changed[0].action} ${containers}` : `nothing to ${verb}`}`;
 }
 
 export function renderRemoval({ cluster, changed, members, volumes, dryRun }: RemovalResult): string {

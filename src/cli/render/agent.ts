@@ -3,24 +3,26 @@ import type { AgentLogEntry, RegisterOnceResult } from '../../registry/index.js'
 import { formatServer } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 
-const LOOKS: Partial<Record<AgentLogEntry['event'], 'good' | 'warning' | 'bad'>> = {
+const COLOURS: Partial<Record<AgentLogEntry['event'], 'good' | 'warning' | 'bad'>> = {
   registered: 'good',
   changed: 'warning',
   deregistered: 'bad',
 };
 
 export function renderAgentEntry({ event, level, message }: AgentLogEntry, time: string, style: Style): string {
-  const look = LOOKS[event] ?? (level === 'warning' ? 'warning' : undefined);
-  const word = event.padEnd('deregistered'.length);
-  return `${style.faint(time)} ${look ? style[look](word) : word} ${message}`;
+  const colour = COLOURS[event] ?? (level === 'warning' ? 'warning' : undefined);
+  const label = event.padEnd('deregistered'.length);
+  return `${style.faint(time)} ${colour ? style[colour](label) : label} ${message}`;
 }
 
-const PREDICTIONS = { registered: 'would register', changed: 'would change', deregistered: 'would deregister' };
+const DRY_RUN_LABELS = { registered: 'would register', changed: 'would change', deregistered: 'would deregister' };
 
 export function renderRecordChanges(changes: RegisterOnceResult['changes'], style: Style, isDryRun: boolean): string[] {
   return changes.map(({ type, service, id, container, address, port }) => {
-    const label = isDryRun ? PREDICTIONS[type].padEnd('would deregister'.length) : type.padEnd('deregistered'.length);
-    const where = type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`;
-    return `${style[LOOKS[type] ?? 'good'](label)} ${service}/${id}: ${container}${where}`;
+    const label = isDryRun
+      ? DRY_RUN_LABELS[type].padEnd('would deregister'.length)
+      : type.padEnd('deregistered'.length);
+    const location = type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`;
+    return `${style[COLOURS[type] ?? 'good'](label)} ${service}/${id}: ${container}${location}`;
   });
 }

@@ -49,8 +49,8 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
 /** One line with the changes, e.g. `zkd-lb-web: added 10.0.0.2:80 (reload)`. */
 export function renderSynced(name: string, synced: SyncOutcome, style: Style, isDryRun = false): string {
   const { added, removed, reweighted, held, how } = synced;
-  const list = (word: string, servers: readonly string[]): string[] =>
-    servers.length > 0 ? [`${word} ${servers.join(', ')}`] : [];
+  const list = (verb: string, servers: readonly string[]): string[] =>
+    servers.length > 0 ? [`${verb} ${servers.join(', ')}`] : [];
   const parts = [
     ...list(isDryRun ? 'would add' : 'added', added),
     ...list(isDryRun ? 'would remove' : 'removed', removed),
@@ -58,18 +58,18 @@ export function renderSynced(name: string, synced: SyncOutcome, style: Style, is
     ...list(isDryRun ? 'would hold' : 'held', held),
   ];
   if (parts.length === 0 && how !== 'unchanged') parts.push(isDryRun ? 'would change' : 'changed');
-  const what = parts.length > 0 ? parts.join('; ') : 'nothing to do';
-  return `${style.strong(name)}: ${what}${how === 'reload' ? ' (by a reload)' : ''}`;
+  const changes = parts.length > 0 ? parts.join('; ') : 'nothing to do';
+  return `${style.strong(name)}: ${changes}${how === 'reload' ? ' (by a reload)' : ''}`;
 }
 
-const CHECKS_SHOWN = 20;
+const MAX_LISTED_CHECKS = 20;
 
 /** What the health checks received, one server per line. */
 export function renderFailedChecks(checks: readonly HealthCheck[]): string {
-  const shown = checks.slice(0, CHECKS_SHOWN).map(({ server, reason, code }) => {
+  const lines = checks.slice(0, MAX_LISTED_CHECKS).map(({ server, reason, code }) => {
     const status = code === null ? '' : ` (status ${code})`;
     return `  ${server}: ${reason}${status}`;
   });
-  const further = checks.length > shown.length ? [`  and ${checks.length - shown.length} more`] : [];
-  return [`none of ${checks.length} servers passes its health check: requests fail`, ...shown, ...further].join('\n');
+  const overflow = checks.length > lines.length ? [`  and ${checks.length - lines.length} more`] : [];
+  return [`none of ${checks.length} servers passes its health check: requests fail`, ...lines, ...overflow].join('\n');
 }

@@ -1,7 +1,7 @@
 /** The colours for kinds of changes, shared by all watch commands. */
 import type { Style } from '../terminal/style.js';
 
-const LOOKS = {
+const COLOURS = {
   created: 'good',
   up: 'good',
   changed: 'warning',
@@ -11,5 +11,5 @@ const LOOKS = {
   down: 'bad',
 } as const;
 
-export const changeLabel = (type: keyof typeof LOOKS, width: number, style: Style): string =>
-  style[LOOKS[type]](type.padEnd(width));
+export const changeLabel = (type: keyof typeof COLOURS, width: number, style: Style): string =>
+  style[COLOURS[type]](type.padEnd(width));

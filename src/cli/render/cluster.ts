@@ -7,7 +7,7 @@ import { renderTable, type Column, type ListView } from './list.js';
 
 const orDash = (value: string | number | null): string => (value === null ? '-' : String(value));
 
-const SECURITY = { plain: '', converting: ', not secure yet', secure: ', secure' };
+const SECURITY_SUFFIXES = { plain: '', converting: ', not secure yet', secure: ', secure' };
 
 export const clusterList = (style: Style): ListView<ClusterSummary> => ({
   name: ({ name }) => name,
@@ -68,10 +68,10 @@ export function renderStatus(
   layout: TableLayout,
 ): string[] {
   const { style } = layout;
-  const word = healthy ? style.good('healthy') : style.bad('unhealthy');
+  const health = healthy ? style.good('healthy') : style.bad('unhealthy');
   // A member that gives no answer may be the leader.
   const mayHaveLeader = cluster.members.some(({ inSync, serves }) => serves === null || inSync);
-  const leads =
+  const leadership =
     cluster.leader === null
       ? mayHaveLeader
         ? 'leader unknown'
@@ -89,7 +89,7 @@ export function renderStatus(
     ...warnings.map((text) => `${style.warning('!')} ${text}`),
   ];
   return [
-    `${style.strong(cluster.name)}: ${word}${SECURITY[cluster.security ?? 'plain']}, ${leads}${cluster.image && `, ${cluster.image}`}`,
+    `${style.strong(cluster.name)}: ${health}${SECURITY_SUFFIXES[cluster.security ?? 'plain']}, ${leadership}${cluster.image && `, ${cluster.image}`}`,
     '',
     ...table,
     ...(reasons.length > 0 ? ['', ...reasons] : []),
@@ -101,10 +101,10 @@ export function renderUp(
   { cluster, changed, outages }: Pick<UpResult, 'changed' | 'outages'> & { readonly cluster: Cluster },
   style: Style,
 ): string[] {
-  const leads = cluster.leader === null ? '' : `, leader is member ${cluster.leader}`;
+  const leadership = cluster.leader === null ? '' : `, leader is member ${cluster.leader}`;
   const state = changed ? 'up' : 'already up to date';
   return [
-    `${style.strong(cluster.name)}: ${state}${SECURITY[cluster.security ?? 'plain']}${leads}`,
+    `${style.strong(cluster.name)}: ${state}${SECURITY_SUFFIXES[cluster.security ?? 'plain']}${leadership}`,
     `connect: ${cluster.connect}`,
     ...renderOutages(outages),
   ];
@@ -128,11 +128,11 @@ export function renderRescue(
     { title: 'LAST CHANGE', cell: ({ zxid }) => orDash(zxid) },
     { title: 'WRITTEN', cell: ({ lastChangeAt }) => orDash(lastChangeAt) },
   ];
-  const gone = lost.length === 0 ? [] : [`members without data: ${lost.join(', ')}`];
-  const ended = cluster
+  const lostLines = lost.length === 0 ? [] : [`members without data: ${lost.join(', ')}`];
+  const outcome = cluster
     ? renderUp({ cluster, changed: true, outages: [] }, style)
     : [`${style.strong(name)}: ${rescuePreview(from, survivors)}`];
-  return [...ended, ...gone, ...(survivors.length > 0 ? renderTable(survivors, columns, layout) : [])];
+  return [...outcome, ...lostLines, ...(survivors.length > 0 ? renderTable(survivors, columns, layout) : [])];
 }
 
 /** One line for each member that was temporarily unavailable. */

@@ -30,8 +30,8 @@ export function renderDifference(difference: KeyDifference, isSecret: boolean, s
   const { kind, before, after } = difference;
   const name = renderKey(difference, style);
   if (isSecret) return `${name}  ${style.faint('secret')}`;
-  if (kind === 'changed') return `${name}  ${changeWords(before?.value ?? Buffer.alloc(0), after ?? Buffer.alloc(0))}`;
-  return `${name}  ${style.faint(valueWords(kind === 'missing' ? after : (before?.value ?? null)))}`;
+  if (kind === 'changed') return `${name}  ${formatChange(before?.value ?? Buffer.alloc(0), after ?? Buffer.alloc(0))}`;
+  return `${name}  ${style.faint(formatValue(kind === 'missing' ? after : (before?.value ?? null)))}`;
 }
 
 export const formatKeyCount = (count: number): string => `${count} ${count === 1 ? 'key' : 'keys'}`;
@@ -40,31 +40,34 @@ export const formatKeyCount = (count: number): string => `${count} ${count === 1
 export const renderChangedKey = ({ key, action }: ChangedKey, isDryRun: boolean): string =>
   `${key}: ${isDryRun ? 'would be ' : ''}${action}`;
 
-const MOST = 60;
+const MAX_VALUE_LENGTH = 60;
 
 /** Returns a short text completely, and otherwise its beginning and its length. */
-function valueWords(value: Buffer | null): string {
+function formatValue(value: Buffer | null): string {
   if (value === null) return 'secret';
   if (!isPrintable(value)) return `${value.length} bytes, no text`;
   const text = value.toString();
-  return text.length <= MOST ? JSON.stringify(text) : `${JSON.stringify(text.slice(0, MOST))}... ${value.length} bytes`;
+  return text.length <= MAX_VALUE_LENGTH
+    ? JSON.stringify(text)
+    : `${JSON.stringify(text.slice(0, MAX_VALUE_LENGTH))}... ${value.length} bytes`;
 }
 
 /** For long texts, returns the lines around the first difference. */
-function changeWords(before: Buffer, after: Buffer): string {
-  if (!isPrintable(before) || !isPrintable(after)) return `${valueWords(before)} -> ${valueWords(after)}`;
-  const old = before.toString();
-  const now = after.toString();
-  if (old.length <= MOST && now.length <= MOST) return `${JSON.stringify(old)} -> ${JSON.stringify(now)}`;
-  let same = 0;
-  while (same < old.length && old[same] === now[same]) same += 1;
-  const from = Math.max(0, same - MOST / 3);
-  const part = (text: string): string =>
-    `${from > 0 ? '...' : ''}${JSON.stringify(text.slice(from, from + MOST))}${text.length > from + MOST ? '...' : ''}`;
-  return `${part(old)} -> ${part(now)}  (${before.length} -> ${after.length} bytes)`;
+function formatChange(before: Buffer, after: Buffer): string {
+  if (!isPrintable(before) || !isPrintable(after)) return `${formatValue(before)} -> ${formatValue(after)}`;
+  const oldText = before.toString();
+  const newText = after.toString();
+  if (oldText.length <= MAX_VALUE_LENGTH && newText.length <= MAX_VALUE_LENGTH)
+    return `${JSON.stringify(oldText)} -> ${JSON.stringify(newText)}`;
+  let commonLength = 0;
+  while (commonLength < oldText.length && oldText[commonLength] === newText[commonLength]) commonLength += 1;
+  const from = Math.max(0, commonLength - MAX_VALUE_LENGTH / 3);
+  const excerpt = (text: string): string =>
+    `${from > 0 ? '...' : ''}${JSON.stringify(text.slice(from, from + MAX_VALUE_LENGTH))}${text.length > from + MAX_VALUE_LENGTH ? '...' : ''}`;
+  return `${excerpt(oldText)} -> ${excerpt(newText)}  (${before.length} -> ${after.length} bytes)`;
 }
 
 export function renderKeyEvent({ type, key, time, version, dataLength }: KeyEvent, style: Style): string {
-  const what = version === null ? '' : `  ${dataLength} bytes, version ${version}`;
-  return `${style.faint(time)} ${changeLabel(type, 8, style)} ${key}${style.faint(what)}`;
+  const details = version === null ? '' : `  ${dataLength} bytes, version ${version}`;
+  return `${style.faint(time)} ${changeLabel(type, 8, style)} ${key}${style.faint(details)}`;
 }

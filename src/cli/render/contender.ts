@@ -7,8 +7,8 @@ import { describeOwner } from './owner.js';
 import { formatAge } from './registration.js';
 
 /** Only the head of a long queue is shown. */
-const MOST_SHOWN = 50;
-const MOST_NAMES = 3;
+const MAX_QUEUE_LINES = 50;
+const MAX_NAMES = 3;
 
 interface Line {
   readonly mark: string;
@@ -20,22 +20,22 @@ export function renderLock(
   style: Style,
 ): string[] {
   const count = capacity === null ? '' : kind === 'semaphore' ? `, ${holders.length} of ${capacity}` : '';
-  const head = `${style.strong(path)}  ${recipe}, ${held ? style.warning(`held${count}`) : style.good('free')}`;
+  const heading = `${style.strong(path)}  ${recipe}, ${held ? style.warning(`held${count}`) : style.good('free')}`;
   const lines = [
     ...holders.map((contender) => ({ mark: '●', contender })),
     ...waiters.map((contender) => ({ mark: `${contender.position}`, contender })),
   ];
-  return [head, ...queueLines(lines, style), ...notes(warnings, style)];
+  return [heading, ...queueLines(lines, style), ...renderWarnings(warnings, style)];
 }
 
 export function renderElection({ path, recipe, leader, candidates, warnings }: ElectionState, style: Style): string[] {
   const leaderName = leader && contenderName(leader);
-  const head = `${style.strong(path)}  ${recipe}, ${leader ? style.good(`led${leaderName === null ? '' : ` by ${leaderName}`}`) : style.warning('nobody leads')}`;
+  const heading = `${style.strong(path)}  ${recipe}, ${leader ? style.good(`led${leaderName === null ? '' : ` by ${leaderName}`}`) : style.warning('nobody leads')}`;
   const lines = [
     ...(leader ? [{ mark: '●', contender: leader }] : []),
     ...candidates.map((contender) => ({ mark: contender.position === 0 ? '●' : `${contender.position}`, contender })),
   ];
-  return [head, ...queueLines(lines, style), ...notes(warnings, style)];
+  return [heading, ...queueLines(lines, style), ...renderWarnings(warnings, style)];
 }
 
 /** Describes the owner of a contender, with the name that it gives itself: `kafka-1 "broker 3"`. */
@@ -48,8 +48,8 @@ export function describeContender(contender: Contender): string {
 export function describeNamedOwner(owner: Owner, names: readonly string[]): string {
   const described = describeOwner(owner);
   if (names.length === 0) return described;
-  const quoted = names.slice(0, MOST_NAMES).map((name) => `"${name}"`);
-  const more = names.length > MOST_NAMES ? [`+${names.length - MOST_NAMES}`] : [];
+  const quoted = names.slice(0, MAX_NAMES).map((name) => `"${name}"`);
+  const more = names.length > MAX_NAMES ? [`+${names.length - MAX_NAMES}`] : [];
   return [...(described === '-' ? [] : [described]), ...quoted, ...more].join(' ');
 }
 
@@ -61,13 +61,13 @@ function quotedName(contender: Contender, isFirst: boolean): string {
 }
 
 function queueLines(lines: readonly Line[], style: Style): string[] {
-  const shown = lines.slice(0, MOST_SHOWN);
+  const shown = lines.slice(0, MAX_QUEUE_LINES);
   const rows = shown.map(({ mark, contender }, index) => [
     mark,
     contender.mode === 'leader' && contender.position > 0 ? 'candidate' : contender.mode,
     describeOwner(contender.owner) + quotedName(contender, index === 0),
     formatAge(contender.ageMs),
-    waits(contender, lines),
+    describeWait(contender, lines),
   ]);
   const widths = [0, 1, 2, 3].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   const text = rows.map((row, index) => {
@@ -77,14 +77,16 @@ function queueLines(lines: readonly Line[], style: Style): string[] {
     const rest = [cells[1], cells[2], cells[3]].join('  ');
     return `  ${mark}  ${rest}  ${style.faint([contender?.session ?? 'no session', row[4]].filter(Boolean).join(', '))}`.trimEnd();
   });
-  return lines.length > MOST_SHOWN ? [...text, style.faint(`  ... and ${lines.length - MOST_SHOWN} more`)] : text;
+  return lines.length > MAX_QUEUE_LINES
+    ? [...text, style.faint(`  ... and ${lines.length - MAX_QUEUE_LINES} more`)]
+    : text;
 }
 
 /**
  * Describes the contenders waited for by their marks in the drawing, or by the sequence number if they are not drawn.
  * Several are shown as a range.
  */
-function waits({ waitsFor }: Contender, lines: readonly Line[]): string {
+function describeWait({ waitsFor }: Contender, lines: readonly Line[]): string {
   const first = waitsFor[0];
   const last = waitsFor.at(-1);
   if (first === undefined || last === undefined) return '';
@@ -94,5 +96,5 @@ function waits({ waitsFor }: Contender, lines: readonly Line[]): string {
   return `waits for ${first === last ? markOf(first) : `${markOf(first)} to ${markOf(last)}`}`;
 }
 
-const notes = (warnings: readonly string[], style: Style): string[] =>
+const renderWarnings = (warnings: readonly string[], style: Style): string[] =>
   warnings.map((warning) => `  ${style.warning('!')} ${warning}`);

@@ -1,7 +1,7 @@
 /** Describes what has happened to the sequence counters of a written tree. */
 import type { CounterOutcome, CounterReport, LowCounter } from '../../znodes/index.js';
 
-const NAMED = 3;
+const MAX_LISTED_COUNTERS = 3;
 
 export function describeRaisedCounters(report: CounterReport, isDryRun: boolean): string[] {
   if (report.raised === 0) return [];
@@ -11,21 +11,24 @@ export function describeRaisedCounters(report: CounterReport, isDryRun: boolean)
 
 /** Returns at most one warning for each cause, however many parents it concerns. */
 export function counterWarnings(report: CounterReport): string[] {
-  const reuse = (outcome: CounterOutcome): string => {
+  const describeReuse = (outcome: CounterOutcome): string => {
     const list = listCounters(report, outcome, ({ found, expected }) => `(next number ${found}, was ${expected})`);
     return `new sequential znodes will get numbers that were already used below ${list}`;
   };
   const warnings: string[] = [];
   const isRestricted = withOutcome(report, 'skipped').some(({ error }) => error !== undefined);
   const access = isRestricted ? ', and either credentials that may create children there, or a new target' : '';
-  if (report.skipped > 0) warnings.push(`${reuse('skipped')}. To raise the counters, add --keep-counters${access}`);
+  if (report.skipped > 0)
+    warnings.push(`${describeReuse('skipped')}. To raise the counters, add --keep-counters${access}`);
   if (report.overLimit > 0) {
     const gaps = withOutcome(report, 'overLimit').map(({ found, expected }) => expected - found);
     const flags = `--keep-counters --counter-limit ${Math.max(...gaps)}`;
-    warnings.push(`${reuse('overLimit')}. More numbers are missing than the limit allows; to raise them, use ${flags}`);
+    warnings.push(
+      `${describeReuse('overLimit')}. More numbers are missing than the limit allows; to raise them, use ${flags}`,
+    );
   }
   const [failed] = withOutcome(report, 'failed');
-  if (failed) warnings.push(`${reuse('failed')}. ${failed.error}. When that is fixed, add --keep-counters`);
+  if (failed) warnings.push(`${describeReuse('failed')}. ${failed.error}. When that is fixed, add --keep-counters`);
   if (report.overtaken > 0) {
     const list = listCounters(report, 'overtaken', ({ expected }) => `(numbers below ${expected})`);
     warnings.push(
@@ -42,8 +45,8 @@ function withOutcome({ parents }: CounterReport, outcome: CounterOutcome): LowCo
 /** Names the parents with the largest gaps, which are the most likely ones to have sequential children. */
 function listCounters(report: CounterReport, outcome: CounterOutcome, detail: (counter: LowCounter) => string): string {
   const gap = ({ found, expected }: LowCounter): number => expected - found;
-  const largest = withOutcome(report, outcome).sort((one, other) => gap(other) - gap(one));
-  const named = largest.slice(0, NAMED).map((counter) => `"${counter.path}" ${detail(counter)}`);
-  const rest = report[outcome] - named.length;
-  return `${named.join(', ')}${rest > 0 ? `, and ${rest} more` : ''}`;
+  const largest = withOutcome(report, outcome).sort((a, b) => gap(b) - gap(a));
+  const listed = largest.slice(0, MAX_LISTED_COUNTERS).map((counter) => `"${counter.path}" ${detail(counter)}`);
+  const rest = report[outcome] - listed.length;
+  return `${listed.join(', ')}${rest > 0 ? `, and ${rest} more` : ''}`;
 }

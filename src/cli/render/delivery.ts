@@ -4,7 +4,7 @@ import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { formatAge } from './registration.js';
 
-const WORDS: Readonly<Record<DeliveryOutcome['outcome'], string>> = {
+const OUTCOME_LABELS: Readonly<Record<DeliveryOutcome['outcome'], string>> = {
   delivered: 'delivered',
   unchanged: 'has it already',
   failed: 'failed',
@@ -13,8 +13,8 @@ const WORDS: Readonly<Record<DeliveryOutcome['outcome'], string>> = {
 
 /** One line, e.g. `web-1: delivered /etc/app.conf`. */
 export function renderDelivery({ container, paths, outcome, error }: DeliveryOutcome, style: Style): string {
-  const word = outcome === 'failed' ? style.bad(WORDS.failed) : WORDS[outcome];
-  return `${style.strong(container)}: ${word} ${paths.join(', ')}${error ? `: ${error.message}` : ''}`;
+  const label = outcome === 'failed' ? style.bad(OUTCOME_LABELS.failed) : OUTCOME_LABELS[outcome];
+  return `${style.strong(container)}: ${label} ${paths.join(', ')}${error ? `: ${error.message}` : ''}`;
 }
 
 /** Formats one line of a dry run, e.g. `web-1: would deliver /etc/app.conf and send HUP`. */

@@ -88,12 +88,12 @@ function sampleServer(server: ServerFacts): Sample[] {
   ];
   for (const [name, help] of Object.entries(SERVER_METRICS))
     samples.push(sample(`zk_${name}`, help, metrics?.value(name) ?? fromStatus[name]));
-  for (const [name, what] of Object.entries(SUMMARIES)) {
+  for (const [name, events] of Object.entries(SUMMARIES)) {
     const summary = metrics?.summary(name);
     samples.push(
-      sample(`zk_cnt_${name}`, `Number of ${what}.`, summary?.count),
-      sample(`zk_sum_${name}`, `Total duration of ${what}, in milliseconds.`, summary?.sum),
-      sample(`zk_max_${name}`, `Longest duration of ${what}, in milliseconds.`, metrics?.value(`max_${name}`)),
+      sample(`zk_cnt_${name}`, `Number of ${events}.`, summary?.count),
+      sample(`zk_sum_${name}`, `Total duration of ${events}, in milliseconds.`, summary?.sum),
+      sample(`zk_max_${name}`, `Longest duration of ${events}, in milliseconds.`, metrics?.value(`max_${name}`)),
     );
   }
   if (status?.version) {

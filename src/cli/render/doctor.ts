@@ -2,8 +2,8 @@
 import { STATUSES, type CheckResult } from '../../doctor/index.js';
 import type { Style } from '../terminal/style.js';
 
-const LOOKS = { fail: 'bad', warn: 'warning', unknown: 'faint', pass: 'good' } as const;
-const WORDS = { fail: 'failed', warn: 'with a warning', unknown: 'not checked', pass: 'passed' };
+const COLOURS = { fail: 'bad', warn: 'warning', unknown: 'faint', pass: 'good' } as const;
+const TOTAL_LABELS = { fail: 'failed', warn: 'with a warning', unknown: 'not checked', pass: 'passed' };
 const STATUS_WIDTH = 'unknown'.length;
 
 type Check = CheckResult<string>;
@@ -69,8 +69,8 @@ const withStatus = (checks: readonly Check[], status: Check['status']): Check[] 
   checks.filter((check) => check.status === status);
 const listIds = (checks: readonly Check[]): string => checks.map(({ id }) => id).join(', ');
 const renderStatus = (status: Check['status'], style: Style): string =>
-  style[LOOKS[status]](status.padEnd(STATUS_WIDTH));
+  style[COLOURS[status]](status.padEnd(STATUS_WIDTH));
 const renderFix = (fix: string, indent: number, style: Style): string =>
   `${' '.repeat(indent)}${style.faint(`→ ${fix}`)}`;
 const renderTotals = (checks: readonly Check[]): string =>
-  STATUSES.map((status) => `${withStatus(checks, status).length} ${WORDS[status]}`).join(', ');
+  STATUSES.map((status) => `${withStatus(checks, status).length} ${TOTAL_LABELS[status]}`).join(', ');

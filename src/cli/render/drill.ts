@@ -35,25 +35,25 @@ const formatCell = (column: Column<ScenarioResult>, result: ScenarioResult): str
 
 export function renderDrill({ cluster, passed, scenarios }: DrillResult, layout: TableLayout): string[] {
   const { style } = layout;
-  const words = { passed: style.good('passed'), failed: style.bad('failed'), 'not-run': style.warning('not run') };
+  const labels = { passed: style.good('passed'), failed: style.bad('failed'), 'not-run': style.warning('not run') };
   const columns: Column<ScenarioResult>[] = [
     { title: 'SCENARIO', cell: ({ name }) => name },
     ...COLUMNS.map((column) => ({
       ...column,
-      cell: (one: ScenarioResult) => formatCell(column, one),
+      cell: (result: ScenarioResult) => formatCell(column, result),
     })),
-    { title: 'RESULT', cell: ({ status }) => words[status] },
+    { title: 'RESULT', cell: ({ status }) => labels[status] },
   ];
   const writes = scenarios.reduce((sum, { acknowledged }) => sum + acknowledged, 0);
   return [
     ...renderTable(scenarios, columns, layout),
     '',
     ...scenarios.flatMap(({ name, causes }) => causes.flatMap((cause) => `${name}: ${cause}`.split('\n'))),
-    `${style.strong(cluster)}: ${passed ? `${words.passed}, every member has all ${writes} acknowledged writes` : words.failed}`,
+    `${style.strong(cluster)}: ${passed ? `${labels.passed}, every member has all ${writes} acknowledged writes` : labels.failed}`,
   ];
 }
 
-const inXml = (text: string): string =>
+const escapeXml = (text: string): string =>
   escapeLine(text.replace(/[<>&"\n]/g, (character) => `&#${character.charCodeAt(0)};`)).replace(
     /[\ufffe\uffff]/g,
     escapeCharacter,
@@ -74,22 +74,22 @@ const testCase = (name: string, tookMs: number, elements: readonly string[]): st
 
 function renderScenarioCase(result: ScenarioResult): string[] {
   const { name, status, causes, warnings, tookMs } = result;
-  const message = inXml(causes.join('; '));
-  const figures = COLUMNS.map((column) => `${column.title.toLowerCase()}: ${formatCell(column, result)}`);
-  const output = [...(status === 'not-run' ? [] : [figures.join('; ')]), ...warnings.map((text) => `Warning: ${text}`)];
+  const message = escapeXml(causes.join('; '));
+  const metrics = COLUMNS.map((column) => `${column.title.toLowerCase()}: ${formatCell(column, result)}`);
+  const output = [...(status === 'not-run' ? [] : [metrics.join('; ')]), ...warnings.map((text) => `Warning: ${text}`)];
   return testCase(name, tookMs, [
     ...(status === 'failed' ? [`<failure message="${message}">${message}</failure>`] : []),
     ...(status === 'not-run' ? [`<skipped message="${message}"/>`] : []),
-    ...(output.length > 0 ? [`<system-out>${inXml(output.join('\n'))}</system-out>`] : []),
+    ...(output.length > 0 ? [`<system-out>${escapeXml(output.join('\n'))}</system-out>`] : []),
   ]);
 }
 
 function renderUnfinishedCases({ cause, remaining }: Unfinished): string[] {
-  const [current = 'clean-up', ...later] = remaining;
-  const message = inXml(`The drill has not finished: ${cause}`);
+  const [current = 'clean-up', ...unreached] = remaining;
+  const message = escapeXml(`The drill has not finished: ${cause}`);
   return [
     ...testCase(current, 0, [`<error message="${message}">${message}</error>`]),
-    ...later.flatMap((name) => testCase(name, 0, ['<skipped message="the drill has not reached it"/>'])),
+    ...unreached.flatMap((name) => testCase(name, 0, ['<skipped message="the drill has not reached it"/>'])),
   ];
 }
 
@@ -97,8 +97,8 @@ export function renderJunit(
   { cluster, scenarios, tookMs }: Pick<DrillResult, 'cluster' | 'scenarios' | 'tookMs'>,
   unfinished?: Unfinished,
 ): string {
-  const count = (wanted: ScenarioResult['status']): number =>
-    scenarios.filter(({ status }) => status === wanted).length;
+  const count = (expected: ScenarioResult['status']): number =>
+    scenarios.filter(({ status }) => status === expected).length;
   const errors = unfinished ? 1 : 0;
   const unreached = unfinished?.remaining.slice(1).length ?? 0;
   const tests = scenarios.length + errors + unreached;

@@ -30,7 +30,7 @@ const CAUSES = { transaction: 'in a transaction', 'session-end': 'with its sessi
 
 export function renderHistory(document: HistoryDocument, style: Style): string {
   const { time, zxid, session, type, path, cause, kind, sizeBytes, acl, owner, data, base64, isNull } = document;
-  const facts = [
+  const details = [
     isNull ? 'null data' : sizeBytes !== null && `${sizeBytes} bytes`,
     kind !== 'persistent' && kind,
     cause && CAUSES[cause],
@@ -38,5 +38,5 @@ export function renderHistory(document: HistoryDocument, style: Style): string {
     acl && (type === 'acl' || !isOpenAcl(acl)) && acl.map(formatAclEntry).join(),
   ].filter(Boolean);
   const value = base64 ? `  base64:${base64}` : data ? `  ${data}` : '';
-  return `${style.faint(time)} ${zxid} ${changeLabel(type, 7, style)} ${path}  ${style.faint(facts.join(', '))}${value}`;
+  return `${style.faint(time)} ${zxid} ${changeLabel(type, 7, style)} ${path}  ${style.faint(details.join(', '))}${value}`;
 }

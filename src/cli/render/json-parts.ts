@@ -2,7 +2,7 @@
 import { inBatches } from '../../runtime/async/in-batches.js';
 import { formatJson } from '../../runtime/text/encode-text.js';
 
-const ITEMS_AT_ONCE = 500;
+const BATCH_SIZE = 500;
 const INDENT = 2;
 
 /** Yields the text of `formatJson(document, 2)` in parts. Fields that are asynchronous iterables become arrays. */
@@ -23,7 +23,7 @@ async function* listParts(key: string, items: AsyncIterable<unknown>): AsyncGene
   const start = formatField(key, []).slice(0, -']'.length);
   const end = '\n  ]';
   let isEmpty = true;
-  for await (const batch of inBatches(items, ITEMS_AT_ONCE)) {
+  for await (const batch of inBatches(items, BATCH_SIZE)) {
     const text = formatField(key, batch).slice(start.length, -end.length);
     yield `${isEmpty ? start : ','}${text}`;
     isEmpty = false;

@@ -18,10 +18,10 @@ export interface ListView<Row> {
 }
 
 /** After this many rows the event loop runs, so that signals, among others, are handled. */
-const ROWS_AT_ONCE = 2000;
+const ROWS_PER_PART = 2000;
 
-function* partsOf<T>(all: readonly T[]): Generator<readonly T[], void, undefined> {
-  for (let at = 0; at < all.length; at += ROWS_AT_ONCE) yield all.slice(at, at + ROWS_AT_ONCE);
+function* partsOf<T>(items: readonly T[]): Generator<readonly T[], void, undefined> {
+  for (let start = 0; start < items.length; start += ROWS_PER_PART) yield items.slice(start, start + ROWS_PER_PART);
 }
 
 /**

@@ -7,7 +7,7 @@ import { describeContender } from './contender.js';
 import { describeOwner } from './owner.js';
 import { formatAge } from './registration.js';
 
-const some = (contenders: readonly Contender[], cell: (contender: Contender) => string): string => {
+const formatFirst = (contenders: readonly Contender[], cell: (contender: Contender) => string): string => {
   const [first, ...others] = contenders;
   if (!first) return '-';
   return others.length === 0 ? cell(first) : `${cell(first)} +${others.length}`;
@@ -19,10 +19,14 @@ export const lockList = (style: Style): ListView<LockState> => ({
     { title: 'PATH', cell: ({ path }) => path },
     { title: 'RECIPE', dropOrder: 1, cell: ({ recipe }) => recipe },
     { title: 'STATE', dropOrder: 3, cell: ({ held }) => (held ? style.warning('held') : style.good('free')) },
-    { title: 'HOLDER', cell: ({ holders }) => some(holders, describeContender) },
-    { title: 'AGE', dropOrder: 2, cell: ({ holders }) => some(holders.slice(0, 1), ({ ageMs }) => formatAge(ageMs)) },
+    { title: 'HOLDER', cell: ({ holders }) => formatFirst(holders, describeContender) },
+    {
+      title: 'AGE',
+      dropOrder: 2,
+      cell: ({ holders }) => formatFirst(holders.slice(0, 1), ({ ageMs }) => formatAge(ageMs)),
+    },
     { title: 'WAITING', dropOrder: 4, cell: ({ waiters }) => String(waiters.length) },
-    { title: 'SESSION', wide: true, cell: ({ holders }) => some(holders, ({ session }) => session ?? 'none') },
+    { title: 'SESSION', wide: true, cell: ({ holders }) => formatFirst(holders, ({ session }) => session ?? 'none') },
     { title: 'CAPACITY', wide: true, cell: ({ capacity }) => (capacity === null ? '-' : String(capacity)) },
     {
       title: 'NOTE',

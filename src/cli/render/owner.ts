@@ -6,13 +6,13 @@ import type { Owner } from '../../sessions/index.js';
  * facts.
  */
 export function describeOwner({ container, certainty, address, declared, cause }: Owner): string {
-  const said = declared
+  const declaration = declared
     ? [declared.host, declared.pid === null ? null : `pid ${declared.pid}`].filter((part) => part !== null).join(' ')
     : '';
   const service = container?.service == null ? '' : ` [${container.service}]`;
-  const who = container ? `${container.name}${service}` : said || (address ?? '-');
+  const name = container ? `${container.name}${service}` : declaration || (address ?? '-');
   const state = container && container.state !== 'running' && container.state !== null ? ` (${container.state})` : '';
-  if (certainty === 'exact') return cause === null ? `${who}${state}` : `${who}${state}, ${cause}`;
-  if (certainty === 'unknown') return [who, cause].filter((part) => part !== null && part !== '-').join(', ') || '-';
-  return `${who}${state} (${certainty})`;
+  if (certainty === 'exact') return cause === null ? `${name}${state}` : `${name}${state}, ${cause}`;
+  if (certainty === 'unknown') return [name, cause].filter((part) => part !== null && part !== '-').join(', ') || '-';
+  return `${name}${state} (${certainty})`;
 }

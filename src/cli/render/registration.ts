@@ -16,7 +16,7 @@ export function formatAge(ms: number): string {
     ['h', 3600],
     ['m', 60],
   ] as const;
-  const [unit, size] = units.find(([, least]) => seconds >= least) ?? ['s', 1];
+  const [unit, size] = units.find(([, unitSeconds]) => seconds >= unitSeconds) ?? ['s', 1];
   return `${Math.floor(seconds / size)}${unit}`;
 }
 
@@ -29,7 +29,7 @@ export function noteOf({ problem, stale, usable, drained, container }: Registrat
   return container?.health === 'unhealthy' || container?.health === 'starting' ? container.health : 'out of service';
 }
 
-function coloured(registration: Registration, style: Style): string {
+function colouredNote(registration: Registration, style: Style): string {
   const note = noteOf(registration);
   if (note === '') return '';
   return registration.stale || registration.problem !== null ? style.bad(note) : style.warning(note);
@@ -50,14 +50,14 @@ export const registrationList = (style: Style, now: Date): ListView<Registration
     { title: 'SESSION', wide: true, cell: ({ session }) => session ?? '-' },
     { title: 'HOST', wide: true, cell: ({ container }) => container?.host ?? '-' },
     { title: 'TAGS', wide: true, cell: ({ tags }) => tags.join(',') || '-' },
-    { title: 'NOTE', isNote: true, cell: (registration) => coloured(registration, style) },
+    { title: 'NOTE', isNote: true, cell: (registration) => colouredNote(registration, style) },
   ],
 });
 
 /** Formats one registration, one fact per line. */
 export function renderRegistration(registration: Registration, style: Style): string[] {
   const { container, tags, metadata, session } = registration;
-  const facts: readonly (readonly [string, string])[] = [
+  const details: readonly (readonly [string, string])[] = [
     ['Service', registration.service],
     ['Id', registration.id],
     ['Name', registration.name],
@@ -78,17 +78,17 @@ export function renderRegistration(registration: Registration, style: Style): st
     ['Image', container?.image ?? '-'],
     ['State', container?.state ?? '-'],
     ['Health', container?.health ?? '-'],
-    ['Note', coloured(registration, style) || '-'],
+    ['Note', colouredNote(registration, style) || '-'],
   ];
-  const width = Math.max(...facts.map(([name]) => name.length));
-  return facts.map(([name, value]) => `${style.faint(name.padEnd(width))}  ${value}`);
+  const width = Math.max(...details.map(([name]) => name.length));
+  return details.map(([name, value]) => `${style.faint(name.padEnd(width))}  ${value}`);
 }
 
 /** Formats one change of a registration as a line. */
 export function renderRegistrationEvent({ type, time, registration }: RegistrationEvent, style: Style): string {
   const { service, id } = registration;
-  const facts = [addressOf(registration), ...(type === 'down' ? [] : [noteOf(registration)])].filter(
-    (fact) => fact !== '' && fact !== '-',
+  const details = [addressOf(registration), ...(type === 'down' ? [] : [noteOf(registration)])].filter(
+    (detail) => detail !== '' && detail !== '-',
   );
-  return `${style.faint(time)} ${changeLabel(type, 7, style)} ${service}/${id}${style.faint(`  ${facts.join(', ')}`)}`.trimEnd();
+  return `${style.faint(time)} ${changeLabel(type, 7, style)} ${service}/${id}${style.faint(`  ${details.join(', ')}`)}`.trimEnd();
 }

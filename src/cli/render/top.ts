@@ -10,7 +10,7 @@ import { describeOwner } from './owner.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /** The room that the other required columns leave to a name is the width of the window minus this. */
-const WIDTH_BESIDE_NAME = 32;
+const OTHER_COLUMNS_WIDTH = 32;
 const MIN_NAME_WIDTH = 12;
 /** A ranking is shown with its heading and its first entry, or not at all. */
 const MIN_RANKING_LINES = 2;
@@ -29,7 +29,7 @@ function formatBytes(bytes: number): string {
 
 /** Keeps a row on one line, whatever others have named their znodes and containers. */
 function shorten(name: string, windowWidth: number): string {
-  const width = Math.max(MIN_NAME_WIDTH, windowWidth - WIDTH_BESIDE_NAME);
+  const width = Math.max(MIN_NAME_WIDTH, windowWidth - OTHER_COLUMNS_WIDTH);
   if (stringWidth(asLine(name)) <= width) return name;
   const characters = Array.from(name).slice(0, width);
   while (stringWidth(asLine(characters.join(''))) >= width) characters.pop();
@@ -84,7 +84,10 @@ function renderRanking<Row>(
 export function renderLoad(load: Load, layout: TableLayout, height = Infinity): string[] {
   const { style, width } = layout;
   const errors = load.members.flatMap((member) => (member.error === null ? [] : describeFailure(member)));
-  const members = [...renderTable(load.members, memberColumns(style), layout), ...errors.map((one) => style.bad(one))];
+  const members = [
+    ...renderTable(load.members, memberColumns(style), layout),
+    ...errors.map((error) => style.bad(error)),
+  ];
   const sessions = renderRanking(load.sessions, sessionColumns(width), 'No session has sent a request.', layout);
   const paths = renderRanking(load.paths, pathColumns(width), 'No znode was read or written.', layout);
   const notes = load.notes.map((note) => style.warning(note));

@@ -3,7 +3,7 @@ import type { TreeView, TreeViewNode } from '../../znodes/index.js';
 import type { Style } from '../terminal/style.js';
 
 /** Size, kind and owner, unless they are the usual ones. */
-function marks({ kind, ttlMs, ephemeralOwner, dataLength, isDenied }: TreeViewNode, style: Style): string {
+function renderAttributes({ kind, ttlMs, ephemeralOwner, dataLength, isDenied }: TreeViewNode, style: Style): string {
   const kindWords =
     kind === 'persistent'
       ? []
@@ -17,12 +17,12 @@ function marks({ kind, ttlMs, ephemeralOwner, dataLength, isDenied }: TreeViewNo
 
 /** Draws the tree with the number of omitted nodes, and a last line with both totals. */
 export function renderTree({ root, nodes, leftOut }: TreeView, style: Style): string[] {
-  const lines = [`${style.strong(root.path)}${marks(root, style)}`];
+  const lines = [`${style.strong(root.path)}${renderAttributes(root, style)}`];
   const draw = (node: TreeViewNode, indent: string): void => {
     const more = node.leftOut > 0 ? [style.faint(`(${node.leftOut} more)`)] : [];
     const last = node.children.length + more.length - 1;
     for (const [index, child] of node.children.entries()) {
-      lines.push(`${indent}${index === last ? '└─' : '├─'} ${child.name}${marks(child, style)}`);
+      lines.push(`${indent}${index === last ? '└─' : '├─'} ${child.name}${renderAttributes(child, style)}`);
       draw(child, `${indent}${index === last ? '   ' : '│  '}`);
     }
     for (const words of more) lines.push(`${indent}└─ ${words}`);

@@ -20,10 +20,13 @@ export function renderUndo({ deletion, rivals, omitted }: UndoChoice, path: stri
         : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
     const lines = [...rivals, deletion]
       .sort((a, b) => Number(b.first.zxid - a.first.zxid))
-      .flatMap((one) => [`  ${describe(one)}`, ...Array.from(new Set([one.best, one.first]), option)]);
-    const head = 'zkd cannot tell where the deletion to undo starts. Each command also undoes all later deletions:';
+      .flatMap((candidate) => [
+        `  ${describe(candidate)}`,
+        ...Array.from(new Set([candidate.best, candidate.first]), option),
+      ]);
+    const heading = 'zkd cannot tell where the deletion to undo starts. Each command also undoes all later deletions:';
     const rest = omitted > 0 ? [`  Deletions between these that are not listed: ${omitted}`] : [];
-    return { notes: [head, ...lines, ...rest] };
+    return { notes: [heading, ...lines, ...rest] };
   }
   const summary = describe(deletion);
   if (!first.isRestorable) return { notes: [summary, 'No snapshot is old enough to undo that; a backup may be.'] };
@@ -37,7 +40,7 @@ export function renderUndo({ deletion, rivals, omitted }: UndoChoice, path: stri
 }
 
 function describe({ session, count, first, lastPath, mayStartEarlier }: Deletion): string {
-  const what = count === 1 ? `${lastPath} at` : `${formatNodeCount(count)}, last ${lastPath}, starting at`;
-  const doubt = mayStartEarlier ? ' It may have started earlier, where the logs are missing.' : '';
-  return `Session ${formatHex(session)} deleted ${what} ${formatStamp(first)}.${doubt}`;
+  const deleted = count === 1 ? `${lastPath} at` : `${formatNodeCount(count)}, last ${lastPath}, starting at`;
+  const caveat = mayStartEarlier ? ' It may have started earlier, where the logs are missing.' : '';
+  return `Session ${formatHex(session)} deleted ${deleted} ${formatStamp(first)}.${caveat}`;
 }

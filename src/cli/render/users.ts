@@ -19,7 +19,7 @@ function formatExpiry(expiresAt: string | null, style: Style): string {
 }
 
 function formatState({ state, pendingMembers, unknownMembers }: UserState): string {
-  const known = {
+  const description = {
     active: 'active',
     expired: 'expired',
     renewing: 'renewing: key not delivered',
@@ -27,5 +27,5 @@ function formatState({ state, pendingMembers, unknownMembers }: UserState): stri
     removing: `removing: still on ${formatMemberIds(pendingMembers)}`,
     unknown: 'removed',
   }[state];
-  return unknownMembers.length > 0 ? `${known}; unknown on ${formatMemberIds(unknownMembers)}` : known;
+  return unknownMembers.length > 0 ? `${description}; unknown on ${formatMemberIds(unknownMembers)}` : description;
 }

@@ -28,9 +28,9 @@ export function renderWaitGraph(graph: GraphResult, style: Style): string[] {
   const waitsFor = style.faint('waits for');
   return [
     ...edges.map(({ waiter, holder, lock, waiterNames, holderNames }) => {
-      const where = style.faint(`at ${lock}${waiter === holder ? ' (same session)' : ''}`);
+      const location = style.faint(`at ${lock}${waiter === holder ? ' (same session)' : ''}`);
       const waiting = describeSession(graph, waiter, waiterNames);
-      return `${waiting} ${waitsFor} ${describeSession(graph, holder, holderNames)} ${where}`;
+      return `${waiting} ${waitsFor} ${describeSession(graph, holder, holderNames)} ${location}`;
     }),
     ...orphanWaits.map(
       ({ waiter, node }) => `${label(waiter)} ${waitsFor} ${node}${style.faint(', which belongs to no session')}`,

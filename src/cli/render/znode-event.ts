@@ -16,12 +16,12 @@ export const eventDocument = ({ type, path, time, zxid, children }: ZnodeEvent):
 });
 
 export function renderEvent({ type, path, time, node, children }: ZnodeEvent, style: Style): string {
-  const what = node
+  const details = node
     ? `  ${node.data.length} bytes, version ${node.stat.version}`
     : children
       ? `  ${children.length} children`
       : '';
-  return `${style.faint(time)} ${changeLabel(type, 8, style)} ${path}${style.faint(what)}`;
+  return `${style.faint(time)} ${changeLabel(type, 8, style)} ${path}${style.faint(details)}`;
 }
 
 /**

@@ -5,7 +5,7 @@ import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { formatKind } from './znode.js';
 
-const valueOf = (stat: Stat | null, tell: (stat: Stat) => string): string => (stat ? tell(stat) : '-');
+const valueOf = (stat: Stat | null, format: (stat: Stat) => string): string => (stat ? format(stat) : '-');
 
 export const nodeList = (style: Style): ListView<ListedNode> => ({
   name: ({ name }) => name,

@@ -22,18 +22,18 @@ export function isPrintable(data: Buffer): boolean {
   return isUtf8(data) && data.toString().split(/\r?\n/).every(isOneLine);
 }
 
-const BYTES_A_LINE = 16;
+const BYTES_PER_LINE = 16;
 
 /** Formats bytes as `hexdump -C` does: 16 per line in hex, with the printable characters beside them. */
 export function renderHex(data: Buffer): string[] {
   const lines: string[] = [];
-  for (let at = 0; at < data.length; at += BYTES_A_LINE) {
-    const bytes = [...data.subarray(at, at + BYTES_A_LINE)];
+  for (let offset = 0; offset < data.length; offset += BYTES_PER_LINE) {
+    const bytes = [...data.subarray(offset, offset + BYTES_PER_LINE)];
     const hex = bytes
-      .map((byte, index) => `${index === BYTES_A_LINE / 2 ? ' ' : ''}${byte.toString(16).padStart(2, '0')}`)
+      .map((byte, index) => `${index === BYTES_PER_LINE / 2 ? ' ' : ''}${byte.toString(16).padStart(2, '0')}`)
       .join(' ');
     const text = bytes.map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.')).join('');
-    lines.push(`${at.toString(16).padStart(8, '0')}  ${hex.padEnd(BYTES_A_LINE * 3)}  |${text}|`);
+    lines.push(`${offset.toString(16).padStart(8, '0')}  ${hex.padEnd(BYTES_PER_LINE * 3)}  |${text}|`);
   }
   return lines;
 }
@@ -76,18 +76,18 @@ export function renderDifference({ path, kind, fields }: Difference, style: Styl
 
 export function describeParent({ path, acl }: MissingParent): string {
   // This line ends up in logs, and a password can be guessed from its digest.
-  const shown = acl.map((entry) =>
+  const masked = acl.map((entry) =>
     entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':...') } : entry,
   );
-  return `${path}  parent, empty, ACL ${shown.map(formatAclEntry).join(',')}`;
+  return `${path}  parent, empty, ACL ${masked.map(formatAclEntry).join(',')}`;
 }
 
-const LISTED_PATHS = 10;
+const MAX_LISTED_PATHS = 10;
 
 /** Names the first paths, and counts the others. */
 export function listPaths(paths: readonly string[], count: number = paths.length): string {
-  const more = count > LISTED_PATHS ? `, and ${count - LISTED_PATHS} more` : '';
-  return `${paths.slice(0, LISTED_PATHS).join(', ')}${more}`;
+  const more = count > MAX_LISTED_PATHS ? `, and ${count - MAX_LISTED_PATHS} more` : '';
+  return `${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${more}`;
 }
 
 /** Shows the lines from the first difference to the last: the old ones with `-`, then the new ones with `+`. */

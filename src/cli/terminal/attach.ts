@@ -22,11 +22,11 @@ export interface Attachment {
  * stdin is not a terminal, or if the command gets a terminal.
  */
 export function chooseAttachment(
-  asked: { readonly tty: boolean | undefined; readonly input: boolean },
+  requested: { readonly tty: boolean | undefined; readonly input: boolean },
   { stdin, stdout }: Streams,
 ): Attachment {
-  const isTerminal = asked.tty ?? (stdin.isTTY === true && stdout.isTTY === true);
-  return { isTerminal, hasInput: asked.input || isTerminal || stdin.isTTY !== true };
+  const isTerminal = requested.tty ?? (stdin.isTTY === true && stdout.isTTY === true);
+  return { isTerminal, hasInput: requested.input || isTerminal || stdin.isTTY !== true };
 }
 
 export function terminalSize({ stdout, stderr }: Streams): TerminalSize {
@@ -49,26 +49,27 @@ const END_OF_TRANSMISSION = '\u0004';
 export async function runAttached(
   start: () => Promise<AttachedExec>,
   streams: Streams,
-  how: Attachment,
+  attachment: Attachment,
 ): Promise<ExecEnd> {
-  const undos: (() => void)[] = [];
-  const early: ForwardedSignal[] = [];
+  const cleanUps: (() => void)[] = [];
+  const queuedSignals: ForwardedSignal[] = [];
   let exec: AttachedExec | undefined;
-  const send = (signal: ForwardedSignal): void => void exec?.signal(signalName(signal, how)).catch(() => undefined);
-  const signals = forwardSignals((signal) => (exec ? send(signal) : early.push(signal)));
+  const send = (signal: ForwardedSignal): void =>
+    void exec?.signal(signalName(signal, attachment)).catch(() => undefined);
+  const signals = forwardSignals((signal) => (exec ? send(signal) : queuedSignals.push(signal)));
   try {
     const run = async (): Promise<ExecEnd> => {
       exec = await start();
-      undos.push(takeTerminal(exec, streams, how));
-      if (how.hasInput) undos.push(feed(exec, streams.stdin, how));
-      for (const signal of early) send(signal);
-      await drain(exec, streams);
+      cleanUps.push(takeTerminal(exec, streams, attachment));
+      if (attachment.hasInput) cleanUps.push(forwardInput(exec, streams.stdin, attachment));
+      for (const signal of queuedSignals) send(signal);
+      await forwardOutput(exec, streams);
       return exec.end();
     };
     return await Promise.race([run(), signals.exhausted]);
   } finally {
     signals.release();
-    for (const undo of undos.reverse()) undo();
+    for (const cleanUp of cleanUps.reverse()) cleanUp();
     exec?.close();
   }
 }
@@ -92,12 +93,12 @@ function takeTerminal(exec: AttachedExec, streams: Streams, { isTerminal }: Atta
 }
 
 /** Passes input on as fast as the command reads it. Returns a function that stops that. */
-function feed(exec: AttachedExec, stdin: CommandContext['stdin'], { isTerminal }: Attachment): () => void {
-  let isOver = false;
+function forwardInput(exec: AttachedExec, stdin: CommandContext['stdin'], { isTerminal }: Attachment): () => void {
+  let isStopped = false;
   const onData = (chunk: Buffer | string): void => {
     stdin.pause();
     void exec.write(Buffer.from(chunk)).then(() => {
-      if (!isOver) stdin.resume();
+      if (!isStopped) stdin.resume();
     });
   };
   const onEnd = (): void => {
@@ -109,7 +110,7 @@ function feed(exec: AttachedExec, stdin: CommandContext['stdin'], { isTerminal }
   stdin.on('error', onEnd);
   stdin.resume();
   return () => {
-    isOver = true;
+    isStopped = true;
     stdin.off('data', onData);
     stdin.off('end', onEnd);
     stdin.off('error', onEnd);
@@ -119,12 +120,12 @@ function feed(exec: AttachedExec, stdin: CommandContext['stdin'], { isTerminal }
   };
 }
 
-async function drain(exec: AttachedExec, { stdout, stderr }: Streams): Promise<void> {
-  const gone = new Set<string>();
+async function forwardOutput(exec: AttachedExec, { stdout, stderr }: Streams): Promise<void> {
+  const closedStreams = new Set<string>();
   for await (const { stream, data } of exec.output) {
-    if (gone.has(stream)) continue;
+    if (closedStreams.has(stream)) continue;
     if (await writeAndWait(stream === 'stderr' ? stderr : stdout, data)) continue;
-    gone.add(stream);
+    closedStreams.add(stream);
     // Keep reading: while a command that has ended has unread output, the engine does not report its end, even after
     // this signal.
     if (stream === 'stdout') exec.signal('PIPE').catch(() => undefined);

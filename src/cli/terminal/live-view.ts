@@ -48,22 +48,22 @@ export async function createLiveView(output: Output, style: Style): Promise<Live
   const addFooter = (lines: readonly string[], time: string): string[] => {
     const width = widthOf(output);
     if (countRows(lines, width) <= getHeight()) return [...lines, '', style.faint(formatFooter(time, 0, width))];
-    const filled = lines.filter((line) => line !== '');
-    const kept = cutToFit(filled, width, getHeight() + 1);
-    return [...kept, style.faint(formatFooter(time, filled.length - kept.length, width))];
+    const nonEmpty = lines.filter((line) => line !== '');
+    const kept = cutToFit(nonEmpty, width, getHeight() + 1);
+    return [...kept, style.faint(formatFooter(time, nonEmpty.length - kept.length, width))];
   };
-  let shown: readonly string[] = [];
+  let displayed: readonly string[] = [];
   let isClosed = false;
   return {
     getHeight,
     show(lines, time) {
-      shown = time === undefined ? lines : addFooter(lines, time);
-      redraw.draw(shown);
+      displayed = time === undefined ? lines : addFooter(lines, time);
+      redraw.draw(displayed);
     },
     printAbove(say) {
       redraw.clear();
       say();
-      if (shown.length > 0) redraw.draw(shown);
+      if (displayed.length > 0) redraw.draw(displayed);
     },
     close() {
       if (!isClosed) redraw.done();

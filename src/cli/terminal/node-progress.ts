@@ -5,8 +5,8 @@ import type { Progress } from './progress.js';
 export const formatNodeCount = (nodes: number): string => `${nodes} znode${nodes === 1 ? '' : 's'}`;
 
 /** Operations shorter than this show no progress. */
-const SILENT_MS = 1000;
-const STANDSTILL_MS = 2000;
+const SHOW_AFTER_MS = 1000;
+const STALLED_AFTER_MS = 2000;
 
 /**
  * Shows a step with count and rate once it takes longer than a second. Call `onProgress` with the number of nodes so
@@ -22,12 +22,12 @@ export function trackNodes(
   let isShown = false;
   let nodes = 0;
   let activity: string | undefined;
-  let movedAt = startedAt;
+  let progressedAt = startedAt;
   const note = (): string => {
     const now = performance.now();
     const rate = `${Math.round(nodes / ((now - startedAt) / 1000))}/s`;
-    const stands = now - movedAt < STANDSTILL_MS ? '' : `, none for ${formatDurationMs(now - movedAt)}`;
-    return `${nodes}${total === undefined ? '' : ` of ${total}`} znodes, ${activity ?? rate}${stands}`;
+    const stall = now - progressedAt < STALLED_AFTER_MS ? '' : `, none for ${formatDurationMs(now - progressedAt)}`;
+    return `${nodes}${total === undefined ? '' : ` of ${total}`} znodes, ${activity ?? rate}${stall}`;
   };
   // Update the rate even while there is no progress.
   const timer = setInterval(() => {
@@ -37,9 +37,9 @@ export function trackNodes(
     onProgress(count, current) {
       activity = current;
       nodes = count;
-      movedAt = performance.now();
+      progressedAt = performance.now();
       if (!isShown) {
-        if (performance.now() - startedAt < SILENT_MS) return;
+        if (performance.now() - startedAt < SHOW_AFTER_MS) return;
         isShown = true;
         progress.start(step);
       }

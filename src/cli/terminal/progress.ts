@@ -82,8 +82,8 @@ export async function createLiveProgress(stream: Output, style: Style): Promise<
     };
     const lines = [...steps].map(([name, step]) => {
       const mark = marks[step.outcome];
-      const took = step.outcome === 'running' ? performance.now() - step.startedAt : step.tookMs;
-      return `${mark} ${name} ${style.faint(formatDurationMs(took))}${step.note ? style.faint(`  ${step.note}`) : ''}`;
+      const tookMs = step.outcome === 'running' ? performance.now() - step.startedAt : step.tookMs;
+      return `${mark} ${name} ${style.faint(formatDurationMs(tookMs))}${step.note ? style.faint(`  ${step.note}`) : ''}`;
     });
     redraw.draw(lines);
   };

@@ -10,7 +10,7 @@ import { escapeLine } from '../../runtime/text/encode-text.js';
  * with `interrupted`.
  */
 export function promptChoice(message: string, choices: readonly string[]): Promise<string> {
-  return ask<string>({
+  return showPrompt<string>({
     type: 'select',
     message,
     choices: choices.map((value) => ({ name: escapeLine(value), value })),
@@ -22,7 +22,7 @@ export function promptChoice(message: string, choices: readonly string[]): Promi
  * reject with `interrupted`.
  */
 export function promptConsent(message: string): Promise<boolean> {
-  return ask<boolean>({ type: 'confirm', message, default: false });
+  return showPrompt<boolean>({ type: 'confirm', message, default: false });
 }
 
 type Question =
@@ -33,16 +33,16 @@ type Question =
     }
   | { readonly type: 'confirm'; readonly message: string; readonly default: boolean };
 
-async function ask<T>(question: Question): Promise<T> {
+async function showPrompt<T>(question: Question): Promise<T> {
   const { createPromptModule } = await import('inquirer');
-  const refusal = new AbortController();
+  const cancellation = new AbortController();
   // After Ctrl-D inquirer's question would never settle, and the process would end without a message.
   const onKey = (_: unknown, key: { readonly ctrl?: boolean; readonly name?: string } | undefined): void => {
-    if (key?.ctrl && key.name === 'd') refusal.abort();
+    if (key?.ctrl && key.name === 'd') cancellation.abort();
   };
   process.stdin.on('keypress', onKey);
   try {
-    const prompt = createPromptModule({ output: process.stderr, signal: refusal.signal });
+    const prompt = createPromptModule({ output: process.stderr, signal: cancellation.signal });
     const { answer } = await prompt<{ answer: unknown }>([
       { ...question, message: escapeLine(question.message), name: 'answer' },
     ]);

@@ -19,7 +19,7 @@ export interface ResultStream {
 /** Opens a stream on `output`. Without `blank` it notices only at the next part that the reader has gone. */
 export function openResultStream(output: Output, blank = ''): ResultStream {
   const closing = new AbortController();
-  let idleLooks = 0;
+  let idlePolls = 0;
   const write = (text: string): void => {
     if (closing.signal.aborted) return;
     output.write(text, (error) => {
@@ -29,12 +29,12 @@ export function openResultStream(output: Output, blank = ''): ResultStream {
   return {
     closed: closing.signal,
     write(text) {
-      idleLooks = 0;
+      idlePolls = 0;
       write(text);
     },
     idle() {
-      idleLooks += 1;
-      if (blank !== '' && Number.isInteger(Math.log2(idleLooks))) write(blank);
+      idlePolls += 1;
+      if (blank !== '' && Number.isInteger(Math.log2(idlePolls))) write(blank);
     },
   };
 }

@@ -23,7 +23,7 @@ export interface StatusScreen {
   close(): void;
 }
 
-const inTurn = (say: () => void): void => say();
+const printDirectly = (say: () => void): void => say();
 
 /** Formats the status for the current width of the output, which may have changed since the last poll. */
 function statusLines(status: StatusResult<string>, output: Output, style: Style): string[] {
@@ -40,7 +40,7 @@ export function createJsonScreen(output: Output): StatusScreen {
       if (isNew) stream.write(`${formatJson({ time: new Date().toISOString(), ...status })}\n`);
       else stream.idle();
     },
-    printAbove: inTurn,
+    printAbove: printDirectly,
     close() {},
   };
 }
@@ -63,7 +63,7 @@ export function createAppendedScreen(output: Output, style: Style): StatusScreen
       stream.write(`${lines.map(asLine).join('\n')}\n`);
       isSeparated = false;
     },
-    printAbove: inTurn,
+    printAbove: printDirectly,
     close() {},
   };
 }

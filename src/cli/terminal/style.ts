@@ -19,20 +19,20 @@ export interface Style {
  * Replaces the beginning of a colour code until the text is written. It is random, so text from outside cannot contain
  * it: only zkd's own codes become colours, and all others are escaped.
  */
-const OWN_CODE = `\uE000${Math.random().toString(36).slice(2)}[`;
+const COLOUR_MARKER = `\uE000${Math.random().toString(36).slice(2)}[`;
 
-const same = (text: string): string => text;
+const unstyled = (text: string): string => text;
 export const PLAIN_STYLE: Style = {
-  good: same,
-  bad: same,
-  warning: same,
-  faint: same,
-  strong: same,
+  good: unstyled,
+  bad: unstyled,
+  warning: unstyled,
+  faint: unstyled,
+  strong: unstyled,
   tint: (_, text) => text,
 };
 
 /** Extracts the codes of a colour, so that chalk never processes the text itself. */
-function markedBy(paint: ChalkInstance): (text: string) => string {
+function toPainter(paint: ChalkInstance): (text: string) => string {
   const [on, off] = paint(' ').split(' ').map(markColourCodes) as [string, string];
   return (text) => (text === '' ? '' : on + text + off);
 }
@@ -47,22 +47,22 @@ export async function loadStyle(hasColour: boolean): Promise<Style> {
   // chalk itself ignores NO_COLOR, so the level is set explicitly.
   const chalk = new Chalk({ level: 1 });
   const { cyan, yellow, green, magenta, blue, cyanBright, greenBright, magentaBright } = chalk;
-  const tints = [cyan, yellow, green, magenta, blue, cyanBright, greenBright, magentaBright].map(markedBy);
+  const tints = [cyan, yellow, green, magenta, blue, cyanBright, greenBright, magentaBright].map(toPainter);
   return {
-    good: markedBy(green),
-    bad: markedBy(chalk.red),
-    warning: markedBy(yellow),
-    faint: markedBy(chalk.dim),
-    strong: markedBy(chalk.bold),
+    good: toPainter(green),
+    bad: toPainter(chalk.red),
+    warning: toPainter(yellow),
+    faint: toPainter(chalk.dim),
+    strong: toPainter(chalk.bold),
     tint: (n, text) => tints[Math.abs(n) % tints.length]?.(text) ?? text,
   };
 }
 
 /** Marks the colour codes in a line as zkd's own. All other codes in it must have been escaped before. */
-export const markColourCodes = (line: string): string => line.replaceAll('\u001B[', OWN_CODE);
+export const markColourCodes = (line: string): string => line.replaceAll('\u001B[', COLOUR_MARKER);
 
 /** Returns the text as exactly one line to write, whatever it contains. zkd's own colours are kept. */
-export const asLine = (text: string): string => escapeLine(text).replaceAll(OWN_CODE, '\u001B[');
+export const asLine = (text: string): string => escapeLine(text).replaceAll(COLOUR_MARKER, '\u001B[');
 
 /**
  * Formats a message for stderr. It may have several lines. All but the first are indented, so that text from outside

@@ -11,7 +11,7 @@ const NO_BORDERS = Object.fromEntries(
     .map((part) => [part, '']),
 );
 /** The library's time grows with the square of the number of rows, so it gets only this many at once. */
-const ROWS_AT_ONCE = 50;
+const ROWS_PER_BATCH = 50;
 
 type Cells = readonly string[];
 
@@ -29,36 +29,36 @@ export interface TableLayout {
  * measures all rows, and yields empty parts meanwhile.
  */
 export function* tableParts(
-  head: readonly Heading[],
+  headings: readonly Heading[],
   parts: Iterable<readonly Cells[]>,
   { style, width, onDropped }: TableLayout,
 ): Generator<string[], void, undefined> {
-  const widths = head.map(() => 1);
+  const widths = headings.map(() => 1);
   const measure = (row: Cells): string[] => {
     const cells = row.map((cell) => asLine(escapeField(cell)));
     // Measure as the library does, because it would cut off wider text.
     for (const [column, cell] of cells.entries()) widths[column] = Math.max(widths[column] ?? 1, stringWidth(cell));
     return cells;
   };
-  const titles = measure(head.map(({ title }) => style.faint(title)));
+  const titles = measure(headings.map(({ title }) => style.faint(title)));
   const measured: Cells[][] = [];
   for (const rows of parts) {
     measured.push(rows.map(measure));
     yield [];
   }
-  const columns = head.map((heading, index) => ({ ...heading, index, width: widths[index] ?? 1 }));
+  const columns = headings.map((heading, index) => ({ ...heading, index, width: widths[index] ?? 1 }));
   const fitted = fitColumns(columns, width);
   if (fitted.dropped.length > 0) onDropped?.(fitted.dropped.map(({ title }) => title));
   yield linesOf([titles], fitted.shown);
   for (const rows of measured) {
-    for (let at = 0; at < rows.length; at += ROWS_AT_ONCE)
-      yield linesWithNotes(rows.slice(at, at + ROWS_AT_ONCE), fitted);
+    for (let position = 0; position < rows.length; position += ROWS_PER_BATCH)
+      yield linesWithNotes(rows.slice(position, position + ROWS_PER_BATCH), fitted);
   }
 }
 
 function linesWithNotes(rows: readonly Cells[], { shown, notes }: FittedColumns): string[] {
-  return linesOf(rows, shown).flatMap((line, at) => {
-    const texts = cellsOf(rows[at] ?? [], notes).filter((text) => text !== '');
+  return linesOf(rows, shown).flatMap((line, position) => {
+    const texts = cellsOf(rows[position] ?? [], notes).filter((text) => text !== '');
     return [line, ...texts.map((text) => `  ${markColourCodes(text)}`)];
   });
 }

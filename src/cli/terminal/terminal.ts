@@ -32,14 +32,15 @@ export function widthOf({ isTTY, columns = 0 }: { readonly isTTY?: boolean; read
  * https://no-color.org
  */
 export function describeTerminal({ env, stdin, stdout, stderr, json, noColor, quiet }: TerminalInputs): Terminal {
-  const dumb = env['TERM'] === 'dumb';
-  const never = json || noColor || dumb || Boolean(env['NO_COLOR']);
+  const isDumb = env['TERM'] === 'dumb';
+  const isPlain = json || noColor || isDumb || Boolean(env['NO_COLOR']);
   const force = env['FORCE_COLOR'];
   const isForcedOff = force !== undefined && /^(0|false)$/i.test(force);
-  const color = (tty: boolean | undefined): boolean => !never && !isForcedOff && (force !== undefined || tty === true);
+  const color = (tty: boolean | undefined): boolean =>
+    !isPlain && !isForcedOff && (force !== undefined || tty === true);
   return {
     color: { stdout: color(stdout.isTTY), stderr: color(stderr.isTTY) },
-    animated: stderr.isTTY === true && !never && !env['CI'],
-    interactive: stdin.isTTY === true && stderr.isTTY === true && !dumb && !json && !quiet,
+    animated: stderr.isTTY === true && !isPlain && !env['CI'],
+    interactive: stdin.isTTY === true && stderr.isTTY === true && !isDumb && !json && !quiet,
   };
 }

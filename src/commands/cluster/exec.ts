@@ -49,10 +49,10 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command and the process
     const { flags } = parsed;
     await this.childReport.open(flags.result);
     const command = this.childArgv;
-    const named = parsed.args.name === undefined ? [] : [parsed.args.name];
+    const nameArgument = parsed.args.name === undefined ? [] : [parsed.args.name];
     if (command.length === 0) {
       throw new ZkdError('usage', 'No command is given: put it after "--"', {
-        suggestions: [cmd`zkd cluster exec ${named} --member 1 -- ls /data`],
+        suggestions: [cmd`zkd cluster exec ${nameArgument} --member 1 -- ls /data`],
       });
     }
     const name = await this.clusterName(parsed);

@@ -70,9 +70,9 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     if (directory !== undefined && flags.follow)
       throw new ZkdError('usage', '--export and --follow cannot be used together');
     const name = await this.clusterName(parsed);
-    const about = { name, members: repeatedValues(flags.member), tail: flags.tail, since: flags.since };
-    if (directory !== undefined) return this.#export({ ...about, directory, dryRun: this.isDryRun }, parsed.flags);
-    await this.#stream({ ...about, follow: flags.follow }, parsed.flags);
+    const selection = { name, members: repeatedValues(flags.member), tail: flags.tail, since: flags.since };
+    if (directory !== undefined) return this.#export({ ...selection, directory, dryRun: this.isDryRun }, parsed.flags);
+    await this.#stream({ ...selection, follow: flags.follow }, parsed.flags);
     return {};
   }
 
@@ -106,9 +106,11 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     const context = {
       engine: await this.engine(flags),
       signal,
-      onEngineAvailability: (isThere: boolean) =>
+      onEngineAvailability: (isAvailable: boolean) =>
         this.printInfo(
-          isThere ? 'The container engine is available again' : 'The container engine is unavailable: waiting for it',
+          isAvailable
+            ? 'The container engine is available again'
+            : 'The container engine is unavailable: waiting for it',
         ),
       onNoContainers: () => this.printInfo(`Ensemble "${request.name}" has no containers with a log`),
     };

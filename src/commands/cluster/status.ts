@@ -72,23 +72,23 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
         : checkStatus(await this.engine(parsed.flags), name, probe, after);
     if (watch) return this.#watch(check, interval);
     const { status: result, view } = await check();
-    this.printReport(renderStatus(this.#shown(result), this.layout));
+    this.printReport(renderStatus(this.#withTargetFlags(result), this.layout));
     if (!result.healthy) {
       this.setExitCode('negative');
       if (parsed.flags.timeout === undefined && view.members.some(hasTimedOut)) this.suggestNext(WAIT_LONGER);
       for (const suggestion of result.suggestions) this.suggestNext(suggestion);
     }
-    return this.#shown(result);
+    return this.#withTargetFlags(result);
   }
 
-  #shown(status: StatusResult): StatusResult<string> {
+  #withTargetFlags(status: StatusResult): StatusResult<string> {
     return withRenderedSuggestions(status, (suggestions) => this.renderSuggestions(suggestions));
   }
 
   /** Runs until there is an error or the reader has gone. Returns the last status. */
   async #watch(check: Check, intervalMs: number): Promise<StatusResult<string>> {
     this.runsUntilInterrupted = true;
-    const screen = await this.#screen();
+    const screen = await this.#openScreen();
     let last: StatusResult<string> | undefined;
     try {
       for await (const update of watchStatus(check, {
@@ -96,8 +96,8 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
         signal: this.interruption(),
         until: screen.closed,
       })) {
-        if (update.kind === 'status') screen.show((last = this.#shown(update.status)), update.isNew);
-        else screen.printAbove(() => this.#tell(update));
+        if (update.kind === 'status') screen.show((last = this.#withTargetFlags(update.status)), update.isNew);
+        else screen.printAbove(() => this.#reportEngine(update));
       }
     } finally {
       screen.close();
@@ -105,14 +105,14 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     return last as StatusResult<string>;
   }
 
-  #screen(): Promise<StatusScreen> | StatusScreen {
+  #openScreen(): Promise<StatusScreen> | StatusScreen {
     const { stdout } = this.context;
     if (this.jsonEnabled()) return createJsonScreen(stdout);
     if (this.terminal.animated && stdout.isTTY === true) return createLiveScreen(stdout, this.style.stdout);
     return createAppendedScreen(stdout, this.style.stdout);
   }
 
-  #tell(update: Exclude<StatusUpdate, { kind: 'status' }>): void {
+  #reportEngine(update: Exclude<StatusUpdate, { kind: 'status' }>): void {
     if (update.kind === 'back') this.printInfo('The container engine answers again');
     else this.printWarning(`${update.error.message}; trying again until it answers`);
   }

@@ -5,14 +5,14 @@ import { clusterFlag } from '../../cli/flags/cluster.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 
 /** Users do not wait longer than this for a completion. */
-const PATIENCE_MS = 1000;
+const ENGINE_TIMEOUT_MS = 1000;
 
 interface CandidatesResult {
   readonly complete: 'words' | 'files' | 'folders';
   readonly candidates: readonly Candidate[];
 }
 
-interface Asked extends EngineFlagValues {
+interface CandidateFlags extends EngineFlagValues {
   readonly cluster?: string | undefined;
 }
 
@@ -45,23 +45,23 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
     return { complete, candidates };
   }
 
-  async #candidates(expected: Expectation, flags: Asked): Promise<readonly Candidate[]> {
+  async #candidates(expected: Expectation, flags: CandidateFlags): Promise<readonly Candidate[]> {
     if (expected.type === 'words') return expected.words;
     if (expected.type === 'file' || expected.type === 'folder') return [];
-    return (await waitAtMost(PATIENCE_MS, this.#askEngine(expected, flags)).catch(() => undefined)) ?? [];
+    return (await waitAtMost(ENGINE_TIMEOUT_MS, this.#queryEngine(expected, flags)).catch(() => undefined)) ?? [];
   }
 
   /** Options on the typed line override the environment variables, which are in the flags of this command. */
-  async #askEngine({ type, line }: Expectation, flags: Asked): Promise<readonly Candidate[]> {
+  async #queryEngine({ type, line }: Expectation, flags: CandidateFlags): Promise<readonly Candidate[]> {
     const partial = (name: string): string | undefined => line.flags.get(name)?.at(-1);
     const dockerHost = partial('docker-host');
     const context = partial('context');
-    const named = { 'docker-host': dockerHost, context };
+    const lineFlags = { 'docker-host': dockerHost, context };
     // Load this only here: most completions need no engine, and each loaded module delays them.
     const { listClusters, listMemberStates } = await import('../../cluster/index.js');
     const engine = await (dockerHost === undefined && context === undefined
       ? this.engine(flags)
-      : this.engine(named, this.childArgv));
+      : this.engine(lineFlags, this.childArgv));
     const clusters = async () => listClusters(engine);
     if (type === 'ensemble') {
       return (await clusters()).map(({ name, state, size }) => ({
@@ -69,13 +69,13 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
         description: `${state}, size ${size}`,
       }));
     }
-    const said = line.args[0] ?? partial('cluster') ?? flags.cluster;
-    const names = said === undefined ? (await clusters()).map(({ name }) => name) : [said];
+    const selected = line.args[0] ?? partial('cluster') ?? flags.cluster;
+    const names = selected === undefined ? (await clusters()).map(({ name }) => name) : [selected];
     // With several ensembles and none selected, a member id is ambiguous.
     if (names[0] === undefined || names.length > 1) return [];
-    const given = line.flags.get('member') ?? [];
+    const usedIds = line.flags.get('member') ?? [];
     return (await listMemberStates(engine, names[0]))
       .map(({ id, role, state }) => ({ value: String(id), description: `${role}, ${state}` }))
-      .filter(({ value }) => !given.includes(value));
+      .filter(({ value }) => !usedIds.includes(value));
   }
 }

@@ -2,8 +2,8 @@
 export class Lazy<T> {
   #value: Promise<T> | undefined;
 
-  get(make: () => Promise<T>): Promise<T> {
-    return (this.#value ??= make().catch((error: unknown) => {
+  get(create: () => Promise<T>): Promise<T> {
+    return (this.#value ??= create().catch((error: unknown) => {
       this.#value = undefined;
       throw error;
     }));

@@ -1,7 +1,7 @@
 /** Timeouts for answers from outside that allow for a machine too busy to process them in time. */
 
 /** One turn of the event loop counts as at most this long. Each turn processes the answers that have arrived. */
-const LONGEST_TURN_MS = 50;
+const MAX_TURN_MS = 50;
 
 /**
  * Calls `callback` after `ms` in which the event loop was running, and after the answers that arrived by then. An event
@@ -9,20 +9,20 @@ const LONGEST_TURN_MS = 50;
  * the timeout.
  */
 export function setLoopAwareTimeout(ms: number, callback: () => void): () => void {
-  let leftMs = ms;
+  let remainingMs = ms;
   let timer: NodeJS.Timeout;
-  let last: NodeJS.Immediate | undefined;
-  const goOn = (): void => {
-    const turnMs = Math.min(leftMs, LONGEST_TURN_MS);
+  let immediate: NodeJS.Immediate | undefined;
+  const scheduleTurn = (): void => {
+    const turnMs = Math.min(remainingMs, MAX_TURN_MS);
     timer = setTimeout(() => {
-      leftMs -= turnMs;
-      if (leftMs > 0) goOn();
-      else last = setImmediate(callback);
+      remainingMs -= turnMs;
+      if (remainingMs > 0) scheduleTurn();
+      else immediate = setImmediate(callback);
     }, turnMs);
   };
-  goOn();
+  scheduleTurn();
   return () => {
     clearTimeout(timer);
-    clearImmediate(last);
+    clearImmediate(immediate);
   };
 }

@@ -10,7 +10,7 @@ export const RESYNC_MS = 30_000;
 /** Delay before a failed pass is repeated. */
 export const RETRY_MS = 1000;
 /** Changes within this time lead to a single pass. */
-const MOMENT_MS = 5;
+const DEBOUNCE_MS = 5;
 
 export interface ReconcilePasses {
   pass(): Promise<void>;
@@ -38,12 +38,12 @@ export class ReconcileLoop {
     while (!signal.aborted) {
       this.#isDue = false;
       await passes.pass();
-      await this.#untilDue(passes, signal);
-      await pause(MOMENT_MS, signal);
+      await this.#waitUntilDue(passes, signal);
+      await pause(DEBOUNCE_MS, signal);
     }
   }
 
-  async #untilDue(passes: ReconcilePasses, signal: AbortSignal): Promise<void> {
+  async #waitUntilDue(passes: ReconcilePasses, signal: AbortSignal): Promise<void> {
     while (!this.#isDue && !signal.aborted) {
       const waitMs = Math.min(passes.nextPassAtMs() - Date.now(), RESYNC_MS);
       if (waitMs <= 0) return;

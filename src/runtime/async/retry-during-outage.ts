@@ -11,16 +11,16 @@ export interface OutagePolicy {
   readonly onOutage?: ((error: unknown, isFirst: boolean) => void) | undefined;
 }
 
-const FIRST_PAUSE_MS = 500;
-const LONGEST_PAUSE_MS = 1000;
+const INITIAL_BACKOFF_MS = 500;
+const MAX_BACKOFF_MS = 1000;
 
 /**
  * Begins the work again after each outage, until it is done. Rejects with the reason of the signal. Work that lasts
- * calls `recovered` when it has got an answer: the next failure is then a new outage.
+ * calls `onRecovered` when it has got an answer: the next failure is then a new outage.
  */
 export async function retryDuringOutage<T>(
   { signal, isOutage = isUnavailable, onOutage }: OutagePolicy,
-  work: (recovered: () => void) => Promise<T>,
+  work: (onRecovered: () => void) => Promise<T>,
 ): Promise<T> {
   let failures = 0;
   let cause = '';
@@ -33,7 +33,7 @@ export async function retryDuringOutage<T>(
       if (failures === 0 || cause !== messageOf(error)) onOutage?.(error, failures === 0);
       cause = messageOf(error);
     }
-    await systemClock.sleep(backoffMs((failures += 1), FIRST_PAUSE_MS, LONGEST_PAUSE_MS), signal);
+    await systemClock.sleep(backoffMs((failures += 1), INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal);
   }
 }
 

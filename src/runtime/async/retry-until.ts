@@ -32,17 +32,17 @@ export interface RetryOptions {
 }
 
 /**
- * Calls `look` until it returns something other than undefined, and returns that; returns undefined after `timeoutMs`.
- * Always calls `look` at least once. Rejects if `look` rejects or `signal` aborts.
+ * Calls `poll` until it returns something other than undefined, and returns that; returns undefined after `timeoutMs`.
+ * Always calls `poll` at least once. Rejects if `poll` rejects or `signal` aborts.
  */
-export async function retryUntil<T>(look: () => Promise<T | undefined>, options: RetryOptions): Promise<T | undefined> {
+export async function retryUntil<T>(poll: () => Promise<T | undefined>, options: RetryOptions): Promise<T | undefined> {
   const clock = options.clock ?? systemClock;
   const { intervalMs, timeoutMs } = options;
   const startedAt = clock.now();
   for (;;) {
     options.signal?.throwIfAborted();
-    const found = await look();
-    if (found !== undefined) return found;
+    const result = await poll();
+    if (result !== undefined) return result;
     const waitedMs = clock.now() - startedAt;
     if (waitedMs >= timeoutMs) return undefined;
     const pauseMs = typeof intervalMs === 'number' ? intervalMs : intervalMs(waitedMs);
@@ -58,20 +58,20 @@ export async function waitUntil(predicate: () => boolean | Promise<boolean>, opt
 
 /** Repeats work that fails with an error that will pass. After `timeoutMs` it rejects with that error. */
 export async function retryWhile<T>(
-  willPass: (error: unknown) => boolean,
+  isTransient: (error: unknown) => boolean,
   work: () => Promise<T>,
   options: RetryOptions,
 ): Promise<T> {
-  let last: unknown;
-  const look = async (): Promise<[T] | undefined> => {
+  let lastError: unknown;
+  const poll = async (): Promise<[T] | undefined> => {
     try {
       return [await work()];
     } catch (error) {
-      if (!willPass((last = error))) throw error;
+      if (!isTransient((lastError = error))) throw error;
       return undefined;
     }
   };
-  const done = await retryUntil(look, options);
-  if (!done) throw last;
-  return done[0];
+  const outcome = await retryUntil(poll, options);
+  if (!outcome) throw lastError;
+  return outcome[0];
 }

@@ -1,8 +1,8 @@
 /** Runs many small tasks in their order, a limited number at a time. */
 export class WorkPool {
-  #underWay = 0;
+  #running = 0;
   #waiting: (() => void)[] = [];
-  #next = 0;
+  #nextWaiting = 0;
   #failure: { readonly error: unknown } | undefined;
   readonly #onEnd: (() => void)[] = [];
 
@@ -13,55 +13,55 @@ export class WorkPool {
 
   /** Runs a task in its turn, and returns its outcome. */
   async run<T>(task: () => Promise<T>): Promise<T> {
-    if (this.#underWay < this.limit) this.#underWay += 1;
+    if (this.#running < this.limit) this.#running += 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     try {
       return await task();
     } finally {
-      this.#pass();
+      this.#releaseSlot();
       for (const wake of this.#onEnd.splice(0)) wake();
     }
   }
 
   /** Resolves when the task has started. After the first of these tasks has failed, or after an abort, it rejects. */
   add(task: () => Promise<void>): Promise<void> {
-    return new Promise((started, refused) => {
+    return new Promise((resolve, reject) => {
       this.run(() => {
-        this.#throwIfOver();
-        started();
+        this.#throwIfFailed();
+        resolve();
         return task().catch((error: unknown) => (this.#failure ??= { error }));
-      }).catch(refused);
+      }).catch(reject);
     });
   }
 
   /** Resolves when all tasks are done, and rejects like `add`. */
   async drain(): Promise<void> {
-    while (this.#underWay > 0 && !this.#failure && !this.signal?.aborted) await this.#nextEnd();
-    this.#throwIfOver();
+    while (this.#running > 0 && !this.#failure && !this.signal?.aborted) await this.#nextEnd();
+    this.#throwIfFailed();
   }
 
   /** Waits until no task is running, even after a failure. */
   async settle(): Promise<void> {
-    while (this.#underWay > 0) await this.#nextEnd();
+    while (this.#running > 0) await this.#nextEnd();
   }
 
   #nextEnd(): Promise<void> {
     return new Promise((resolve) => this.#onEnd.push(resolve));
   }
 
-  #pass(): void {
-    const next = this.#waiting[this.#next];
-    if (next) this.#next += 1;
-    else this.#underWay -= 1;
+  #releaseSlot(): void {
+    const next = this.#waiting[this.#nextWaiting];
+    if (next) this.#nextWaiting += 1;
+    else this.#running -= 1;
     // Removing the first element of a long array is slow, so this is done for many at once.
-    if (this.#next > 1024) {
-      this.#waiting = this.#waiting.slice(this.#next);
-      this.#next = 0;
+    if (this.#nextWaiting > 1024) {
+      this.#waiting = this.#waiting.slice(this.#nextWaiting);
+      this.#nextWaiting = 0;
     }
     next?.();
   }
 
-  #throwIfOver(): void {
+  #throwIfFailed(): void {
     this.signal?.throwIfAborted();
     if (this.#failure) throw this.#failure.error;
   }
@@ -70,10 +70,10 @@ export class WorkPool {
 /** Calls `work` for each item. Rejects with the first failure, after all started work has ended. */
 export async function forEachConcurrently<T>(
   items: readonly T[],
-  atOnce: number,
+  concurrency: number,
   work: (item: T) => Promise<void>,
 ): Promise<void> {
-  const pool = new WorkPool(atOnce);
+  const pool = new WorkPool(concurrency);
   try {
     for (const item of items) await pool.add(() => work(item));
     await pool.drain();

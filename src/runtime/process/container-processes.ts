@@ -23,13 +23,13 @@ export function listContainerProcesses(id: string): number[] {
   try {
     return readdirSync('/proc')
       .map(Number)
-      .filter((pid) => Number.isInteger(pid) && isIn(pid, id));
+      .filter((pid) => Number.isInteger(pid) && isInContainer(pid, id));
   } catch {
     return [];
   }
 }
 
-function isIn(pid: number, id: string): boolean {
+function isInContainer(pid: number, id: string): boolean {
   try {
     return readFileSync(`/proc/${pid}/cgroup`, 'latin1').includes(id);
   } catch {

@@ -4,11 +4,11 @@
  */
 export type ExtraStdio = (number | 'ignore')[];
 
-let listKept: () => ExtraStdio = () => [];
+let provideExtraStdio: () => ExtraStdio = () => [];
 
-export const getExtraStdio = (): ExtraStdio => listKept();
+export const getExtraStdio = (): ExtraStdio => provideExtraStdio();
 
-/** Calls `list` at each start of a child from now on. */
-export const setExtraStdioProvider = (list: () => ExtraStdio): void => {
-  listKept = list;
+/** Calls `provider` at each start of a child from now on. */
+export const setExtraStdioProvider = (provider: () => ExtraStdio): void => {
+  provideExtraStdio = provider;
 };

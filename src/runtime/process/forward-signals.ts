@@ -3,25 +3,25 @@ import { ZkdError } from '../../errors.js';
 import { listenToSignals, type TerminatingSignal } from './listen-to-signals.js';
 
 /** Signals that ask any program to end. The meaning of all others depends on the program. */
-const ENDING = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
-export type ShutdownSignal = (typeof ENDING)[number];
+const SHUTDOWN_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
+export type ShutdownSignal = (typeof SHUTDOWN_SIGNALS)[number];
 export type ForwardedSignal = TerminatingSignal;
 
 /** Whether the signal normally asks a program to end. */
 export const isShutdownSignal = (signal: NodeJS.Signals): signal is ShutdownSignal =>
-  ENDING.some((name) => name === signal);
+  SHUTDOWN_SIGNALS.some((name) => name === signal);
 
 /**
  * After this many signals in quick succession, the sender means this process, too. A command may survive occasional
  * ones, such as a reload, or a Ctrl-C in a shell.
  */
-const PATIENCE = 3;
-const SOON_MS = 10_000;
+const MAX_REPEATED_SIGNALS = 3;
+const REPEAT_WINDOW_MS = 10_000;
 /**
  * How long a command that this process may not signal has to end after a signal: the sender may have signalled it
  * directly.
  */
-const UNHEARD_MS = 5000;
+const UNDELIVERED_GRACE_MS = 5000;
 
 export interface SignalForwarder {
   /**
@@ -34,39 +34,40 @@ export interface SignalForwarder {
 }
 
 /**
- * Calls `pass` for every signal that would end this process, until `release()`. `pass` returns false if it could not
+ * Calls `forward` for every signal that would end this process, until `release()`. `forward` returns false if it could not
  * pass the signal on.
  */
-export function forwardSignals(pass: (signal: ForwardedSignal) => unknown): SignalForwarder {
+export function forwardSignals(forward: (signal: ForwardedSignal) => unknown): SignalForwarder {
   let count = 0;
   let lastAt = 0;
   let giveUp: (error: ZkdError) => void = () => undefined;
   const exhausted = new Promise<never>((_, reject) => (giveUp = reject));
   exhausted.catch(() => undefined);
-  let unheard: NodeJS.Timeout | undefined;
-  const end = (signal: ForwardedSignal, why: string): void =>
+  let undeliveredTimer: NodeJS.Timeout | undefined;
+  const end = (signal: ForwardedSignal, reason: string): void =>
     giveUp(
       new ZkdError(
         signal === 'SIGINT' ? 'interrupted' : 'terminated',
-        `${signal} ${why}: zkd exits, and the command keeps running`,
+        `${signal} ${reason}: zkd exits, and the command keeps running`,
       ),
     );
   const onSignal = (signal: ForwardedSignal): void => {
-    const isPassed = pass(signal) !== false;
+    const wasForwarded = forward(signal) !== false;
     if (!isShutdownSignal(signal)) return;
     // Many programs reload their settings on SIGHUP.
-    if (!isPassed && signal !== 'SIGHUP') unheard ??= setTimeout(() => end(signal, 'cannot be passed on'), UNHEARD_MS);
+    if (!wasForwarded && signal !== 'SIGHUP')
+      undeliveredTimer ??= setTimeout(() => end(signal, 'cannot be passed on'), UNDELIVERED_GRACE_MS);
     const now = performance.now();
-    count = now - lastAt > SOON_MS ? 1 : count + 1;
+    count = now - lastAt > REPEAT_WINDOW_MS ? 1 : count + 1;
     lastAt = now;
-    if (count >= PATIENCE) end(signal, `was received ${count} times`);
+    if (count >= MAX_REPEATED_SIGNALS) end(signal, `was received ${count} times`);
   };
-  const leave = listenToSignals(onSignal);
+  const stopListening = listenToSignals(onSignal);
   return {
     exhausted,
     release() {
-      clearTimeout(unheard);
-      leave();
+      clearTimeout(undeliveredTimer);
+      stopListening();
     },
   };
 }

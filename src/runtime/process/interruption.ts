@@ -44,9 +44,9 @@ export interface Interruption {
 /** Listens until `release()`. */
 export function listenForInterruption(): Interruption {
   const controller = new AbortController();
-  let isLeft = false;
+  let ignoresTerminal = false;
   const onSignal = (name: TerminatingSignal): void => {
-    if (isLeft && (name === 'SIGINT' || name === 'SIGQUIT')) return;
+    if (ignoresTerminal && (name === 'SIGINT' || name === 'SIGQUIT')) return;
     const code = name === 'SIGINT' ? 'interrupted' : 'terminated';
     if (controller.signal.aborted) {
       if (name !== 'SIGHUP') process.exit(exitNumber(code));
@@ -57,11 +57,11 @@ export function listenForInterruption(): Interruption {
   return {
     signal: controller.signal,
     async ignoreTerminalSignals(work) {
-      isLeft = true;
+      ignoresTerminal = true;
       try {
         return await work();
       } finally {
-        isLeft = false;
+        ignoresTerminal = false;
       }
     },
     release: listenToSignals(onSignal),

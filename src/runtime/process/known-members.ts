@@ -7,7 +7,7 @@ import type { ProcessIdentity } from './process-info.js';
  * How long after a listing its process ids may be signalled without another check. This covers a ps that fails
  * throughout the grace period. The longer it is, the likelier an id has passed to an unrelated process.
  */
-const RECENT_MS = 15_000;
+const MAX_LISTING_AGE_MS = 15_000;
 
 export interface KnownMember extends ProcessIdentity {
   readonly group: number;
@@ -24,7 +24,7 @@ export class KnownMembers {
   /** The members that were listed so recently that their ids can be trusted. */
   get recent(): KnownMember[] {
     const now = currentTimestamp();
-    return this.all.filter(({ listedAt }) => elapsedMs(listedAt, now) <= RECENT_MS);
+    return this.all.filter(({ listedAt }) => elapsedMs(listedAt, now) <= MAX_LISTING_AGE_MS);
   }
 
   has({ pid, startedAt }: ProcessIdentity): boolean {

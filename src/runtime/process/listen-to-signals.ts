@@ -32,7 +32,7 @@ export type TerminatingSignal = (typeof TERMINATING_SIGNALS)[number];
  */
 export function listenToSignals(listener: (name: TerminatingSignal) => void): () => void {
   let isReleased = false;
-  const leave = (): void => {
+  const removeListeners = (): void => {
     for (const name of TERMINATING_SIGNALS) process.off(name, onSignal);
   };
   const onSignal = (name: NodeJS.Signals): void => {
@@ -41,12 +41,12 @@ export function listenToSignals(listener: (name: TerminatingSignal) => void): ()
       return;
     }
     if (process.listenerCount(name) > 1) return;
-    leave();
+    removeListeners();
     process.kill(process.pid, name);
   };
   for (const name of TERMINATING_SIGNALS) process.on(name, onSignal);
   return () => {
     isReleased = true;
-    setImmediate(leave);
+    setImmediate(removeListeners);
   };
 }

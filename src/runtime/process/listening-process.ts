@@ -11,20 +11,20 @@ export interface ListeningProcess {
   readonly command: string;
 }
 
-const LISTEN = '0A';
+const LISTEN_STATE = '0A';
 const LSOF_TIMEOUT_MS = 3000;
 
 async function listeningInodes(port: number): Promise<ReadonlySet<string>> {
   const tables = await Promise.all(
     ['/proc/net/tcp', '/proc/net/tcp6'].map((path) => readFile(path, 'utf8').catch(() => '')),
   );
-  const wanted = port.toString(16).toUpperCase().padStart(4, '0');
+  const hexPort = port.toString(16).toUpperCase().padStart(4, '0');
   const inodes = tables.flatMap((table) =>
     table
       .split('\n')
       .slice(1)
       .map((line) => line.trim().split(/\s+/))
-      .filter((fields) => fields[3] === LISTEN && fields[1]?.endsWith(`:${wanted}`))
+      .filter((fields) => fields[3] === LISTEN_STATE && fields[1]?.endsWith(`:${hexPort}`))
       .map((fields) => fields[9] ?? ''),
   );
   return new Set(inodes);

@@ -14,14 +14,19 @@ export interface OtherUserProcess extends ProcessIdentity {
 }
 
 /** Such programs change their user shortly after their start, and a script may start one much later. */
-const FIRST_LOOK_MS = 100;
-const LONGEST_PAUSE_MS = 30_000;
+const FIRST_POLL_MS = 100;
+const MAX_POLL_INTERVAL_MS = 30_000;
 
 /** Selects the members of a process tree that this process may not signal. */
 export function selectOtherUserProcesses(members: readonly ProcessInfo[]): OtherUserProcess[] {
   return members
     .filter(runsAsOtherUser)
-    .map((one) => ({ pid: one.pid, name: one.name, user: describeUser(one.readUid()), startedAt: one.startedAt }));
+    .map((member) => ({
+      pid: member.pid,
+      name: member.name,
+      user: describeUser(member.readUid()),
+      startedAt: member.startedAt,
+    }));
 }
 
 /** Whether the process still runs and this process may not signal it. */
@@ -46,17 +51,17 @@ export function describeOtherUserProcesses(processes: readonly OtherUserProcess[
  * a function that stops the search.
  */
 export function watchForOtherUserProcesses(
-  look: () => readonly OtherUserProcess[],
-  tell: (found: readonly OtherUserProcess[]) => void,
+  list: () => readonly OtherUserProcess[],
+  onFound: (found: readonly OtherUserProcess[]) => void,
 ): () => void {
   let timer: NodeJS.Timeout;
-  const lookIn = (waitMs: number): void => {
+  const schedulePoll = (waitMs: number): void => {
     timer = setTimeout(() => {
-      const found = look();
-      if (found.length > 0) tell(found);
-      else lookIn(Math.min(2 * waitMs, LONGEST_PAUSE_MS));
+      const found = list();
+      if (found.length > 0) onFound(found);
+      else schedulePoll(Math.min(2 * waitMs, MAX_POLL_INTERVAL_MS));
     }, waitMs);
   };
-  lookIn(FIRST_LOOK_MS);
+  schedulePoll(FIRST_POLL_MS);
   return () => clearTimeout(timer);
 }

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
  * container's network has the other one's files. That is the id needed here, because it determines the networks. The
  * control group would name the container itself, and the host name can be anything, so neither is used.
  */
-const OWN_FILE = /^\/etc\/(hosts|hostname|resolv\.conf)$/;
+const MOUNTED_FILE = /^\/etc\/(hosts|hostname|resolv\.conf)$/;
 const IN_CONTAINER_FOLDER = /\/([0-9a-f]{64})\/(?:userdata\/)?(hosts|hostname|resolv\.conf)$/;
 
 /**
@@ -17,7 +17,7 @@ const IN_CONTAINER_FOLDER = /\/([0-9a-f]{64})\/(?:userdata\/)?(hosts|hostname|re
 export function parseContainerId(mountinfo: string): string | undefined {
   for (const line of mountinfo.split('\n')) {
     const [, , , source = '', target = ''] = line.split(' ');
-    const file = OWN_FILE.exec(target)?.[1];
+    const file = MOUNTED_FILE.exec(target)?.[1];
     const [, id, mounted] = IN_CONTAINER_FOLDER.exec(source) ?? [];
     if (file !== undefined && mounted === file) return id;
   }

@@ -3,11 +3,11 @@ import { pause } from '../async/pause.js';
 import type { ProcessInfo, ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
 
-const POLL_MS = 200;
+const POLL_INTERVAL_MS = 200;
 
 /** Resolves when no process with this id runs, or when `signal` aborts. */
 export async function waitForProcessExit(pid: number, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted && isAlive(pid)) await pause(POLL_MS, signal);
+  while (!signal.aborted && isAlive(pid)) await pause(POLL_INTERVAL_MS, signal);
 }
 
 /** Whether a process with this id runs. A zombie does not: many parents never wait for their children. */
@@ -22,15 +22,15 @@ export function isRunning(
   table: ProcessTable = processTable(),
 ): boolean {
   if (!isIdInUse(pid)) return false;
-  const found = findOrUnknown(pid, table);
+  const info = tryFindProcess(pid, table);
   // The process may also have ended a moment ago.
-  if (found === undefined) return isIdInUse(pid);
-  return !found.hasEnded && (startedAt === null || startedAt === found.startedAt);
+  if (info === undefined) return isIdInUse(pid);
+  return !info.hasEnded && (startedAt === null || startedAt === info.startedAt);
 }
 
 /** Returns the start time of this process for a later {@link isRunning}, or null if it cannot be read. */
 export function readOwnStartTime(): string | null {
-  return findOrUnknown(process.pid, processTable())?.startedAt ?? null;
+  return tryFindProcess(process.pid, processTable())?.startedAt ?? null;
 }
 
 /** Whether a process has this id, or a process group if the id is negative. Zombies count. */
@@ -44,7 +44,7 @@ export function isIdInUse(id: number): boolean {
   }
 }
 
-function findOrUnknown(pid: number, table: ProcessTable): ProcessInfo | undefined {
+function tryFindProcess(pid: number, table: ProcessTable): ProcessInfo | undefined {
   try {
     return table.find(pid);
   } catch {

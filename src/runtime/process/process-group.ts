@@ -38,7 +38,7 @@ export function signalCommand(
 export function isGroupAlive(group: number, table: ProcessTable = processTable()): boolean {
   if (!isIdInUse(-group)) return false;
   try {
-    const members = table.list().filter((one) => one.group === group);
+    const members = table.list().filter((info) => info.group === group);
     // The table may hide the processes of other users.
     if (members.length === 0) return isIdInUse(-group);
     return members.some(({ hasEnded }) => !hasEnded);

@@ -17,7 +17,7 @@ import { findSharedGroup, selectOrphans, type SharedGroup } from './shared-group
 export const INDEPENDENT_MARK = 'independent';
 
 /** How often to list again, because members can start processes until the signal reaches them. */
-const ROUNDS = 20;
+const MAX_STOP_ROUNDS = 20;
 
 /** What zkd and its watchdog pass to each other about a tree. */
 export interface TreeFindings {
@@ -137,7 +137,7 @@ export class ProcessTree {
     const listedAt = currentTimestamp();
     if (options.since === undefined) this.#known.clear();
     this.#known.add([...members].map(({ pid, startedAt, group }) => ({ pid, startedAt, group, listedAt })));
-    return { members: [...members], nonMembers: running.filter((one) => !members.has(one)) };
+    return { members: [...members], nonMembers: running.filter((info) => !members.has(info)) };
   }
 
   /** Reads a listing that no later one can replace, so that its failure sets `uncertainty`. */
@@ -166,7 +166,7 @@ export class ProcessTree {
     const unchecked = this.#table.hidesEnvironments ? this.#known.recent : [];
     const stopped = new Set(unchecked.map(({ pid }) => pid));
     for (const pid of stopped) signalProcess(pid, 'SIGSTOP');
-    for (let round = 0; round < ROUNDS; round += 1) {
+    for (let round = 0; round < MAX_STOP_ROUNDS; round += 1) {
       const listing = this.#readEssential();
       if (!listing) break;
       // The id of a known member may have passed to an unrelated process.
@@ -189,7 +189,7 @@ export class ProcessTree {
   /** Names an orphan that may be a member, but may also come from another process in zkd's group. */
   #describeUnassignedOrphan({ members, nonMembers }: Listing): string | null {
     if (!this.sharedGroup) return null;
-    const orphan = selectOrphans(this.sharedGroup, [...members, ...nonMembers]).find((one) => !members.includes(one));
+    const orphan = selectOrphans(this.sharedGroup, [...members, ...nonMembers]).find((info) => !members.includes(info));
     return orphan ? `zkd cannot tell whether process ${orphan.pid} is one of them` : null;
   }
 
@@ -198,13 +198,13 @@ export class ProcessTree {
     const orphans = sharedGroup?.isExclusive ? selectOrphans(sharedGroup, running) : [];
     const members = new Set<ProcessInfo>();
     const candidates: ProcessInfo[] = [];
-    for (const one of running) {
-      if (one.pid === process.pid) continue;
-      const marks = one.readMarks();
-      const isCertain = marks.includes(this.mark) || this.#isInCommand(one);
+    for (const info of running) {
+      if (info.pid === process.pid) continue;
+      const marks = info.readMarks();
+      const isCertain = marks.includes(this.mark) || this.#isInCommand(info);
       if (!isCertain && marks.includes(INDEPENDENT_MARK)) continue;
-      candidates.push(one);
-      if (isCertain || this.#known.has(one) || orphans.includes(one)) members.add(one);
+      candidates.push(info);
+      if (isCertain || this.#known.has(info) || orphans.includes(info)) members.add(info);
     }
     // The loop also visits the members that it adds.
     for (const { pid } of members) {

@@ -7,7 +7,7 @@ import { basename } from 'node:path';
 import { MARK_VARIABLE, type ProcessInfo, type ProcessTable } from './process-info.js';
 
 /** All processes, with environment, at any width. After a dash, `e` would select processes instead. */
-const ALL = 'axeww';
+const LIST_ALL_OPTIONS = 'axeww';
 /** Each column needs its own `-o`: in some versions, an empty header extends to the end of the argument. */
 const COLUMNS = ['pid', 'ppid', 'pgid', 'uid', 'stat', 'lstart', 'command'].flatMap((name) => ['-o', `${name}=`]);
 /** `lstart` has five words in the C locale: `Sat Mar  7 03:06:48 2026`. macOS prints the user `nobody` as -2. */
@@ -21,9 +21,9 @@ export function psTable(program = 'ps'): ProcessTable {
   return {
     // Since macOS 11, the kernel hides the environment of protected programs such as /bin/sh and /bin/sleep.
     hidesEnvironments: true,
-    list: ({ timeoutMs = TIMEOUT_MS } = {}) => runPs(program, [ALL], timeoutMs),
+    list: ({ timeoutMs = TIMEOUT_MS } = {}) => runPs(program, [LIST_ALL_OPTIONS], timeoutMs),
     // Without any match ps exits with 1, as it does after an error. So this process is always selected too.
-    find: (pid) => runPs(program, ['-ww', '-p', `${pid},${process.pid}`], TIMEOUT_MS).find((one) => one.pid === pid),
+    find: (pid) => runPs(program, ['-ww', '-p', `${pid},${process.pid}`], TIMEOUT_MS).find((info) => info.pid === pid),
   };
 }
 

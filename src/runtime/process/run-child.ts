@@ -66,7 +66,7 @@ export async function runChild({ input, signal, ...start }: ChildRequest): Promi
   // Ignore the error of a command that ends without reading its input.
   child.stdin?.on('error', () => undefined);
   child.stdin?.end(input);
-  const ended = await end;
+  const exit = await end;
   signal?.removeEventListener('abort', terminate);
-  return ended;
+  return exit;
 }

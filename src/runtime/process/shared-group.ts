@@ -17,10 +17,10 @@ export interface SharedGroup {
 
 /** Returns the group of process `pid`, or undefined if that process is not listed. */
 export function findSharedGroup(pid: number, nonMembers: readonly ProcessInfo[]): SharedGroup | undefined {
-  const id = nonMembers.find((one) => one.pid === pid)?.group;
+  const id = nonMembers.find((info) => info.pid === pid)?.group;
   if (id === undefined) return undefined;
   const inGroup = nonMembers.filter(({ group }) => group === id);
-  const outsiders = inGroup.map((one) => ({ pid: one.pid, startedAt: one.startedAt }));
+  const outsiders = inGroup.map((info) => ({ pid: info.pid, startedAt: info.startedAt }));
   return { id, isExclusive: id === pid && outsiders.length === 1, outsiders };
 }
 
@@ -28,7 +28,7 @@ export function findSharedGroup(pid: number, nonMembers: readonly ProcessInfo[])
 export function selectOrphans({ id, outsiders }: SharedGroup, running: readonly ProcessInfo[]): ProcessInfo[] {
   const inGroup = running.filter(({ group }) => group === id);
   const pids = new Set(inGroup.map(({ pid }) => pid));
-  const isOutsider = (one: ProcessInfo): boolean =>
-    outsiders.some(({ pid, startedAt }) => pid === one.pid && startedAt === one.startedAt);
-  return inGroup.filter((one) => !pids.has(one.parent) && !isOutsider(one));
+  const isOutsider = (info: ProcessInfo): boolean =>
+    outsiders.some(({ pid, startedAt }) => pid === info.pid && startedAt === info.startedAt);
+  return inGroup.filter((info) => !pids.has(info.parent) && !isOutsider(info));
 }

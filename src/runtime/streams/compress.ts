@@ -6,7 +6,7 @@ import { joinChunks, type Bytes } from './tar.js';
 import { MIB } from '../bytes.js';
 
 /** Node has four threads for this. */
-const AT_ONCE = 4;
+const CONCURRENCY = 4;
 const BLOCK_BYTES = MIB;
 
 const compress = async (block: Uint8Array): Promise<Uint8Array> =>
@@ -18,21 +18,21 @@ const compress = async (block: Uint8Array): Promise<Uint8Array> =>
  * programs read them as one.
  */
 export const gzip = (bytes: Bytes): Bytes =>
-  Readable.from(inMembers(bytes), { objectMode: false, highWaterMark: 4 * MIB });
+  Readable.from(compressBlocks(bytes), { objectMode: false, highWaterMark: 4 * MIB });
 
-async function* inMembers(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
+async function* compressBlocks(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   const compressed: Promise<Uint8Array>[] = [];
   // ZooKeeper reserves up to 64 MB of them for a log.
   const zeros = Buffer.alloc(BLOCK_BYTES);
   let compressedZeros: Promise<Uint8Array> | undefined;
   for await (const block of joinChunks(bytes, BLOCK_BYTES)) {
     compressed.push(zeros.equals(block) ? (compressedZeros ??= compress(block)) : compress(block));
-    if (compressed.length > AT_ONCE) yield* next(compressed);
+    if (compressed.length > CONCURRENCY) yield* takeFirst(compressed);
   }
-  while (compressed.length > 0) yield* next(compressed);
+  while (compressed.length > 0) yield* takeFirst(compressed);
 }
 
-async function* next(compressed: Promise<Uint8Array>[]): AsyncGenerator<Uint8Array, void, undefined> {
+async function* takeFirst(compressed: Promise<Uint8Array>[]): AsyncGenerator<Uint8Array, void, undefined> {
   const first = await compressed.shift();
   if (first) yield first;
 }

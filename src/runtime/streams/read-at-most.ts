@@ -17,16 +17,16 @@ export async function readAtMost(
   chunks: AsyncIterable<Uint8Array | string>,
   { label, maxKilobytes }: InputLimit,
 ): Promise<Buffer> {
-  const read: Buffer[] = [];
+  const buffers: Buffer[] = [];
   let size = 0;
   for await (const chunk of chunks) {
     const bytes = Buffer.from(chunk as Uint8Array);
     size += bytes.length;
     if (size > maxKilobytes * 1024)
       throw new ZkdError('usage', `${label} cannot be read: more than ${formatSize(maxKilobytes * 1024)}`);
-    read.push(bytes);
+    buffers.push(bytes);
   }
-  return Buffer.concat(read);
+  return Buffer.concat(buffers);
 }
 
 /** Reads a whole file. Rejects with `usage` if it exceeds the limit or cannot be read. */

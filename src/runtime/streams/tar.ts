@@ -8,8 +8,8 @@ import { ZkdError } from '../../errors.js';
 
 export type Bytes = AsyncIterable<Uint8Array>;
 
-const BLOCK = 512;
-export const END_OF_TAR = Buffer.alloc(2 * BLOCK);
+const BLOCK_BYTES = 512;
+export const END_OF_TAR = Buffer.alloc(2 * BLOCK_BYTES);
 /** Each chunk passes several streams, so few large ones are much faster than the many that an engine sends. */
 const CHUNK_BYTES = 256 * 1024;
 
@@ -63,15 +63,15 @@ export async function* joinChunks(bytes: Bytes, size: number): AsyncGenerator<Ui
 /** Yields the bytes of one entry. Rejects if the content has another size than the header says. */
 export async function* encodeTarEntry(header: TarHeader, content?: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   yield await headerBlock(header);
-  let written = 0;
+  let contentBytes = 0;
   for await (const chunk of content ?? []) {
-    written += chunk.length;
-    if (written <= header.size) yield chunk;
+    contentBytes += chunk.length;
+    if (contentBytes <= header.size) yield chunk;
   }
-  if (written !== header.size)
-    throw new ZkdError('failure', `${header.name} has ${written} bytes instead of ${header.size}`);
-  const rest = written % BLOCK;
-  if (rest > 0) yield Buffer.alloc(BLOCK - rest);
+  if (contentBytes !== header.size)
+    throw new ZkdError('failure', `${header.name} has ${contentBytes} bytes instead of ${header.size}`);
+  const rest = contentBytes % BLOCK_BYTES;
+  if (rest > 0) yield Buffer.alloc(BLOCK_BYTES - rest);
 }
 
 async function headerBlock(header: TarHeader): Promise<Uint8Array> {

@@ -22,11 +22,11 @@ export function decodeText(bytes: Uint8Array): string | undefined {
 
 /**
  * Returns the lines of a file without their ends, which may be those of Unix, Windows or old Macs. Throws `usage` for
- * other encodings; `what` names the file in the error.
+ * other encodings; `label` names the file in the error.
  */
-export function decodeLines(bytes: Uint8Array, what: string): string[] {
+export function decodeLines(bytes: Uint8Array, label: string): string[] {
   const text = decodeText(bytes);
-  if (text === undefined) throw new ZkdError('usage', `${what} cannot be read: ${NOT_UTF8_MESSAGE}`);
+  if (text === undefined) throw new ZkdError('usage', `${label} cannot be read: ${NOT_UTF8_MESSAGE}`);
   return splitLines(text);
 }
 

@@ -1,5 +1,5 @@
 /** The words for yes and no that variables and files may use. */
-const WORDS: Readonly<Record<string, boolean>> = {
+const BOOLEAN_WORDS: Readonly<Record<string, boolean>> = {
   '1': true,
   true: true,
   yes: true,
@@ -12,6 +12,6 @@ const WORDS: Readonly<Record<string, boolean>> = {
 
 /** Returns the meaning of the word, ignoring case; undefined if it is neither yes nor no. */
 export function parseBoolean(word: string): boolean | undefined {
-  const known = word.toLowerCase();
-  return Object.hasOwn(WORDS, known) ? WORDS[known] : undefined;
+  const lowerCase = word.toLowerCase();
+  return Object.hasOwn(BOOLEAN_WORDS, lowerCase) ? BOOLEAN_WORDS[lowerCase] : undefined;
 }

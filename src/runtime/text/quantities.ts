@@ -14,39 +14,39 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
  * Milliseconds of a duration such as `500ms`, `1m30s`, `1.5 h`; between 1 ms and about 24 days. A number needs its
  * unit: some programs count in seconds, and ZooKeeper in milliseconds.
  */
-export function parseDurationMs(input: string, what = 'Duration'): number {
+export function parseDurationMs(input: string, label = 'Duration'): number {
   const text = input.trim();
-  if (/^[1-9]\d*$/.test(text)) throw invalidValue(what, input, `its unit, such as ${text}s or ${text}ms`);
+  if (/^[1-9]\d*$/.test(text)) throw invalidValue(label, input, `its unit, such as ${text}s or ${text}ms`);
   const milliseconds = sumMs(text);
   if (milliseconds > MAX_TIMER_MS)
-    throw invalidValue(what, input, 'a duration such as 500ms, 30s or 2m, of at most 24 days');
-  if (milliseconds < 1) throw invalidValue(what, input, 'a duration such as 500ms, 30s or 2m');
+    throw invalidValue(label, input, 'a duration such as 500ms, 30s or 2m, of at most 24 days');
+  if (milliseconds < 1) throw invalidValue(label, input, 'a duration such as 500ms, 30s or 2m');
   return milliseconds;
 }
 
 /** A duration that no timer waits for, such as `90d` or `10y`; of at most 30 years. */
-export function parseLifetimeMs(input: string, what: string): number {
+export function parseLifetimeMs(input: string, label: string): number {
   const milliseconds = sumMs(input.trim().replace(/^(\d+)y$/, (_, years: string) => `${365 * Number(years)}d`));
   if (milliseconds < 1000 || milliseconds > sumMs(`${30 * 365}d`))
-    throw invalidValue(what, input, 'a duration such as 12h, 90d or 10y, of at most 30 years');
+    throw invalidValue(label, input, 'a duration such as 12h, 90d or 10y, of at most 30 years');
   return milliseconds;
 }
 
 /** Returns 0 if the text is not a duration. */
 function sumMs(text: string): number {
   const parts = DURATION.test(text) ? text.matchAll(/([\d.]+)\s*([a-z]+)/g) : [];
-  const each = Array.from(parts, ([, amount, unit = '']) => Number(amount) * (DURATION_UNITS_MS[unit] ?? 0));
-  return Math.round(each.reduce((sum, part) => sum + part, 0));
+  const amountsMs = Array.from(parts, ([, amount, unit = '']) => Number(amount) * (DURATION_UNITS_MS[unit] ?? 0));
+  return Math.round(amountsMs.reduce((sum, part) => sum + part, 0));
 }
 
-const MOMENT = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)?)?$/;
+const ISO_TIME = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)?)?$/;
 
 /**
  * Returns a time as ISO-8601 UTC with nanoseconds. Accepts an ISO-8601 time (a date alone means midnight UTC, a time
  * without a zone is local), or a duration such as `10m`: that long before `now` (milliseconds since 1970).
  */
-export function parsePointInTime(input: string, what: string, now: number): string {
-  const match = MOMENT.exec(input.trim());
+export function parsePointInTime(input: string, label: string, now: number): string {
+  const match = ISO_TIME.exec(input.trim());
   const agoMs = sumMs(input.trim());
   if (agoMs > 0) return withNanoseconds(Math.max(now - agoMs, 0), '');
   const time = match
@@ -58,7 +58,7 @@ export function parsePointInTime(input: string, what: string, now: number): stri
       )
     : Number.NaN;
   if (!Number.isFinite(time) || !isCalendarDay(input.trim().slice(0, 10)))
-    throw invalidValue(what, input, 'a duration such as 10m, or a time such as 2026-11-22T15:48:30Z');
+    throw invalidValue(label, input, 'a duration such as 10m, or a time such as 2026-11-22T15:48:30Z');
   return withNanoseconds(time, match?.[1] ?? '');
 }
 
@@ -71,13 +71,13 @@ function withNanoseconds(time: number, fraction: string): string {
 }
 
 /** Bytes of a size such as `256m`, `1 GB`, `512Ki`; units are powers of 1024, and a bare number counts bytes. */
-export function parseBytes(input: string, what: string, minimum: number, maximum: number): number {
+export function parseBytes(input: string, label: string, minimum: number, maximum: number): number {
   const match = /^(\d+(?:\.\d+)?|\.\d+)\s*([bkmg]?)i?b?$/i.exec(input.trim());
   const unit = (match?.[2]?.toLowerCase() || 'b') as keyof typeof SIZE_UNITS;
   const bytes = match ? Math.round(Number(match[1]) * SIZE_UNITS[unit]) : Number.NaN;
   if (!(bytes >= minimum && bytes <= maximum)) {
     throw invalidValue(
-      what,
+      label,
       input,
       `a size from ${formatBytes(minimum)} to ${formatBytes(maximum)} such as 256m or 1g`,
     );
@@ -94,18 +94,18 @@ export function formatBytes(bytes: number): string {
 }
 
 /** A whole number in a range; `01`, `1.5`, `1e1` and the like are rejected. */
-export function parseWholeNumber(input: string, what: string, minimum: number, maximum: number): number {
+export function parseWholeNumber(input: string, label: string, minimum: number, maximum: number): number {
   const value = /^-?(0|[1-9]\d*)$/.test(input.trim()) ? Number(input) : Number.NaN;
   if (!(value >= minimum && value <= maximum))
-    throw invalidValue(what, input, `a whole number from ${minimum} to ${maximum}`);
+    throw invalidValue(label, input, `a whole number from ${minimum} to ${maximum}`);
   return value;
 }
 
 /** A decimal number in a range. */
-export function parseDecimal(input: string, what: string, minimum: number, maximum: number): number {
+export function parseDecimal(input: string, label: string, minimum: number, maximum: number): number {
   const value = /^(\d+(\.\d+)?|\.\d+)$/.test(input.trim()) ? Number(input) : Number.NaN;
   if (!(value >= minimum && value <= maximum))
-    throw invalidValue(what, input, `a number from ${minimum} to ${maximum}`);
+    throw invalidValue(label, input, `a number from ${minimum} to ${maximum}`);
   return value;
 }
 

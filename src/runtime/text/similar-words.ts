@@ -7,7 +7,7 @@ import { compare } from '../compare.js';
  * length, but at least two, and always less than its length.
  */
 export function findSimilarWords(word: string, candidates: readonly string[]): string[] {
-  return ranked(candidates.map((candidate) => ({ word, candidate })));
+  return rankGuesses(candidates.map((candidate) => ({ word, candidate })));
 }
 
 interface Guess {
@@ -16,7 +16,7 @@ interface Guess {
   readonly candidate: string;
 }
 
-function ranked(guesses: readonly Guess[]): string[] {
+function rankGuesses(guesses: readonly Guess[]): string[] {
   return guesses
     .map(({ word, candidate }) => ({
       candidate,
@@ -34,15 +34,15 @@ function ranked(guesses: readonly Guess[]): string[] {
  * words do not help to find the error. So this compares only the words after the deepest existing topic, and only as
  * many as the command has.
  */
-export function findSimilarCommands(typed: string, commands: readonly string[]): string[] {
-  const words = typed.split(' ');
+export function findSimilarCommands(input: string, commands: readonly string[]): string[] {
+  const words = input.split(' ');
   const isTopic = (prefix: string): boolean => commands.some((command) => command.startsWith(prefix));
   const depth = words.findLastIndex((_, index) => isTopic(`${words.slice(0, index + 1).join(' ')} `)) + 1;
   // The topic may be missing. A path after the verb is that of a znode.
-  const likely = words[1]?.startsWith('/') ? 'znode ' : 'cluster ';
+  const likelyTopic = words[1]?.startsWith('/') ? 'znode ' : 'cluster ';
   const withTopic = commands.filter((command) => depth === 0 && command.replace(/^\S+ /, '') === words[0]);
   if (withTopic.length > 0)
-    return withTopic.sort((a, b) => Number(b.startsWith(likely)) - Number(a.startsWith(likely))).slice(0, 3);
+    return withTopic.sort((a, b) => Number(b.startsWith(likelyTopic)) - Number(a.startsWith(likelyTopic))).slice(0, 3);
   const topic = words
     .slice(0, depth)
     .map((word) => `${word} `)
@@ -52,5 +52,5 @@ export function findSimilarCommands(typed: string, commands: readonly string[]):
     candidate,
     word: words.slice(depth, depth + candidate.split(' ').length).join(' '),
   }));
-  return ranked(guesses).map((command) => `${topic}${command}`);
+  return rankGuesses(guesses).map((command) => `${topic}${command}`);
 }

@@ -73,13 +73,13 @@ export function advice(template: TemplateStringsArray, ...values: readonly (Sugg
 
 /** Joins suggestions into one, like `Array.join`. */
 export function joinSuggestions(suggestions: readonly Suggestion[], separator: string): Advice {
-  const joined = suggestions.map((one, index) => advice`${index === 0 ? '' : separator}${one}`);
+  const joined = suggestions.map((suggestion, index) => advice`${index === 0 ? '' : separator}${suggestion}`);
   return new Advice(joined.flatMap(({ parts }) => parts));
 }
 
 /** Removes repetitions, and keeps the order. */
 export function uniqueSuggestions(suggestions: readonly Suggestion[]): Suggestion[] {
-  return [...new Map(suggestions.map((one) => [String(one), one])).values()];
+  return [...new Map(suggestions.map((suggestion) => [String(suggestion), suggestion])).values()];
 }
 
 /** Rewrites the text of a suggestion, and leaves its commands as they are. */

@@ -5,16 +5,16 @@
 import type * as Yaml from 'yaml';
 import { ZkdError } from '../../errors.js';
 
-const MOST_LEVELS = 100;
+const MAX_DEPTH = 100;
 /** For each alias the library searches all anchors, so the time grows quadratically. */
-const MOST_ALIASES = 10_000;
+const MAX_ALIASES = 10_000;
 /** More problems would only hide the first ones. */
-const MOST_PROBLEMS = 20;
+const MAX_PROBLEMS = 20;
 
-const TOO_DEEP = `it is nested more than ${MOST_LEVELS} levels deep`;
+const TOO_DEEP = `it is nested more than ${MAX_DEPTH} levels deep`;
 
 type Library = Pick<typeof Yaml, 'isCollection' | 'isMap' | 'isScalar' | 'visit'>;
-type ReportProblem = (at: number, what: string) => void;
+type ReportProblem = (offset: number, problem: string) => void;
 
 /**
  * Reports structural problems with their position in the text. Duplicate keys are checked here because the library's
@@ -34,10 +34,10 @@ export function checkStructure(
   }
   const anchors = new Set<string>();
   let aliases = 0;
-  let isWithin = true;
-  const stop = (at: number, what: string): symbol => {
-    report(at, what);
-    isWithin = false;
+  let isWithinLimits = true;
+  const stop = (offset: number, problem: string): symbol => {
+    report(offset, problem);
+    isWithinLimits = false;
     return visit.BREAK;
   };
   visit(document, {
@@ -49,17 +49,17 @@ export function checkStructure(
         if (names.has(key.source)) report(key.range?.[0] ?? 0, 'the key occurs twice');
         names.add(key.source);
       }
-      if (isCollection(node) && path.filter(isCollection).length >= MOST_LEVELS)
+      if (isCollection(node) && path.filter(isCollection).length >= MAX_DEPTH)
         return stop(node.range?.[0] ?? 0, TOO_DEEP);
       return undefined;
     },
     Alias(_, { source, range }) {
-      const at = range?.[0] ?? 0;
-      if (!anchors.has(source)) report(at, 'unknown alias: put a value that begins with * in quotes');
-      return (aliases += 1) > MOST_ALIASES ? stop(at, `it has more than ${MOST_ALIASES} aliases`) : undefined;
+      const offset = range?.[0] ?? 0;
+      if (!anchors.has(source)) report(offset, 'unknown alias: put a value that begins with * in quotes');
+      return (aliases += 1) > MAX_ALIASES ? stop(offset, `it has more than ${MAX_ALIASES} aliases`) : undefined;
     },
   });
-  return isWithin;
+  return isWithinLimits;
 }
 
 /** Messages of the library that are meant for programmers, in other words. */
@@ -82,19 +82,19 @@ const MESSAGES: readonly (readonly [RegExp, string])[] = [
 export function findSyntaxError(
   { visit }: Library,
   document: Yaml.Document.Parsed,
-): readonly [at: number, what: string] | undefined {
+): readonly [offset: number, problem: string] | undefined {
   const error = document.errors.find(({ code }) => code !== 'TAG_RESOLVE_FAILED');
   if (!error) return undefined;
-  let [at] = error.pos;
+  let [offset] = error.pos;
   // The library names the end of the file.
   if (error.message.startsWith('Missing closing'))
     visit(document, {
       Scalar(_, { type, range }) {
-        if (type?.startsWith('QUOTE') === true && range) [at] = range;
+        if (type?.startsWith('QUOTE') === true && range) [offset] = range;
       },
     });
-  const [, words] = MESSAGES.find(([pattern]) => pattern.test(error.message)) ?? [];
-  return [at, words ?? withoutQuotedText(error.message)];
+  const [, reworded] = MESSAGES.find(([pattern]) => pattern.test(error.message)) ?? [];
+  return [offset, reworded ?? withoutQuotedText(error.message)];
 }
 
 /** Removes the quoted text at the end of some messages, which may be a secret. */
@@ -106,7 +106,7 @@ export const NO_SPACE_AFTER_COLON = 'this is text, not a key: put a space after 
 export const NO_SPACE_AFTER_DASH = 'this is text, not a list: put a space after the dash, or the text in quotes';
 
 /** Mistakes that are hard to see, and that the YAML library reports in other words, if at all. */
-const SLIPS: readonly (readonly [RegExp, string])[] = [
+const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^(<{7}|={7}|>{7})( |$)/, 'this line marks a conflict of git: choose one of the versions'],
   [/^\s*(```|~~~)/, 'this line is Markdown, not YAML: remove it'],
   [/^ *[\t\u00a0]/, 'it is indented with a tab or a non-breaking space: use normal spaces'],
@@ -129,23 +129,23 @@ export function detectOtherFormat(text: string): string | undefined {
 }
 
 /** Returns the slip that explains the first problem: it is in the same line, or in the next one. */
-function slipIn(text: string, problems: readonly string[]): string | undefined {
+function findCommonMistake(text: string, problems: readonly string[]): string | undefined {
   const first = Math.min(...problems.map((problem) => Number(/^line (\d+)/.exec(problem)?.[1] ?? Infinity)));
   const lines = text.split('\n');
   return [first, first + 1]
     .flatMap((number) => {
-      const slip = SLIPS.find(([pattern]) => pattern.test(lines[number - 1] ?? ''));
-      return slip ? [`line ${number}: ${slip[1]}`] : [];
+      const mistake = COMMON_MISTAKES.find(([pattern]) => pattern.test(lines[number - 1] ?? ''));
+      return mistake ? [`line ${number}: ${mistake[1]}`] : [];
     })
     .at(0);
 }
 
 /** The error for an invalid file. With the file's `text`, a slip replaces the problems that it causes. */
 export function invalidFileError(source: string, problems: readonly string[], text = ''): ZkdError {
-  const slip = slipIn(text, problems);
-  const more = problems.length - MOST_PROBLEMS;
-  const all = more > 0 ? [...problems.slice(0, MOST_PROBLEMS), `and ${more} more`] : problems;
-  const listed = slip === undefined ? all : [slip];
+  const mistake = findCommonMistake(text, problems);
+  const omittedCount = problems.length - MAX_PROBLEMS;
+  const all = omittedCount > 0 ? [...problems.slice(0, MAX_PROBLEMS), `and ${omittedCount} more`] : problems;
+  const listed = mistake === undefined ? all : [mistake];
   return new ZkdError('usage', `${source} is not valid\n${listed.map((problem) => `  ${problem}`).join('\n')}`, {
     details: { source, problems: listed },
   });
