@@ -35,7 +35,7 @@ export { getKey } from './store/get-key.js';
 export { reconcileDeliveries } from './delivery/reconcile-deliveries.js';
 export { KEY_FORMATS } from './formats/key-formats.js';
 export { parseKey } from './store/keys.js';
-export { appsOfInterpretations, chooseInterpretation } from './formats/choose-reading.js';
+export { appsOfInterpretations, chooseInterpretation } from './formats/choose-interpretation.js';
 export { FILE_FORMATS, type ConfigurationFile } from './formats/configuration-file.js';
 export { parseFile, type FileOptions, type Interpretations } from './formats/parse-file.js';
 export { copyDeliveredFiles, moveDeliveryRecords } from './delivery/hand-over.js';

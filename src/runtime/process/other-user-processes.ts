@@ -19,14 +19,12 @@ const MAX_POLL_INTERVAL_MS = 30_000;
 
 /** Selects the members of a process tree that this process may not signal. */
 export function selectOtherUserProcesses(members: readonly ProcessInfo[]): OtherUserProcess[] {
-  return members
-    .filter(runsAsOtherUser)
-    .map((member) => ({
-      pid: member.pid,
-      name: member.name,
-      user: describeUser(member.readUid()),
-      startedAt: member.startedAt,
-    }));
+  return members.filter(runsAsOtherUser).map((member) => ({
+    pid: member.pid,
+    name: member.name,
+    user: describeUser(member.readUid()),
+    startedAt: member.startedAt,
+  }));
 }
 
 /** Whether the process still runs and this process may not signal it. */
