@@ -15,7 +15,7 @@ export async function findOwners(
   choice: EndpointOptions,
   context: CommandContext,
 ): Promise<AddressOwner[]> {
-  const opening = context.openEngine({ ...choice, answerMs: ENGINE_TIMEOUT_MS });
+  const opening = context.openEngine({ ...choice, managerTimeoutMs: ENGINE_TIMEOUT_MS });
   const search = async (): Promise<AddressOwner[]> => {
     const [engine, { findAddressOwners }] = await Promise.all([opening, import('../cluster/index.js')]);
     return findAddressOwners(engine, servers);

@@ -1,6 +1,6 @@
 /** Finds out whether a request was denied because of a wrong password. At login, ZooKeeper accepts any password. */
 import { hasReason } from '../errors.js';
-import { digestId, isWholeAcl, parentPath } from '../zookeeper/index.js';
+import { digestId, isUnmaskedAcl, parentPath } from '../zookeeper/index.js';
 import type { AclEntry, Permission, ZooKeeperSession } from '../zookeeper/index.js';
 import type { Credentials } from './credentials.js';
 
@@ -58,7 +58,7 @@ function matches(
   passwords: readonly string[],
   missing: Permission | undefined,
 ): boolean | undefined {
-  if (isWholeAcl(entries)) {
+  if (isUnmaskedAcl(entries)) {
     const ids = passwords.flatMap((password) => ALGORITHMS.map((algorithm) => digestId(password, algorithm)));
     return entries.some(({ id }) => ids.includes(id));
   }

@@ -33,7 +33,7 @@ export async function findServerContainer(
     ({ state, image }) => isEnginesHost && state !== 'running' && /zookeeper/i.test(image),
   );
   const [only, ...others] = (await Promise.all(ended.map(({ id }) => pool.run(() => engine.findContainer(id))))).filter(
-    (one) => one?.wantedPorts.some(isAt),
+    (one) => one?.configuredPorts.some(isAt),
   );
   return others.length === 0 ? only : undefined;
 }

@@ -1,7 +1,7 @@
 /** Gives a new container what its specification cannot hold: the other networks and the files of the old one. */
 import { copyUserFolder } from '../cluster/index.js';
 import { copyDeliveredFiles } from '../configuration/index.js';
-import { chosenAliases, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../engine/index.js';
+import { explicitAliases, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../engine/index.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { copyHistory } from './history.js';
 import type { DeploymentContext, Instance } from './instance.js';
@@ -15,7 +15,7 @@ export async function copyNetworksAndFiles(
   const { engine } = context;
   const firstNetworks = [spec.network, old.labels[SERVICE_LABEL.network]];
   for (const { name } of old.networks)
-    if (!firstNetworks.includes(name)) await engine.connectNetwork(name, next.id, chosenAliases(old, name));
+    if (!firstNetworks.includes(name)) await engine.connectNetwork(name, next.id, explicitAliases(old, name));
   await copyUserFolder(engine, old.id, next.id);
   await copyHistory(engine, old.id, next.id);
   await copyDeliveredFiles(context, view.engine, old, next);

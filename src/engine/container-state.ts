@@ -9,5 +9,5 @@ export const isUp = ({ state }: Pick<ContainerSummary, 'state'>): boolean =>
   ['running', 'paused', 'restarting'].includes(state);
 
 /** Returns the aliases of a container on a network, without the short id that the engine adds. */
-export const chosenAliases = ({ id, networkAliases }: ContainerDetails, network: string): string[] =>
+export const explicitAliases = ({ id, networkAliases }: ContainerDetails, network: string): string[] =>
   (networkAliases[network] ?? []).filter((alias) => alias !== id.slice(0, 12));

@@ -1,5 +1,5 @@
 /** Containers as the engine's interface describes them: what one is to be, and what is there. */
-import type { SwarmPlace } from './swarm/places.js';
+import type { SwarmPlacement } from './swarm/places.js';
 
 export type Labels = Readonly<Record<string, string>>;
 /** Label filter: `true` requires the key, a text requires the key with this value. */
@@ -92,7 +92,7 @@ export interface ContainerSpec {
    * The policy that `setRestartPolicy` will set later. An engine that cannot change the policy of a container uses it
    * from the beginning.
    */
-  readonly laterRestart?: RestartPolicy;
+  readonly deferredRestart?: RestartPolicy;
   /** Default: the image's health check. */
   readonly healthCheck?: HealthCheck;
   readonly memoryBytes?: number;
@@ -103,10 +103,10 @@ export interface ContainerSpec {
   readonly addedCapabilities?: readonly string[];
   readonly noNewPrivileges?: boolean;
   /** The engine removes it, with its anonymous volumes, when it has ended. */
-  readonly removesItself?: boolean;
+  readonly autoRemove?: boolean;
   readonly logRotation?: { readonly maxSizeBytes: number; readonly maxFiles: number };
   /** Runs the container on a host of the swarm. It needs an overlay network, and volumes with names. */
-  readonly place?: SwarmPlace;
+  readonly placement?: SwarmPlacement;
 }
 
 /** The information from a listing, which is one engine call for any number of containers. */
@@ -132,7 +132,7 @@ export interface ContainerSummary {
   /** Null without a health check, and while the container is not running. */
   readonly health: ContainerHealth | null;
   /** On a swarm: why the container does not run, or may not run, although it should. */
-  readonly trouble?: string;
+  readonly swarmError?: string;
 }
 
 export type ContainerHealth = 'healthy' | 'unhealthy' | 'starting';
@@ -176,14 +176,14 @@ export interface ContainerDetails extends ContainerSummary {
    * The last completed health check, by the engine's clock; null if there is none. The container's health changes only
    * after several failures.
    */
-  readonly lastHealthCheck: { readonly startedAt: string; readonly isGood: boolean } | null;
+  readonly lastHealthCheck: { readonly startedAt: string; readonly hasPassed: boolean } | null;
   /**
    * Whether process 1 inside the container is its own program, and not a process of the host or of another container.
    */
-  readonly hasOwnProcesses: boolean;
+  readonly hasOwnPidNamespace: boolean;
   readonly command: readonly string[];
   /** Configured bindings, whether currently published or not. */
-  readonly wantedPorts: readonly PortBinding[];
+  readonly configuredPorts: readonly PortBinding[];
 }
 
 export interface ContainerCalls {
@@ -217,7 +217,7 @@ export interface ContainerCalls {
    * Renames a container. If several containers compete for a name, one gets it, and the others fail with `name-taken`.
    */
   renameContainer(id: string, name: string): Promise<void>;
-  /** See `ContainerSpec.laterRestart` for engines that cannot change it. */
+  /** See `ContainerSpec.deferredRestart` for engines that cannot change it. */
   setRestartPolicy(id: string, policy: RestartPolicy): Promise<void>;
   /**
    * Reads the settings that `containers run` and `docker update` can give, mixed with what the image has added. It

@@ -18,7 +18,7 @@ export interface EndpointOptions {
   /** The variable that set the option, if the flag was not typed. Errors name it. */
   readonly source?: string;
   /** How long the managers of a swarm may take for an answer, if that is less than usual. */
-  readonly answerMs?: number;
+  readonly managerTimeoutMs?: number;
 }
 
 /** The properties of this machine that determine the selection. */
@@ -101,14 +101,14 @@ function fromDefaultSocket(machine: Machine): EngineConnection {
 function fromContext(name: string, source: string, machine: Machine): EngineConnection {
   if (name === 'default') return fromDefaultSocket(machine);
   const id = createHash('sha256').update(name).digest('hex');
-  const contexts = join(dockerConfig(machine), 'contexts');
+  const contexts = join(dockerConfigDir(machine), 'contexts');
   const meta = readJson(join(contexts, 'meta', id, 'meta.json'), machine);
   if (meta === undefined) throw unknownContext(name, contexts, machine);
-  const docker = property(property(meta, 'Endpoints'), 'docker');
-  const host = property(docker, 'Host');
+  const docker = getProperty(getProperty(meta, 'Endpoints'), 'docker');
+  const host = getProperty(docker, 'Host');
   if (typeof host !== 'string' || host === '') return fromDefaultSocket(machine);
   const folder = join(contexts, 'tls', id, 'docker');
-  const verify = property(docker, 'SkipTLSVerify') !== true;
+  const verify = getProperty(docker, 'SkipTLSVerify') !== true;
   const files = pemFiles(folder, machine);
   const tls = Object.keys(files).length > 0 ? { ...files, verify } : undefined;
   return fromUrl(host, source, tls, verify);
@@ -117,7 +117,7 @@ function fromContext(name: string, source: string, machine: Machine): EngineConn
 function unknownContext(name: string, contexts: string, machine: Machine): ZkdError {
   const known = machine
     .list(join(contexts, 'meta'))
-    .map((id) => property(readJson(join(contexts, 'meta', id, 'meta.json'), machine), 'Name'))
+    .map((id) => getProperty(readJson(join(contexts, 'meta', id, 'meta.json'), machine), 'Name'))
     .filter((known): known is string => typeof known === 'string');
   const names = ['default', ...known.sort()];
   return new ZkdError('usage', `There is no docker context "${name}"; known here: ${names.join(', ')}`, {
@@ -127,11 +127,11 @@ function unknownContext(name: string, contexts: string, machine: Machine): ZkdEr
 }
 
 function currentContext(machine: Machine): string | undefined {
-  const current = property(readJson(join(dockerConfig(machine), 'config.json'), machine), 'currentContext');
+  const current = getProperty(readJson(join(dockerConfigDir(machine), 'config.json'), machine), 'currentContext');
   return typeof current === 'string' && current !== '' ? current : undefined;
 }
 
-export function dockerConfig(machine: Machine): string {
+export function dockerConfigDir(machine: Machine): string {
   return machine.env['DOCKER_CONFIG'] || join(machine.home, '.docker');
 }
 
@@ -143,7 +143,7 @@ function tlsOfEnvironment(machine: Machine): TlsMaterial | undefined {
   const { env } = machine;
   const verify = Boolean(env['DOCKER_TLS_VERIFY']);
   if (!verify && !env['DOCKER_CERT_PATH']) return undefined;
-  return { ...pemFiles(env['DOCKER_CERT_PATH'] || dockerConfig(machine), machine), verify };
+  return { ...pemFiles(env['DOCKER_CERT_PATH'] || dockerConfigDir(machine), machine), verify };
 }
 
 function pemFiles(folder: string, machine: Machine): Omit<TlsMaterial, 'verify'> {
@@ -229,6 +229,6 @@ export function readJson(path: string, machine: Machine): unknown {
   }
 }
 
-export function property(value: unknown, key: string): unknown {
+export function getProperty(value: unknown, key: string): unknown {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[key] : undefined;
 }

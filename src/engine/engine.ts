@@ -5,7 +5,7 @@
  */
 
 import type { ContainerCalls, ContainerSpec, LabelFilter, Labels, VolumeMount } from './containers.js';
-import type { ExecOptions, ExecResult, InsideCalls } from './inside.js';
+import type { ExecOptions, ExecResult, ContainerIoCalls } from './inside.js';
 import type { SwarmHost } from './swarm/places.js';
 
 export type * from './containers.js';
@@ -106,7 +106,7 @@ export interface EngineIdentity {
  * methods return undefined if the object does not exist. Start, stop and kill succeed if the container already has that
  * state, and removing something that no longer exists succeeds, too.
  */
-export interface Engine extends ContainerCalls, InsideCalls, ImageCalls, NetworkCalls, VolumeCalls {
+export interface Engine extends ContainerCalls, ContainerIoCalls, ImageCalls, NetworkCalls, VolumeCalls {
   readonly endpoint: EngineEndpoint;
   readonly swarm: SwarmCalls;
   /** Returns the engine's versions. This is also the cheapest way to check that it answers. */
@@ -117,7 +117,7 @@ export interface Engine extends ContainerCalls, InsideCalls, ImageCalls, Network
    * Whether a container is created only after its network and its volumes. Docker creates the volumes along with it,
    * and looks for the network at the start only.
    */
-  createsContainersLast(): Promise<boolean>;
+  createsDependenciesFirst(): Promise<boolean>;
   /** Returns the engine's time in milliseconds since 1970. All of its timestamps use this clock. */
   readClock(): Promise<number>;
   /** Yields events about objects with these labels, from now on until `signal` aborts. */
@@ -153,17 +153,17 @@ export interface SwarmCalls {
    * Runs a command to its end, in a new container beside one on a swarm: with the same image, host, network, files and
    * volumes. The engine keeps the output for a moment, so it must not contain secrets.
    */
-  execBeside(id: string, options: BesideOptions): Promise<ExecResult>;
+  execInSidecar(id: string, options: SidecarExecOptions): Promise<ExecResult>;
   /**
    * Returns the mounts that give a container of this engine the volumes of one on a swarm, running or not. Rejects with
    * `on-another-host` if they are not on this engine's host.
    */
-  findMountsHere(id: string): Promise<readonly VolumeMount[]>;
+  findLocalMounts(id: string): Promise<readonly VolumeMount[]>;
 }
 
-export interface BesideOptions extends Pick<ExecOptions, 'command'> {
+export interface SidecarExecOptions extends Pick<ExecOptions, 'command'> {
   /** Without it, the command can only read the volumes. */
-  readonly isWriting?: boolean;
+  readonly canWrite?: boolean;
   /** Default: enough for a command that ends at once. */
   readonly timeoutMs?: number;
 }

@@ -9,9 +9,9 @@ import type { EndpointOptions, EngineConnection, Machine } from './endpoint.js';
 import type { Engine } from './engine.js';
 
 export type * from './engine.js';
-export { isAway, type SwarmHost, type SwarmPlace } from './swarm/places.js';
+export { isHostUnavailable, type SwarmHost, type SwarmPlacement } from './swarm/places.js';
 export { readConnections } from './connections.js';
-export { chosenAliases, isUp } from './container-state.js';
+export { explicitAliases, isUp } from './container-state.js';
 export type { EndpointOptions } from './endpoint.js';
 
 /**
@@ -39,22 +39,22 @@ async function openFirst(choices: readonly EndpointOptions[]): Promise<Engine> {
 async function openOne(options: EndpointOptions): Promise<Engine> {
   const machine = thisMachine();
   const connection = await withEffectiveHost(resolveEndpoint(options, machine));
-  const { swarmEngine } = await import('./swarm/swarm-engine.js');
-  return swarmEngine(
+  const { createSwarmEngine } = await import('./swarm/swarm-engine.js');
+  return createSwarmEngine(
     connection,
     async (reference, signal) => {
       const { findCredentials } = await import('./registry-credentials.js');
       return findCredentials(reference, machine, undefined, signal);
     },
-    options.answerMs,
+    options.managerTimeoutMs,
   );
 }
 
 /** Published ports are on the host that ssh really connects to, which may differ from the name in the URL. */
 async function withEffectiveHost({ endpoint, transport }: EngineConnection): Promise<EngineConnection> {
   if (transport.kind !== 'ssh') return { endpoint, transport };
-  const { effectiveHost } = await import('./docker/ssh.js');
-  return { endpoint: { ...endpoint, remoteHost: remoteHostOf(await effectiveHost(transport)) }, transport };
+  const { resolveSshHost } = await import('./docker/ssh.js');
+  return { endpoint: { ...endpoint, remoteHost: remoteHostOf(await resolveSshHost(transport)) }, transport };
 }
 
 function thisMachine(): Machine {

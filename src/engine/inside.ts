@@ -71,7 +71,7 @@ export interface OutputChunk {
   readonly data: Buffer;
 }
 
-export interface ExecEnd {
+export interface ExecExitStatus {
   /** The command's exit code: 128+n if signal n ended it, 127 if it does not exist, 126 if it cannot be run. */
   readonly exitCode: number;
   /** The engine's message if the command could not be started; null if it was started. */
@@ -101,12 +101,12 @@ export interface AttachedExec {
    */
   signal(name: string): Promise<boolean>;
   /** Returns how the command ended. Call this after the end of the output. */
-  end(): Promise<ExecEnd>;
+  end(): Promise<ExecExitStatus>;
   /** Closes the streams. A running command continues. */
   close(): void;
 }
 
-export interface InsideCalls {
+export interface ContainerIoCalls {
   /**
    * Writes files into a container, running or not. Missing directories are created only if they are listed. A file
    * never replaces a directory.

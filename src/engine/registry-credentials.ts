@@ -5,7 +5,7 @@
  */
 import { messageOf } from '../errors.js';
 import { runHelper } from '../runtime/process/run-helper.js';
-import { dockerConfig, property, readJson, type Machine } from './endpoint.js';
+import { dockerConfigDir, getProperty, readJson, type Machine } from './endpoint.js';
 
 /** What the engine's API takes as `X-Registry-Auth`. */
 export interface RegistryCredentials {
@@ -16,7 +16,7 @@ export interface RegistryCredentials {
 }
 
 /** What was found for a registry. */
-export interface FoundCredentials {
+export interface CredentialLookup {
   readonly registry: string;
   readonly credentials: RegistryCredentials | null;
   /** Why there may be credentials that could not be read; without any secret. */
@@ -44,16 +44,16 @@ export async function findCredentials(
   machine: Machine,
   ask: typeof askHelper = askHelper,
   signal?: AbortSignal,
-): Promise<FoundCredentials> {
+): Promise<CredentialLookup> {
   const registry = registryOf(reference);
   const key = registry === DOCKER_HUB ? DOCKER_HUB_KEY : registry;
   try {
-    const file = readJson(`${dockerConfig(machine)}/config.json`, machine);
-    const helper = property(property(file, 'credHelpers'), key) ?? property(file, 'credsStore');
+    const file = readJson(`${dockerConfigDir(machine)}/config.json`, machine);
+    const helper = getProperty(getProperty(file, 'credHelpers'), key) ?? getProperty(file, 'credsStore');
     const isHelped = typeof helper === 'string' && helper !== '';
     const credentials = isHelped
       ? await ask(helper, key, machine, signal)
-      : storedCredentials(property(file, 'auths'), key);
+      : storedCredentials(getProperty(file, 'auths'), key);
     return { registry, credentials, problem: null };
   } catch (error) {
     return { registry, credentials: null, problem: messageOf(error) };
@@ -66,9 +66,9 @@ const hostOf = (key: string): string => key.replace(/^https?:\/\//, '').replace(
 function storedCredentials(auths: unknown, key: string): RegistryCredentials | null {
   if (typeof auths !== 'object' || auths === null) return null;
   const name = key in auths ? key : Object.keys(auths).find((one) => hostOf(one) === hostOf(key));
-  const entry = name === undefined ? undefined : property(auths, name);
+  const entry = name === undefined ? undefined : getProperty(auths, name);
   const text = (field: string): string | undefined => {
-    const value = property(entry, field);
+    const value = getProperty(entry, field);
     return typeof value === 'string' && value !== '' ? value : undefined;
   };
   const identitytoken = text('identitytoken');
@@ -102,8 +102,8 @@ async function askHelper(
   } catch {
     throw new Error(`the credential helper ${program} did not answer with JSON`);
   }
-  const username = property(found, 'Username');
-  const password = property(found, 'Secret');
+  const username = getProperty(found, 'Username');
+  const password = getProperty(found, 'Secret');
   if (typeof username !== 'string' || typeof password !== 'string' || password === '') return null;
   return username === TOKEN_USER
     ? { serveraddress: key, identitytoken: password }

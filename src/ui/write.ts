@@ -1,7 +1,7 @@
 /** The changes that the page can make. */
 import { ZkdError } from '../errors.js';
 import { checkSameNode, decompress, createNode, checkRemovable } from '../znodes/index.js';
-import { checkPath, isWholeAcl, parentPath } from '../zookeeper/index.js';
+import { checkPath, isUnmaskedAcl, parentPath } from '../zookeeper/index.js';
 import type { UiContext } from './context.js';
 
 export const WRITE_ACTIONS = ['create', 'set', 'remove'] as const;
@@ -19,7 +19,7 @@ export async function applyWrite(
     if (action === 'create') {
       // As "config set" does: a new secret must not be readable by everybody.
       const { acl } = await session.getAcl(parentPath(checkPath(path)) ?? '/');
-      if (!isWholeAcl(acl))
+      if (!isUnmaskedAcl(acl))
         throw new ZkdError('denied', 'No permission to read the whole ACL of the parent, which the new znode gets');
       await createNode(session, { path, data: Buffer.from(text), acl, parents: false });
       return;

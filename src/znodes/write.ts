@@ -1,6 +1,6 @@
 /** Writes the data of a single node. */
 import { hasReason, ZkdError } from '../errors.js';
-import { parentPath, requestSize, tooLarge, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
+import { parentPath, requestSize, requestTooLargeError, type Stat, type ZooKeeperSession } from '../zookeeper/index.js';
 import { noParent } from './make.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { readStat } from './tree/removal-guard.js';
@@ -58,7 +58,7 @@ export async function previewWrite(
   { path, data, version, create }: WriteRequest,
 ): Promise<WriteResult> {
   const size = requestSize(`${session.chroot ?? ''}${path}`, data);
-  if (!(await session.takes(size))) throw tooLarge({ verb: 'set', path }, size);
+  if (!(await session.acceptsRequestSize(size))) throw requestTooLargeError({ verb: 'set', path }, size);
   const stat = await session.exists(path);
   if (stat) {
     checkVersion(path, version, stat.version);

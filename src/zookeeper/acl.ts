@@ -104,14 +104,14 @@ export function isOpenAcl(acl: readonly AclEntry[]): boolean {
 }
 
 /** Whether everybody may read the node. */
-export const isReadByAll = (acl: readonly AclEntry[]): boolean =>
+export const isWorldReadable = (acl: readonly AclEntry[]): boolean =>
   acl.some(({ scheme, id, permissions }) => scheme === 'world' && id === 'anyone' && permissions.includes('read'));
 
 /**
  * Returns false if ids are masked: without the `admin` permission ZooKeeper returns each `digest` id as `user:x`. If
  * such a list were written to a node, nobody would have access.
  */
-export function isWholeAcl(acl: readonly AclEntry[]): boolean {
+export function isUnmaskedAcl(acl: readonly AclEntry[]): boolean {
   return !acl.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'));
 }
 

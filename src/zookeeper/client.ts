@@ -8,7 +8,7 @@ import type { RawStat } from './stat.js';
 import type { Watches, WatchKind } from './watches.js';
 
 /** Called exactly once with ZooKeeper's result code: 0, or the number of the error. */
-export type Done<Answer = undefined> = (code: number, answer?: Answer) => void;
+export type Callback<Answer = undefined> = (code: number, answer?: Answer) => void;
 
 export interface WithStat {
   readonly stat: RawStat;
@@ -32,7 +32,7 @@ export interface RawAclEntry {
   readonly id: string;
 }
 
-export interface Creation {
+export interface CreateParameters {
   /** `CreateMode` of the protocol. */
   readonly flags: number;
   readonly ttlMs: number | undefined;
@@ -44,33 +44,33 @@ export interface Creation {
  * The protocol's requests. They are answered in order. Paths are relative to the chroot. Version -1 means any version.
  */
 export interface ClientRequests {
-  get(path: string, isWatched: boolean, done: Done<RawNode>): void;
-  exists(path: string, isWatched: boolean, done: Done<WithStat>): void;
-  children(path: string, isWatched: boolean, done: Done<RawChildren>): void;
-  getAcl(path: string, done: Done<RawAcl>): void;
+  get(path: string, isWatched: boolean, done: Callback<RawNode>): void;
+  exists(path: string, isWatched: boolean, done: Callback<WithStat>): void;
+  children(path: string, isWatched: boolean, done: Callback<RawChildren>): void;
+  getAcl(path: string, done: Callback<RawAcl>): void;
   /** Returns the path of the created node. */
-  create(path: string, data: Uint8Array, creation: Creation, done: Done<string>): void;
+  create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void;
   /** Creates a persistent node that is open to everybody. */
-  createWithStat(path: string, data: Uint8Array, done: Done<WithStat>): void;
-  set(path: string, data: Uint8Array, version: number, done: Done<WithStat>): void;
-  delete(path: string, version: number, done: Done): void;
-  setAcl(path: string, acl: readonly AclEntry[], version: number, done: Done<WithStat>): void;
-  sync(path: string, done: Done): void;
+  createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void;
+  set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void;
+  delete(path: string, version: number, done: Callback): void;
+  setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void;
+  sync(path: string, done: Callback): void;
   /** Executes all steps or none. Returns the step that was refused. */
-  transact(steps: readonly TransactionStep[], done: Done<{ readonly refused: TransactionStep | undefined }>): void;
+  transact(steps: readonly TransactionStep[], done: Callback<{ readonly refused: TransactionStep | undefined }>): void;
   /** A failure comes with a problem if the server has not checked the credential. */
-  authenticate(scheme: string, credential: string, done: Done<SaslProblem>): void;
+  authenticate(scheme: string, credential: string, done: Callback<SaslProblem>): void;
   /** Returns the latest zxid before the watch. Fails if the server does not support such watches. */
-  watchTree(path: string, done: Done<bigint>): void;
+  watchTree(path: string, done: Callback<bigint>): void;
   /** Absent in a client that cannot send it. */
-  countBelow?(path: string, done: Done<number>): void;
+  countBelow?(path: string, done: Callback<number>): void;
 }
 
 /** Why a SASL handshake ended before the password was used: the server rejected it, or sent no DIGEST-MD5 challenge. */
 export type SaslProblem = 'rejected' | 'no-challenge';
 
 /** What another client needs to resume a session. */
-export interface SessionPass {
+export interface ResumeToken {
   /** Hexadecimal without prefix. */
   readonly id: string;
   /** Anybody who has the password can take over the session. */
@@ -99,7 +99,7 @@ export interface ClientEvents {
 }
 
 export interface Client {
-  readonly pass: SessionPass;
+  readonly pass: ResumeToken;
   /** The session timeout granted for this connection. */
   readonly timeoutMs: number;
   /** The time just before the connection was requested. */
@@ -119,7 +119,7 @@ export interface Client {
 }
 
 /** The address of a server, and the host name that resolved to it. */
-export interface KnownAddress {
+export interface ResolvedAddress {
   readonly host: string;
   readonly port: number;
   readonly name: string;
@@ -130,7 +130,7 @@ export interface OpenClientOptions extends Pick<
   'chroot' | 'isProbe' | 'mayBeReadOnly' | 'sessionTimeoutMs' | 'tls'
 > {
   /** The session to resume. */
-  readonly pass?: SessionPass | undefined;
+  readonly pass?: ResumeToken | undefined;
 }
 
 /**
@@ -138,7 +138,7 @@ export interface OpenClientOptions extends Pick<
  * `pass`; or how that session has ended; or undefined.
  */
 export type OpenClient = (
-  addresses: readonly KnownAddress[],
+  addresses: readonly ResolvedAddress[],
   options: OpenClientOptions,
   over: AbortSignal,
 ) => Promise<Client | EndReason | undefined>;

@@ -9,7 +9,7 @@ import type { SessionReason } from '../reasons.js';
 import { parentPath } from './paths.js';
 
 /** The request that failed. */
-export interface Asked {
+export interface ZnodeOperation {
   /** Completes "Cannot ...": `read`, `create`, `set the ACL of`. */
   readonly verb: string;
   readonly path: string;
@@ -17,7 +17,7 @@ export interface Asked {
 
 /** The error of a request about a node. */
 export class RequestError extends ZkdError {
-  /** See {@link Asked}. */
+  /** See {@link ZnodeOperation}. */
   readonly verb: string;
 
   constructor(verb: string, code: ExitCodeName, message: string, options: ZkdErrorOptions) {
@@ -78,7 +78,7 @@ export function reasonOf(code: number): SessionReason | undefined {
   return CODES.get(code);
 }
 
-const NODE_REASONS: Readonly<Partial<Record<SessionReason, (asked: Asked) => string>>> = {
+const NODE_REASONS: Readonly<Partial<Record<SessionReason, (asked: ZnodeOperation) => string>>> = {
   'no-node': ({ path }) => `Znode "${path}" does not exist`,
   'node-exists': ({ path }) => `Znode "${path}" exists already`,
   'bad-version': ({ path }) => `Znode "${path}" has another version than the one asked for`,
@@ -115,7 +115,7 @@ const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => Sugg
 /** Creates the error of a session about a node. */
 export function sessionError(
   reason: SessionReason,
-  asked: Asked,
+  asked: ZnodeOperation,
   options: { readonly outcome?: Outcome | undefined; readonly why?: string; readonly suggestion?: Suggestion } = {},
 ): ZkdError {
   const { verb, path } = asked;
@@ -160,7 +160,7 @@ const CAUSES = new Map<number, readonly [why: string, suggestion: Suggestion]>([
 ]);
 
 /** Creates an error for any code, including those that {@link reasonOf} does not know. */
-export function codeError(code: number, asked: Asked, outcome?: Outcome): ZkdError {
+export function codeError(code: number, asked: ZnodeOperation, outcome?: Outcome): ZkdError {
   const reason = reasonOf(code);
   const cause = CAUSES.get(code);
   if (reason !== undefined)
@@ -176,7 +176,7 @@ export function codeError(code: number, asked: Asked, outcome?: Outcome): ZkdErr
 }
 
 /** Creates the error for a request without an answer in time. */
-export function timeoutError(asked: Asked, timeoutMs: number, outcome?: Outcome): ZkdError {
+export function timeoutError(asked: ZnodeOperation, timeoutMs: number, outcome?: Outcome): ZkdError {
   return sessionError('timeout', asked, {
     why: `no answer within ${timeoutMs} ms`,
     ...(outcome !== undefined && { outcome }),

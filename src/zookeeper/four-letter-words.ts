@@ -23,7 +23,7 @@ export interface Address {
   readonly tls?: TlsOptions | undefined;
 }
 
-/** Sends a word to a server; see {@link askFourLetterWord}. */
+/** Sends a word to a server; see {@link sendFourLetterWord}. */
 export type FourLetterProbe = (
   address: Address,
   word: string,
@@ -41,7 +41,7 @@ export type FourLetterProbe = (
  * (accepted, then closed without an answer: a port proxy without a server behind it), `silent` (no answer within
  * `timeoutMs`), `not-serving` (up, but without a quorum), `not-whitelisted`, `certificate-expired` or `tls-failed`.
  */
-export const askFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, signal, onCertificate }) =>
+export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, signal, onCertificate }) =>
   new Promise((resolve, reject) => {
     const where = `${address.host}:${address.port}`;
     const fail = (reason: ProbeFailure, message: string, cause?: unknown, tlsProblem?: string): void => {

@@ -1,6 +1,6 @@
 /** The interface to ZooKeeper. Other modules import only from this file. */
 export {
-  askFourLetterWord,
+  sendFourLetterWord,
   epochOf,
   formatHex,
   KEEPER_VERSION,
@@ -16,7 +16,7 @@ export {
 } from './four-letter-words.js';
 import { withDebugLog } from '../runtime/debug.js';
 import { formatServer } from './connect-string.js';
-import { askFourLetterWord, type Address, type FourLetterProbe } from './four-letter-words.js';
+import { sendFourLetterWord, type Address, type FourLetterProbe } from './four-letter-words.js';
 import type { OpenSession } from './port.js';
 import type { RoundTrip, RoundTripOptions } from './round-trip.js';
 
@@ -28,8 +28,8 @@ export {
   digestId,
   formatAclEntry,
   isOpenAcl,
-  isReadByAll,
-  isWholeAcl,
+  isWorldReadable,
+  isUnmaskedAcl,
   OPEN_ACL,
   parseAcl,
   parseAclEntry,
@@ -43,14 +43,14 @@ export {
 } from './connect-string.js';
 export {
   checkAcl,
-  LARGEST_TRANSACTION,
+  MAX_TRANSACTION_BYTES,
   requestSize,
   stepSize,
-  tooLarge,
+  requestTooLargeError,
   transactionSize,
 } from './session/request-checks.js';
 export { withManagedFipsAdvice } from './sasl-problems.js';
-export { outOfNumbers } from './out-of-numbers.js';
+export { sequenceExhaustedError } from './out-of-numbers.js';
 export {
   compareSequence,
   hasExhaustedCounter,
@@ -71,7 +71,7 @@ export interface ServerProbe extends FourLetterProbe {
 
 export const queryServer: ServerProbe = Object.assign<FourLetterProbe, Pick<ServerProbe, 'roundTrip'>>(
   (address, word, options) =>
-    withDebugLog('zookeeper', `${word} ${formatServer(address)}`, askFourLetterWord(address, word, options)),
+    withDebugLog('zookeeper', `${word} ${formatServer(address)}`, sendFourLetterWord(address, word, options)),
   {
     roundTrip: async (address, options) =>
       withDebugLog(

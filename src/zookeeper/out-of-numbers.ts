@@ -7,7 +7,7 @@ import { cmd } from '../runtime/text/suggestion.js';
  * that, in order; empty if the path cannot be removed. They are never removed recursively, so that the removal fails
  * while a client still holds the lock.
  */
-export function outOfNumbers(path: string, removals: readonly string[]): ZkdError {
+export function sequenceExhaustedError(path: string, removals: readonly string[]): ZkdError {
   const problem = `"${path}" has no sequence numbers left, so two clients could hold it at once`;
   const details = { reason: 'out-of-numbers', path } as const;
   if (removals.length === 0) {

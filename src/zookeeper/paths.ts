@@ -64,7 +64,7 @@ export function nodeName(path: string): string {
 }
 
 /** The path on the server. `chroot` is empty if there is none. */
-export const wholePath = (chroot: string, path: string): string => (path === '/' ? chroot || '/' : `${chroot}${path}`);
+export const addChroot = (chroot: string, path: string): string => (path === '/' ? chroot || '/' : `${chroot}${path}`);
 
 /** The path within the chroot. */
-export const pathBelow = (chroot: string, path: string): string => path.slice(chroot.length) || '/';
+export const stripChroot = (chroot: string, path: string): string => path.slice(chroot.length) || '/';

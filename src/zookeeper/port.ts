@@ -157,7 +157,7 @@ export interface ZooKeeperSession {
    */
   transact(steps: readonly TransactionStep[]): Promise<void>;
   /** Finds out whether the servers take a request of so many bytes. That may need a second session for a moment. */
-  takes(bytes: number): Promise<boolean>;
+  acceptsRequestSize(bytes: number): Promise<boolean>;
   getAcl(path: string): Promise<NodeAcl>;
   /** `version`: the expected version of the ACL (`aversion`). */
   setAcl(path: string, acl: readonly AclEntry[], options?: { readonly version?: number }): Promise<Stat>;

@@ -8,8 +8,14 @@
 import { addAbortSignal } from 'node:stream';
 import { setLoopAwareTimeout } from '../runtime/async/loop-aware-timeout.js';
 import type { Address } from './four-letter-words.js';
-import { closePacket, connectPacket, readGrant, transactionPacket, type SessionKey } from './protocol/jute.js';
-import { PacketCutter } from './protocol/packet-reader.js';
+import {
+  closePacket,
+  connectPacket,
+  readConnectResponse,
+  transactionPacket,
+  type SessionKey,
+} from './protocol/jute.js';
+import { PacketSplitter } from './protocol/packet-reader.js';
 import { openSocket } from './server-socket.js';
 
 export type RoundTrip =
@@ -57,7 +63,7 @@ const DISCONNECT_MS = 500;
 export function roundTrip(address: Address, options: RoundTripOptions): Promise<RoundTrip> {
   const { timeoutMs, signal, after, writes = 1, isPipelined = false, onGrant } = options;
   return new Promise((resolve, reject) => {
-    const cutter = new PacketCutter();
+    const cutter = new PacketSplitter();
     let session: SessionKey | undefined;
     let first: bigint | undefined;
     let writeMs: number | undefined;
@@ -95,7 +101,7 @@ export function roundTrip(address: Address, options: RoundTripOptions): Promise<
       if (after) succeed({ outcome: 'done', session: after });
       else if (session) receiveReply(packet, session);
       else {
-        session = readGrant(packet);
+        session = readConnectResponse(packet);
         grantedAt = performance.now();
         onGrant?.();
         sendNext();

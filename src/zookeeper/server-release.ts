@@ -2,7 +2,7 @@
  * Which requests a server knows. At an unknown one ZooKeeper closes the connection, and ClickHouse Keeper ends the
  * session. So a server is asked for its release before the first request that 3.4 does not have.
  */
-import { askFourLetterWord, KEEPER_VERSION, parseServerStatus } from './four-letter-words.js';
+import { sendFourLetterWord, KEEPER_VERSION, parseServerStatus } from './four-letter-words.js';
 import type { TlsOptions } from './port.js';
 import type { SocketAddress } from './server-socket.js';
 
@@ -15,14 +15,18 @@ const TIMEOUT_MS = 1000;
 export type NewerRequest = keyof typeof SINCE;
 
 /** Resolves with undefined if the server does not tell. Never rejects. */
-export type Knows = (request: NewerRequest) => Promise<boolean | undefined>;
+export type SupportCheck = (request: NewerRequest) => Promise<boolean | undefined>;
 
 /** Asks at the first call, and only once. */
-export function askWhatItKnows(address: SocketAddress, tls: TlsOptions | undefined, signal: AbortSignal): Knows {
+export function createSupportCheck(
+  address: SocketAddress,
+  tls: TlsOptions | undefined,
+  signal: AbortSignal,
+): SupportCheck {
   let asking: Promise<number | undefined> | undefined;
   return async (request) => {
     const options = { timeoutMs: TIMEOUT_MS, signal };
-    const minor = await (asking ??= askFourLetterWord({ ...address, tls }, 'srvr', options).then(
+    const minor = await (asking ??= sendFourLetterWord({ ...address, tls }, 'srvr', options).then(
       minorIn,
       () => undefined,
     ));

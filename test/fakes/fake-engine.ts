@@ -8,9 +8,9 @@ import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect } from 'vitest';
-import { byExistingDirectory } from '../../src/engine/docker/archive.js';
-import { EngineRefusal, toZkdError } from '../../src/engine/docker/errors.js';
-import { pullAbandoned } from '../../src/engine/docker/images.js';
+import { groupByExistingDirectory } from '../../src/engine/docker/archive.js';
+import { EngineApiError, toZkdError } from '../../src/engine/docker/errors.js';
+import { pullCancelledError } from '../../src/engine/docker/images.js';
 import type * as port from '../../src/engine/engine.js';
 import type { SwarmHost } from '../../src/engine/swarm/places.js';
 import { readTar } from '../../src/runtime/streams/tar.js';
@@ -180,7 +180,7 @@ export class FakeEngine implements port.Engine {
   }
 
   /** Lets the engine tell an event of a container that does nothing else. */
-  tell(idOrName: string, action: string, attributes: Readonly<Record<string, string>> = {}): void {
+  emitEvent(idOrName: string, action: string, attributes: Readonly<Record<string, string>> = {}): void {
     this.#emit(action, this.#get(idOrName), attributes);
   }
 
@@ -192,7 +192,7 @@ export class FakeEngine implements port.Engine {
 
   setHealth(idOrName: string, health: port.ContainerDetails['health']): void {
     const container = this.#get(idOrName);
-    Object.assign(container, { health, lastHealthCheck: { startedAt: this.#now(), isGood: health === 'healthy' } });
+    Object.assign(container, { health, lastHealthCheck: { startedAt: this.#now(), hasPassed: health === 'healthy' } });
     if (health !== null) this.#emit(`health_status: ${health}`, container);
   }
 
@@ -207,7 +207,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('info', [], 'get its version', () => this.version);
   }
 
-  createsContainersLast(): Promise<boolean> {
+  createsDependenciesFirst(): Promise<boolean> {
     return Promise.resolve(this.isLikePodman);
   }
 
@@ -237,7 +237,7 @@ export class FakeEngine implements port.Engine {
 
   listHosts(): Promise<SwarmHost[]> {
     return this.#call('listHosts', [], 'list the hosts of the swarm', () => {
-      if (!this.hosts) throw new EngineRefusal(503, 'This node is not a swarm manager. Use "docker swarm init"');
+      if (!this.hosts) throw new EngineApiError(503, 'This node is not a swarm manager. Use "docker swarm init"');
       return this.hosts;
     });
   }
@@ -253,19 +253,19 @@ export class FakeEngine implements port.Engine {
   createContainer(spec: port.ContainerSpec): Promise<string> {
     return this.#call('createContainer', [spec], `create container "${spec.name}"`, () => {
       if (!/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/.test(spec.name)) {
-        throw new EngineRefusal(
+        throw new EngineApiError(
           400,
           `Invalid container name (${spec.name}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`,
         );
       }
       const image = this.#image(spec.image);
-      if (image === undefined) throw new EngineRefusal(404, `No such image: ${withTag(spec.image)}`);
+      if (image === undefined) throw new EngineApiError(404, `No such image: ${withTag(spec.image)}`);
       this.#mustBeFree(spec.name);
       const isOnNetwork = [...this.#networks.values()].some(({ name }) => name === spec.network);
       if (this.isLikePodman && spec.network !== undefined && !isOnNetwork)
-        throw new EngineRefusal(404, `unable to find network with name or ID ${spec.network}: network not found`);
-      if (spec.place && !this.hosts?.some(({ id }) => id === spec.place?.host))
-        throw new EngineRefusal(400, `node ${spec.place.host} not found`);
+        throw new EngineApiError(404, `unable to find network with name or ID ${spec.network}: network not found`);
+      if (spec.placement && !this.hosts?.some(({ id }) => id === spec.placement?.host))
+        throw new EngineApiError(400, `node ${spec.placement.host} not found`);
       const container = this.#newContainer(spec, image);
       place(container);
       this.#containers.set(container.id, container);
@@ -278,7 +278,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('startContainer', [id], `start container "${id}"`, async () => {
       const container = this.#get(id);
       if (container.state === 'paused')
-        throw new EngineRefusal(409, 'cannot start a paused container, try unpause instead');
+        throw new EngineApiError(409, 'cannot start a paused container, try unpause instead');
       if (container.state === 'running' || container.state === 'restarting') return;
       await this.#start(container);
     });
@@ -311,15 +311,15 @@ export class FakeEngine implements port.Engine {
     });
   }
 
-  findMountsHere(id: string): Promise<readonly port.VolumeMount[]> {
-    return this.#call('findMountsHere', [id], `find the volumes of container "${id}"`, () =>
+  findLocalMounts(id: string): Promise<readonly port.VolumeMount[]> {
+    return this.#call('findLocalMounts', [id], `find the volumes of container "${id}"`, () =>
       (this.#get(id).spec.mounts ?? []).map(({ volume = '', target }) => ({ volume, target })),
     );
   }
 
-  execBeside(id: string, { command }: Pick<port.ExecOptions, 'command'>): Promise<port.ExecResult> {
+  execInSidecar(id: string, { command }: Pick<port.ExecOptions, 'command'>): Promise<port.ExecResult> {
     return this.#call(
-      'execBeside',
+      'execInSidecar',
       [id, { command }],
       `run ${command[0] ?? 'nothing'} beside container "${id}"`,
       async () => {
@@ -333,7 +333,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('killContainer', [id, signal], `send ${signal} to container "${id}"`, () => {
       const container = this.#get(id);
       if (!isAlive(container))
-        throw new EngineRefusal(409, `Cannot kill container: ${id}: Container ${container.id} is not running`);
+        throw new EngineApiError(409, `Cannot kill container: ${id}: Container ${container.id} is not running`);
       // As Docker: any signal sent by hand means that the next end is wanted.
       container.endsOnPurpose = true;
       if (container.state === 'restarting') return;
@@ -373,7 +373,7 @@ export class FakeEngine implements port.Engine {
         if (options.force !== true) {
           const procedure = container.state === 'paused' ? 'Unpause and then stop' : 'Stop';
           const words = `You cannot remove a ${container.state} container ${container.id}. ${procedure} the container before attempting removal or force remove`;
-          throw new EngineRefusal(409, words);
+          throw new EngineApiError(409, words);
         }
         container.endsOnPurpose = true;
         if (container.state !== 'restarting') this.#emit('kill', container, { signal: '9' });
@@ -446,20 +446,20 @@ export class FakeEngine implements port.Engine {
   writeFiles(id: string, files: readonly port.FileEntry[]): Promise<void> {
     return this.#call('writeFiles', [id, files], `write files into container "${id}"`, () => {
       const container = this.#get(id);
-      for (const [root, entries] of byExistingDirectory(files)) {
+      for (const [root, entries] of groupByExistingDirectory(files)) {
         if (container.files.get(root) === undefined)
-          throw new EngineRefusal(404, `Could not find the file ${root} in container ${id}`);
+          throw new EngineApiError(404, `Could not find the file ${root} in container ${id}`);
         for (const { path, content } of entries) {
           const there = content === undefined ? undefined : container.files.get(path);
           if (there && there.content === undefined) {
-            throw new EngineRefusal(
+            throw new EngineApiError(
               400,
               `cannot overwrite directory "${path}" with non-directory "${posix.relative(root, path)}"`,
             );
           }
         }
         for (const entry of entries)
-          if (!container.files.put(entry)) throw new EngineRefusal(400, 'extraction point is not a directory');
+          if (!container.files.put(entry)) throw new EngineApiError(400, 'extraction point is not a directory');
       }
     });
   }
@@ -515,7 +515,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('writeArchive', [id, directory], `write files into container "${id}"`, async () => {
       const { files } = this.#get(id);
       if (files.get(directory) === undefined)
-        throw new EngineRefusal(404, `Could not find the file ${directory} in container ${id}`);
+        throw new EngineApiError(404, `Could not find the file ${directory} in container ${id}`);
       for await (const { name, type, content, mode, uid, gid } of readTar(archive)) {
         const chunks: Uint8Array[] = [];
         for await (const chunk of content) chunks.push(chunk);
@@ -626,9 +626,9 @@ export class FakeEngine implements port.Engine {
           'Get "https://registry.invalid/v2/": dial tcp: lookup registry.invalid: no such host',
       );
       const answer = await Promise.race([aborted(options.signal), pull]);
-      if (answer === undefined) throw pullAbandoned(reference, options.signal?.reason);
+      if (answer === undefined) throw pullCancelledError(reference, options.signal?.reason);
       if (typeof answer !== 'string') return this.addImage(reference, answer);
-      throw toZkdError(new EngineRefusal(500, answer), attempt);
+      throw toZkdError(new EngineApiError(500, answer), attempt);
     });
   }
 
@@ -648,10 +648,10 @@ export class FakeEngine implements port.Engine {
   createNetwork(spec: port.NetworkSpec): Promise<string> {
     return this.#call('createNetwork', [spec], `create network "${spec.name}"`, () => {
       if (this.isLikePodman && [...this.#networks.values()].some(({ name }) => name === spec.name))
-        throw new EngineRefusal(409, `network name ${spec.name} already used: network already exists`);
+        throw new EngineApiError(409, `network name ${spec.name} already used: network already exists`);
       const id = this.#newId();
       if (spec.subnet !== undefined && [...this.#subnets.values()].includes(spec.subnet)) {
-        throw new EngineRefusal(403, 'Pool overlaps with other one on this address space');
+        throw new EngineApiError(403, 'Pool overlaps with other one on this address space');
       }
       this.#subnets.set(id, spec.subnet ?? `172.${20 + this.#subnets.size}.0.0/16`);
       this.#networks.set(id, {
@@ -687,7 +687,7 @@ export class FakeEngine implements port.Engine {
       if (matches.length === 0) return;
       const network = this.#network(id);
       if (this.#attached(network.id).length > 0) {
-        throw new EngineRefusal(
+        throw new EngineApiError(
           403,
           `error while removing network: network ${network.name} id ${network.id} has active endpoints`,
         );
@@ -768,7 +768,7 @@ export class FakeEngine implements port.Engine {
     return this.#call('removeVolume', [name], `remove volume "${name}"`, () => {
       const users = this.#users(name);
       if (users.length > 0)
-        throw new EngineRefusal(409, `remove ${name}: volume is in use - [${users.map(({ id }) => id).join(', ')}]`);
+        throw new EngineApiError(409, `remove ${name}: volume is in use - [${users.map(({ id }) => id).join(', ')}]`);
       this.#volumes.delete(name);
     });
   }
@@ -790,7 +790,7 @@ export class FakeEngine implements port.Engine {
       if (failure !== undefined) throw failure;
       return await work();
     } catch (error) {
-      if (error instanceof EngineRefusal) throw toZkdError(error, { what, endpoint: this.endpoint });
+      if (error instanceof EngineApiError) throw toZkdError(error, { what, endpoint: this.endpoint });
       throw error;
     }
   }
@@ -845,7 +845,7 @@ export class FakeEngine implements port.Engine {
       container.ports = this.#bind(container);
     } catch (error) {
       this.#detachAll(container);
-      if (error instanceof EngineRefusal) container.startError = error.words;
+      if (error instanceof EngineApiError) container.startError = error.words;
       if (container.exitCode === 0) container.exitCode = 128;
       throw error;
     }
@@ -930,17 +930,17 @@ export class FakeEngine implements port.Engine {
     return (container.spec.ports ?? []).map((binding) => {
       const hostPort = binding.hostPort || 49_153 + this.#count++;
       const bound = [...this.#containers.values()]
-        .filter((other) => other !== container && other.spec.place?.host === container.spec.place?.host)
+        .filter((other) => other !== container && other.spec.placement?.host === container.spec.placement?.host)
         .flatMap(({ ports }) => ports);
       const overlaps = (address: string): boolean =>
         [address, binding.hostAddress].includes('0.0.0.0') || address === binding.hostAddress;
       const where = `${binding.hostAddress}:${hostPort}`;
       const prefix = `driver failed programming external connectivity on endpoint ${container.name} (${this.#newId()}): `;
       if (bound.some((other) => other.hostPort === hostPort && overlaps(other.hostAddress))) {
-        throw new EngineRefusal(500, `${prefix}Bind for ${where} failed: port is already allocated`);
+        throw new EngineApiError(500, `${prefix}Bind for ${where} failed: port is already allocated`);
       }
       if (this.#taken.some((taken) => taken.port === hostPort && overlaps(taken.address))) {
-        throw new EngineRefusal(
+        throw new EngineApiError(
           500,
           `${prefix}Error starting userland proxy: listen tcp4 ${where}: bind: address already in use`,
         );
@@ -953,7 +953,7 @@ export class FakeEngine implements port.Engine {
     const owner = [...this.#containers.values()].find((container) => container.name === name);
     if (owner === undefined) return;
     const words = `Conflict. The container name "/${name}" is already in use by container "${owner.id}". You have to remove (or rename) that container to be able to reuse that name.`;
-    throw new EngineRefusal(409, words);
+    throw new EngineApiError(409, words);
   }
 
   #volume(name: string, labels: port.Labels, anonymous: boolean): FakeVolume {
@@ -984,9 +984,9 @@ export class FakeEngine implements port.Engine {
   #network(idOrName: string): port.NetworkSummary {
     const matches = this.#matchingNetworks(idOrName);
     const [network] = matches;
-    if (network === undefined) throw new EngineRefusal(404, `network ${idOrName} not found`);
+    if (network === undefined) throw new EngineApiError(404, `network ${idOrName} not found`);
     if (matches.length > 1)
-      throw new EngineRefusal(400, `network ${idOrName} is ambiguous (${matches.length} matches found on name)`);
+      throw new EngineApiError(400, `network ${idOrName} is ambiguous (${matches.length} matches found on name)`);
     return network;
   }
 
@@ -1002,20 +1002,20 @@ export class FakeEngine implements port.Engine {
 
   #get(idOrName: string): FakeContainer {
     const container = this.#find(idOrName);
-    if (container === undefined) throw new EngineRefusal(404, `No such container: ${idOrName}`);
+    if (container === undefined) throw new EngineApiError(404, `No such container: ${idOrName}`);
     return container;
   }
 
   #mustRun({ id, state }: FakeContainer): void {
     if (state === 'restarting')
-      throw new EngineRefusal(409, `Container ${id} is restarting, wait until the container is running`);
-    if (state !== 'running') throw new EngineRefusal(409, `Container ${id} is not running`);
+      throw new EngineApiError(409, `Container ${id} is restarting, wait until the container is running`);
+    if (state !== 'running') throw new EngineApiError(409, `Container ${id} is not running`);
   }
 
   #mayRunInside(id: string): FakeContainer {
     const container = this.#get(id);
     if (container.state === 'paused')
-      throw new EngineRefusal(409, `Container ${id} is paused, unpause the container before exec`);
+      throw new EngineApiError(409, `Container ${id} is paused, unpause the container before exec`);
     this.#mustRun(container);
     return container;
   }
@@ -1037,10 +1037,10 @@ export class FakeEngine implements port.Engine {
 
   #summary(container: FakeContainer): port.ContainerSummary {
     const { id, name, spec, image, state, createdAt, networks, volumes } = container;
-    const host = this.hosts?.find((other) => other.id === spec.place?.host);
+    const host = this.hosts?.find((other) => other.id === spec.placement?.host);
     return {
-      ...(spec.place && !host && { trouble: 'its host is no longer in the swarm' }),
-      ...(host?.obstacle ? { trouble: `its host ${host.name} is ${host.obstacle}` } : {}),
+      ...(spec.placement && !host && { swarmError: 'its host is no longer in the swarm' }),
+      ...(host?.unavailableReason ? { swarmError: `its host ${host.name} is ${host.unavailableReason}` } : {}),
       id,
       name,
       image: spec.image,
@@ -1081,10 +1081,10 @@ export class FakeEngine implements port.Engine {
       memoryBytes: spec.memoryBytes ?? 0,
       tty: false,
       lastHealthCheck: container.lastHealthCheck,
-      hasOwnProcesses: true,
+      hasOwnPidNamespace: true,
       networkAliases: Object.fromEntries([...container.networks].map(([name, { aliases }]) => [name, aliases])),
       command: spec.command ?? image.command ?? [],
-      wantedPorts: [...(spec.ports ?? [])],
+      configuredPorts: [...(spec.ports ?? [])],
     };
   }
 
@@ -1187,7 +1187,7 @@ function copyBelow(from: FakeTree, target: string, to: FakeTree): void {
 
 /** Gives a container the files that the swarm has for it. */
 function place({ files, spec }: FakeContainer): void {
-  const { files: given = [], secret } = spec.place ?? {};
+  const { files: given = [], secret } = spec.placement ?? {};
   for (const { path, content, mode } of [...given, ...(secret ? [secret] : [])]) {
     files.put({ path: posix.dirname(path), mode: 0o755, uid: 0, gid: 0 });
     files.put({ path, content, mode, uid: 1000, gid: 1000 });

@@ -3,7 +3,7 @@ import type { ExecResult } from '../../src/engine/index.js';
 import type { FakeContainer } from './fake-engine.js';
 
 /** The one session that every member has. */
-export const OPEN_SESSION = 0x100_0000_0000_0001n;
+export const OPEN_SESSION_ID = 0x100_0000_0000_0001n;
 
 /** Returns undefined for other commands. */
 export function runEpochScript({ files }: FakeContainer, command: readonly string[]): Partial<ExecResult> | undefined {
@@ -12,7 +12,12 @@ export function runEpochScript({ files }: FakeContainer, command: readonly strin
     files.put({ path, content, mode: 0o644, uid: 1000, gid: 1000 });
   if (script === 'read-sessions') {
     const accepted = files.get('/data/version-2/acceptedEpoch')?.content?.toString() ?? '1';
-    const lines = ['Zxid: 0x100000001', `Session: 0x${OPEN_SESSION.toString(16)}`, 'Sessions: 1', `Epoch: ${accepted}`];
+    const lines = [
+      'Zxid: 0x100000001',
+      `Session: 0x${OPEN_SESSION_ID.toString(16)}`,
+      'Sessions: 1',
+      `Epoch: ${accepted}`,
+    ];
     return { stdout: Buffer.from(lines.join('\n')) };
   }
   if (script !== 'write-epoch') return undefined;

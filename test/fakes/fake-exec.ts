@@ -2,7 +2,13 @@
  * A command that runs inside a fake container with its streams attached: one side for zkd, one for the test that plays
  * the command.
  */
-import type { AttachedExec, AttachedExecOptions, ExecEnd, OutputChunk, TerminalSize } from '../../src/engine/engine.js';
+import type {
+  AttachedExec,
+  AttachedExecOptions,
+  ExecExitStatus,
+  OutputChunk,
+  TerminalSize,
+} from '../../src/engine/engine.js';
 
 /** The command's side. */
 export interface FakeProgram {
@@ -84,7 +90,7 @@ export class FakeExec implements AttachedExec {
   readonly #output = new Channel<OutputChunk>();
   readonly #input = new Channel<Buffer>();
   readonly #listeners: ((name: string) => void)[] = [];
-  readonly #ended: Promise<ExecEnd>;
+  readonly #ended: Promise<ExecExitStatus>;
   #kill: (exitCode: number) => void = () => undefined;
   #size: TerminalSize | undefined;
   #isOver = false;
@@ -146,7 +152,7 @@ export class FakeExec implements AttachedExec {
     return true;
   }
 
-  end(): Promise<ExecEnd> {
+  end(): Promise<ExecExitStatus> {
     return this.#ended;
   }
 

@@ -14,7 +14,7 @@ import type { FakeContainer, FakeEngine } from './fake-engine.js';
 import { runEpochScript } from './fake-epoch.js';
 import type { FakeZooKeeper } from './fake-session.js';
 import { acceptsClient, parseCertificate, runTrustScript, trustStoreOf } from './fake-trust.js';
-import { countWatches, isSessionWord, tellOfSessions } from './session-words.js';
+import { countWatches, isSessionWord, formatSessionReport } from './session-words.js';
 
 /** What a member does instead of serving well. */
 export interface Misbehaviour {
@@ -48,7 +48,7 @@ interface Server {
   readonly standalone: boolean;
   mismatches: number;
   /** The kinds of clients, as configured at its start. */
-  readonly takes: { readonly plain: boolean; readonly tls: boolean };
+  readonly accepts: { readonly plain: boolean; readonly tls: boolean };
   readonly expiresAt: Date | undefined;
   /** The trust store at its start. */
   readonly trustStore: string;
@@ -76,7 +76,7 @@ export class FakeMembers {
   readonly #misbehaviours = new Map<string, Misbehaviour>();
   #isBroken: (zooCfg: string) => boolean = () => false;
   /** Every question, as `word host:port`. */
-  readonly questions: string[] = [];
+  readonly queries: string[] = [];
   /** How many writes were logged, by round trips too. */
   writes = 0;
   /** A member that has missed this many writes gets the leader's whole tree. */
@@ -91,7 +91,7 @@ export class FakeMembers {
   }
 
   /** Lets a member, by its container's name, misbehave from now on; undefined lets it be well again. */
-  tell(container: string, misbehaviour: Misbehaviour | undefined): void {
+  setMisbehaviour(container: string, misbehaviour: Misbehaviour | undefined): void {
     if (misbehaviour) this.#misbehaviours.set(container, misbehaviour);
     else this.#misbehaviours.delete(container);
   }
@@ -113,7 +113,7 @@ export class FakeMembers {
   }
 
   readonly #answer: FourLetterProbe = async (address, word, { signal, onCertificate }) => {
-    this.questions.push(`${word} ${address.host}:${address.port}`);
+    this.queries.push(`${word} ${address.host}:${address.port}`);
     await Promise.resolve();
     signal?.throwIfAborted();
     const fail = (reason: ProbeFailure, message: string): never => {
@@ -123,7 +123,7 @@ export class FakeMembers {
     };
     const server = this.#serverAt(address);
     if (!server) return fail('port-closed', `${address.host}:${address.port} cannot be reached: connect ECONNREFUSED`);
-    if (!(address.tls ? server.takes.tls : server.takes.plain))
+    if (!(address.tls ? server.accepts.tls : server.accepts.plain))
       return fail('closed', 'it does not take this kind of connection');
     if (address.tls && server.expiresAt) {
       if (server.expiresAt.getTime() < Date.now()) return fail('certificate-expired', 'its certificate has expired');
@@ -140,7 +140,10 @@ export class FakeMembers {
     const state = this.#stateOf(server, misbehaviour);
     if (!state) return fail('not-serving', NOT_SERVING);
     if (isSessionWord(word))
-      return tellOfSessions(word, this.znodes?.clients ?? [], { port: address.port, leads: state.mode !== 'follower' });
+      return formatSessionReport(word, this.znodes?.clients ?? [], {
+        port: address.port,
+        leads: state.mode !== 'follower',
+      });
     if (word !== 'mntr') return srvr(state);
     return `${mntr(state)}zk_watch_count\t${countWatches(this.znodes?.clients ?? [], address.port)}\n`;
   };
@@ -157,9 +160,9 @@ export class FakeMembers {
   };
 
   /** A probe whose four-letter words a test answers or watches. */
-  readonly askWith = (answer: FourLetterProbe): ServerProbe => Object.assign(answer, { roundTrip: this.#roundTrip });
+  readonly probeWith = (answer: FourLetterProbe): ServerProbe => Object.assign(answer, { roundTrip: this.#roundTrip });
 
-  readonly probe = this.askWith(this.#answer);
+  readonly probe = this.probeWith(this.#answer);
 
   /** Lets a quorum log a write, which creates a znode if one is named. Returns whether it was acknowledged. */
   write(cluster: string, znode?: string): boolean {
@@ -205,12 +208,15 @@ export class FakeMembers {
 
   #serverAt(address: Address): Server | undefined {
     const isAt = ({ spec, ports }: FakeContainer): boolean => {
-      const host = this.#engine.hosts?.find(({ id }) => id === spec.place?.host);
-      if (spec.place && (!host || host.obstacle === 'down' || ![host.address, host.name].includes(address.host)))
+      const host = this.#engine.hosts?.find(({ id }) => id === spec.placement?.host);
+      if (
+        spec.placement &&
+        (!host || host.unavailableReason === 'down' || ![host.address, host.name].includes(address.host))
+      )
         return false;
-      if (!spec.place && address.host === spec.name)
+      if (!spec.placement && address.host === spec.name)
         return ports.some(({ containerPort }) => containerPort === address.port);
-      if (!spec.place && address.host.startsWith('zkd-')) return false;
+      if (!spec.placement && address.host.startsWith('zkd-')) return false;
       return ports.some(({ hostPort }) => hostPort === address.port);
     };
     return [...this.#servers.values()].find(({ container }) => container.state === UP && isAt(container));
@@ -238,7 +244,7 @@ export class FakeMembers {
       this.#engine.exit(container.id, 2);
       return;
     }
-    if (container.spec.place) writeOwnConfiguration(container);
+    if (container.spec.placement) writeOwnConfiguration(container);
     container.files.delete('/datalog/initialize');
     // In this order, as a real server creates their folders.
     for (const path of [LOG, SNAPSHOT]) {
@@ -282,7 +288,7 @@ export class FakeMembers {
     }
     const certificate = container.files.get('/conf/member.pem')?.content;
     const server = {
-      takes: {
+      accepts: {
         plain: hasPlainPort,
         tls: (isTlsOnly && isReachable) || (hasPlainPort && zooCfg.includes('client.portUnification=true')),
       },
@@ -347,9 +353,9 @@ export class FakeMembers {
       (server) =>
         server.cluster === cluster &&
         server.container.state === UP &&
-        (!server.container.spec.place ||
+        (!server.container.spec.placement ||
           this.#engine.hosts?.some(
-            ({ id, obstacle }) => id === server.container.spec.place?.host && obstacle !== 'down',
+            ({ id, unavailableReason }) => id === server.container.spec.placement?.host && unavailableReason !== 'down',
           )) &&
         [...server.container.networks.values()].some(({ address }) => address),
     );
@@ -429,7 +435,7 @@ function writeOwnConfiguration({ files, spec }: FakeContainer): void {
   const textOf = (path: string): string => files.get(path)?.content?.toString() ?? '';
   const id = spec.env?.['ZOO_MY_ID'] ?? '';
   const owner = { mode: 0o644, uid: 1000, gid: 1000 };
-  for (const { path, content } of spec.place?.files ?? [])
+  for (const { path, content } of spec.placement?.files ?? [])
     if (path.startsWith('/zkd/conf/')) files.put({ path: path.slice('/zkd'.length), content, ...owner });
   const isListed = textOf(DYNAMIC).includes(`server.${id}=`);
   const servers = isListed ? `dynamicConfigFile=${DYNAMIC}` : textOf('/zkd/servers');
@@ -466,13 +472,13 @@ const mntr = ({ mode, synced, mismatches }: State): string =>
   `zk_version\t3.9.3\nzk_digest_mismatches_count\t${mismatches}\nzk_server_state\t${mode}\n${mode === 'leader' ? `zk_learners\t${synced}\nzk_synced_followers\t${synced}\n` : ''}`;
 
 function conf(
-  { id, servers, standalone, container, takes }: Server,
+  { id, servers, standalone, container, accepts }: Server,
   { serverId, without }: Misbehaviour,
   version: string,
 ): string {
   const tick =
     /^tickTime=\d+$/m.exec(container.files.get('/conf/zoo.cfg')?.content?.toString() ?? '')?.[0] ?? 'tickTime=3000';
-  const head = `clientPort=${takes.plain ? container.spec.ports?.[0]?.containerPort : -1}\ndataDir=/data/version-2\n${tick}\nserverId=${standalone ? 0 : (serverId ?? id)}\n`;
+  const head = `clientPort=${accepts.plain ? container.spec.ports?.[0]?.containerPort : -1}\ndataDir=/data/version-2\n${tick}\nserverId=${standalone ? 0 : (serverId ?? id)}\n`;
   if (standalone) return head;
   const lines = [...servers].filter(([peer]) => peer !== without).map(([peer, line]) => `server.${peer}=${line}`);
   return `${head}membership: \n${lines.join('\n')}\nversion=${version}`;

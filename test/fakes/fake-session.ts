@@ -10,19 +10,19 @@ import { currentTimestamp, type Timestamp } from '../../src/runtime/timestamp.js
 import { isWithin } from '../../src/znodes/index.js';
 import type * as port from '../../src/zookeeper/port.js';
 import { digestId } from '../../src/zookeeper/index.js';
-import { sessionError, type Asked } from '../../src/zookeeper/errors.js';
+import { sessionError, type ZnodeOperation } from '../../src/zookeeper/errors.js';
 import { checkPath } from '../../src/zookeeper/paths.js';
 import {
   checkAcl,
   checkSteps,
   checkTtl,
-  MAX_REQUEST,
+  MAX_REQUEST_BYTES,
   requestSize,
-  tooLarge,
+  requestTooLargeError,
   transactionSize,
-  versionNumber,
+  toVersionNumber,
 } from '../../src/zookeeper/session/request-checks.js';
-import { type Asker, FakeTree, parentOf, treeFailure, type TreeEvent } from './fake-tree.js';
+import { type Caller, FakeTree, parentOf, treeFailure, type TreeEvent } from './fake-tree.js';
 import type { FakeClient } from './session-words.js';
 
 /** The port's methods that are a request. */
@@ -35,7 +35,7 @@ export type FakeMethod = Exclude<
   | 'state'
   | 'chroot'
   | 'close'
-  | 'takes'
+  | 'acceptsRequestSize'
   | 'hasCredentials'
   | 'isSuperUser'
   | 'authenticate'
@@ -60,7 +60,7 @@ export interface FakeNode extends port.CreateOptions {
   readonly data?: string | Uint8Array;
 }
 
-const TEST: Asker = { sessionId: '0x0', identities: [], isSuper: true };
+const TEST: Caller = { sessionId: '0x0', identities: [], isSuper: true };
 /** As in "Cannot ... znode". */
 const VERBS: Readonly<Record<FakeMethod, string>> = {
   get: 'read',
@@ -94,8 +94,8 @@ export class FakeZooKeeper {
   /** Why no session can be opened. */
   unreachable: string | undefined;
   /** Requests under way, and the most there ever were. */
-  underWay = 0;
-  mostUnderWay = 0;
+  inFlight = 0;
+  maxInFlight = 0;
   readonly #sessions = new Map<string, FakeSession>();
   readonly #failures: Failure[] = [];
   #count = 0;
@@ -249,7 +249,7 @@ class FakeSession implements port.ZooKeeperSession {
   state: port.SessionState = 'connected';
   readonly isReadOnly = false;
   readonly #server: FakeZooKeeper;
-  #asker: Asker;
+  #asker: Caller;
   readonly #chroot: string;
   readonly #operationMs: number;
   readonly #watches = new Set<FakeWatch>();
@@ -334,7 +334,7 @@ class FakeSession implements port.ZooKeeperSession {
 
   set(path: string, data: Uint8Array, { version }: { readonly version?: number } = {}): Promise<port.Stat> {
     return this.#request('set', path, (full, tree) => {
-      versionNumber(version);
+      toVersionNumber(version);
       checkSize({ verb: VERBS.set, path }, requestSize(full, data));
       return tree.set(full, data, version, this.#asker);
     });
@@ -342,7 +342,7 @@ class FakeSession implements port.ZooKeeperSession {
 
   delete(path: string, { version }: { readonly version?: number } = {}): Promise<void> {
     return this.#request('delete', path, (full, tree) => {
-      versionNumber(version);
+      toVersionNumber(version);
       tree.delete(full, version, this.#asker);
     });
   }
@@ -368,14 +368,14 @@ class FakeSession implements port.ZooKeeperSession {
     { version }: { readonly version?: number } = {},
   ): Promise<port.Stat> {
     return this.#request('setAcl', path, (full, tree) => {
-      versionNumber(version);
+      toVersionNumber(version);
       checkAcl({ verb: VERBS.setAcl, path }, acl, this);
       return tree.setAcl(full, acl, version, this.#asker);
     });
   }
 
-  async takes(bytes: number): Promise<boolean> {
-    return bytes <= MAX_REQUEST;
+  async acceptsRequestSize(bytes: number): Promise<boolean> {
+    return bytes <= MAX_REQUEST_BYTES;
   }
 
   async transact(steps: readonly port.TransactionStep[]): Promise<void> {
@@ -493,7 +493,7 @@ class FakeSession implements port.ZooKeeperSession {
     const server = this.#server;
     const full = path === '/' && this.#chroot !== '' ? this.#chroot : `${this.#chroot}${path}`;
     this.#own += 1;
-    server.mostUnderWay = Math.max(server.mostUnderWay, (server.underWay += 1));
+    server.maxInFlight = Math.max(server.maxInFlight, (server.inFlight += 1));
     try {
       await turn();
       if (this.state === 'disconnected') await this.#reconnected(method, path);
@@ -515,7 +515,7 @@ class FakeSession implements port.ZooKeeperSession {
       throw this.#seenFromHere(error, method, full, path);
     } finally {
       this.#own -= 1;
-      server.underWay -= 1;
+      server.inFlight -= 1;
     }
   }
 
@@ -586,6 +586,6 @@ class FakeSession implements port.ZooKeeperSession {
 
 const turn = (): Promise<void> => new Promise((resolve) => nextTurn(resolve));
 
-function checkSize(asked: Asked, size: number): void {
-  if (size > MAX_REQUEST) throw tooLarge(asked, size);
+function checkSize(asked: ZnodeOperation, size: number): void {
+  if (size > MAX_REQUEST_BYTES) throw requestTooLargeError(asked, size);
 }

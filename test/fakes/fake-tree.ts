@@ -24,7 +24,7 @@ export function treeFailure(reason: SessionReason, path: string): ZkdError {
 }
 
 /** Who asks: the session, and what it proved to be. */
-export interface Asker {
+export interface Caller {
   readonly sessionId: string;
   /** `digest` ids: `user:base64(sha1(user:password))`. */
   readonly identities: readonly string[];
@@ -37,7 +37,7 @@ export interface TreeEvent {
   readonly path: string;
   readonly kind: 'created' | 'changed' | 'deleted';
   /** Of the node as it is now, or was last. */
-  readonly mayRead: (asker: Asker) => boolean;
+  readonly mayRead: (asker: Caller) => boolean;
 }
 
 interface Znode {
@@ -106,28 +106,28 @@ export class FakeTree {
     return node ? statOf(node) : null;
   }
 
-  read(path: string, asker: Asker): Buffer {
+  read(path: string, asker: Caller): Buffer {
     return copyOf(this.#allowed(path, asker, 'read').data);
   }
 
   /** Null where there is no such node. */
-  exists(path: string, asker: Asker): Stat | null {
+  exists(path: string, asker: Caller): Stat | null {
     const node = this.#nodes.get(path);
     if (node && this.hidesStats && !may(node, asker, 'read')) throw treeFailure('no-auth', path);
     return this.stat(path);
   }
 
   /** Null where there is no such node. */
-  readOrNull(path: string, asker: Asker): Buffer | null {
+  readOrNull(path: string, asker: Caller): Buffer | null {
     return this.#nodes.has(path) ? this.read(path, asker) : null;
   }
 
   /** Sorted by code point, which is what JavaScript sorts by where no surrogates are allowed. */
-  children(path: string, asker: Asker): string[] {
+  children(path: string, asker: Caller): string[] {
     return [...this.#allowed(path, asker, 'read').children].sort();
   }
 
-  acl(path: string, asker: Asker): readonly AclEntry[] {
+  acl(path: string, asker: Caller): readonly AclEntry[] {
     const node = this.#node(path);
     if (may(node, asker, 'admin')) return node.acl;
     if (!may(node, asker, 'read')) throw treeFailure('no-auth', path);
@@ -136,7 +136,7 @@ export class FakeTree {
     );
   }
 
-  create(path: string, data: Uint8Array, options: CreateOptions, asker: Asker): string {
+  create(path: string, data: Uint8Array, options: CreateOptions, asker: Caller): string {
     const { mode = 'persistent', ttlMs } = options;
     if (ttlMs !== undefined && !this.supportsTtl) throw treeFailure('unsupported', path);
     const acl = fixedAcl(path, options.acl ?? OPEN_ACL, asker);
@@ -159,7 +159,7 @@ export class FakeTree {
     return made;
   }
 
-  set(path: string, data: Uint8Array, version: number | undefined, asker: Asker): Stat {
+  set(path: string, data: Uint8Array, version: number | undefined, asker: Caller): Stat {
     const node = this.#allowed(path, asker, 'write');
     if (version !== undefined && version !== node.version) throw treeFailure('bad-version', path);
     Object.assign(node, {
@@ -172,7 +172,7 @@ export class FakeTree {
     return statOf(node);
   }
 
-  delete(path: string, version: number | undefined, asker: Asker): void {
+  delete(path: string, version: number | undefined, asker: Caller): void {
     if (path === '/') throw treeFailure('invalid-path', path);
     const node = this.#node(path);
     if (!may(this.#node(parentOf(path)), asker, 'delete')) throw treeFailure('no-auth', path);
@@ -181,7 +181,7 @@ export class FakeTree {
     this.#remove(path);
   }
 
-  setAcl(path: string, wanted: readonly AclEntry[], version: number | undefined, asker: Asker): Stat {
+  setAcl(path: string, wanted: readonly AclEntry[], version: number | undefined, asker: Caller): Stat {
     const acl = fixedAcl(path, wanted, asker);
     const node = this.#allowed(path, asker, 'admin');
     if (version !== undefined && version !== node.aversion) throw treeFailure('bad-version', path);
@@ -191,7 +191,7 @@ export class FakeTree {
   }
 
   /** Does all steps or none; `onStep` is told each before it is done. */
-  transact(steps: readonly TransactionStep[], asker: Asker, onStep: (step: TransactionStep) => void): void {
+  transact(steps: readonly TransactionStep[], asker: Caller, onStep: (step: TransactionStep) => void): void {
     const tell = this.onEvent;
     const events: TreeEvent[] = [];
     const undo: (() => void)[] = [];
@@ -213,7 +213,7 @@ export class FakeTree {
     for (const event of events) tell(event);
   }
 
-  #do(step: TransactionStep, asker: Asker): void {
+  #do(step: TransactionStep, asker: Caller): void {
     const { kind, path } = step;
     if (kind === 'create') this.create(path, step.data, { acl: step.acl }, asker);
     else if (kind === 'set') this.set(path, step.data, step.version, asker);
@@ -318,14 +318,14 @@ export class FakeTree {
     return node;
   }
 
-  #allowed(path: string, asker: Asker, permission: Permission): Znode {
+  #allowed(path: string, asker: Caller, permission: Permission): Znode {
     const node = this.#node(path);
     if (!may(node, asker, permission)) throw treeFailure('no-auth', path);
     return node;
   }
 }
 
-function may({ acl }: Znode, { identities, isSuper = false }: Asker, permission: Permission): boolean {
+function may({ acl }: Znode, { identities, isSuper = false }: Caller, permission: Permission): boolean {
   if (isSuper) return true;
   return acl.some(
     ({ scheme, id, permissions }) =>
@@ -335,7 +335,7 @@ function may({ acl }: Znode, { identities, isSuper = false }: Asker, permission:
 }
 
 /** `auth` becomes whoever asks, as ZooKeeper does it before it looks at the tree. */
-function fixedAcl(path: string, acl: readonly AclEntry[], { identities }: Asker): readonly AclEntry[] {
+function fixedAcl(path: string, acl: readonly AclEntry[], { identities }: Caller): readonly AclEntry[] {
   const fixed = acl.flatMap((entry) =>
     entry.scheme === 'auth'
       ? identities.map((id) => ({ scheme: 'digest', id, permissions: entry.permissions }))

@@ -33,7 +33,7 @@ export class FakeWatchdog implements Watchdog {
   }
 
   /** Resolves at the next message of this kind. Only one call at a time for each kind. */
-  hears(kind: WatchdogMessage['kind']): Promise<void> {
+  waitForMessage(kind: WatchdogMessage['kind']): Promise<void> {
     return new Promise((resolve) => this.#awaited.set(kind, resolve));
   }
 }

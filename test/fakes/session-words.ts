@@ -24,7 +24,7 @@ export const isSessionWord = (word: string): word is SessionWord => ['cons', 'du
  * The answer of the server with this client port. It knows all sessions, and the connections and watches of its own;
  * the leader when they end.
  */
-export function tellOfSessions(
+export function formatSessionReport(
   word: SessionWord,
   clients: readonly FakeClient[],
   { port, leads }: { readonly port: number; readonly leads: boolean },

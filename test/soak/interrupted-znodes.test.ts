@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasReason } from '../../src/errors.js';
 import { retryUntil } from '../../src/runtime/async/retry-until.js';
 import { formatEnd, formatHeader, formatRecord } from '../../src/znodes/transfer/record-format.js';
-import { askFourLetterWord, digestId, openSession, parseAcl, parseConnectString } from '../../src/zookeeper/index.js';
+import { sendFourLetterWord, digestId, openSession, parseAcl, parseConnectString } from '../../src/zookeeper/index.js';
 import { openKazoo } from '../support/clients/foreign-clients.js';
 import {
   docker,
@@ -183,7 +183,7 @@ describe('without a quorum', () => {
     // A server that has just lost the others says nothing for a while.
     const [left] = parseConnectString(cluster.members[0]?.address ?? '').servers;
     const isAlone = () =>
-      askFourLetterWord(left ?? expect.fail('no member'), 'srvr', { timeoutMs: 500 }).then(
+      sendFourLetterWord(left ?? expect.fail('no member'), 'srvr', { timeoutMs: 500 }).then(
         () => undefined,
         (error: unknown) => (hasReason(error, 'not-serving') ? true : undefined),
       );

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { askFourLetterWord } from '../../src/zookeeper/index.js';
+import { sendFourLetterWord } from '../../src/zookeeper/index.js';
 import { expectEverydayWork } from '../support/stories/any-server-story.js';
 import { freePort } from '../support/free-port.js';
 
@@ -29,6 +29,6 @@ it('everyday commands work with ZooKeeper 3.4', async () => {
     server.kill();
     await server;
   });
-  await expect.poll(() => askFourLetterWord({ host, port }, 'srvr', { timeoutMs: 1000 })).toContain('version: 3.4.');
+  await expect.poll(() => sendFourLetterWord({ host, port }, 'srvr', { timeoutMs: 1000 })).toContain('version: 3.4.');
   await expectEverydayWork({ env: { ZKD_CONNECT: `${host}:${port}` } });
 });

@@ -2,7 +2,7 @@
 import { messageOf } from '../../errors.js';
 import { gunzip } from '../../runtime/streams/compress.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
-import { PacketCutter } from '../../zookeeper/jute/index.js';
+import { PacketSplitter } from '../../zookeeper/jute/index.js';
 import { MIB } from '../../runtime/bytes.js';
 
 const SNAPPY_HEADER_BYTES = 16;
@@ -39,7 +39,7 @@ export async function* unpacked(bytes: Bytes): AsyncGenerator<Uint8Array, void, 
 
 async function* snappyBlocks(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   const { default: snappy } = await import('snappyjs');
-  const cutter = new PacketCutter();
+  const cutter = new PacketSplitter();
   for await (const chunk of bytes) {
     try {
       for (const block of cutter.cut(Buffer.from(chunk))) yield snappy.uncompress(block, 16 * MIB);

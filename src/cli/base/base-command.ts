@@ -253,8 +253,8 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
    * environment variable.
    */
   protected async engine(flags: EngineFlagValues, argv: readonly string[] = this.argv): Promise<Engine> {
-    const { timeout: answerMs } = flags;
-    const choice = { ...engineChoice(flags, argv), ...(answerMs === undefined ? {} : { answerMs }) };
+    const { timeout: managerTimeoutMs } = flags;
+    const choice = { ...engineChoice(flags, argv), ...(managerTimeoutMs === undefined ? {} : { managerTimeoutMs }) };
     return this.#engine.get(() => this.context.openEngine(choice));
   }
 

@@ -3,7 +3,7 @@
  * signals are passed on. On a terminal, keys and size changes are passed on, too, and the terminal's mode is always
  * restored.
  */
-import type { AttachedExec, ExecEnd, TerminalSize } from '../../engine/index.js';
+import type { AttachedExec, ExecExitStatus, TerminalSize } from '../../engine/index.js';
 import { onResize, forwardSignals, type ForwardedSignal } from '../../runtime/process/forward-signals.js';
 import { writeAndWait } from './write-and-wait.js';
 import type { CommandContext } from '../command-context.js';
@@ -50,7 +50,7 @@ export async function runAttached(
   start: () => Promise<AttachedExec>,
   streams: Streams,
   attachment: Attachment,
-): Promise<ExecEnd> {
+): Promise<ExecExitStatus> {
   const cleanUps: (() => void)[] = [];
   const queuedSignals: ForwardedSignal[] = [];
   let exec: AttachedExec | undefined;
@@ -58,7 +58,7 @@ export async function runAttached(
     void exec?.signal(signalName(signal, attachment)).catch(() => undefined);
   const signals = forwardSignals((signal) => (exec ? send(signal) : queuedSignals.push(signal)));
   try {
-    const run = async (): Promise<ExecEnd> => {
+    const run = async (): Promise<ExecExitStatus> => {
       exec = await start();
       cleanUps.push(takeTerminal(exec, streams, attachment));
       if (attachment.hasInput) cleanUps.push(forwardInput(exec, streams.stdin, attachment));

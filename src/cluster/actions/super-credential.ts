@@ -56,7 +56,7 @@ async function readCurrentAccess(
 
 function ownsItsAddress({ container }: ObservedMember, network: string): boolean {
   const isAttached = container.networks.some(({ name }) => name === network);
-  return container.state === 'running' && container.trouble === undefined && isAttached;
+  return container.state === 'running' && container.swarmError === undefined && isAttached;
 }
 
 function unavailableError(name: string, message: string): ZkdError {

@@ -65,7 +65,7 @@ export async function readSurvivor(
   const command = ['sh', '-c', LAST_WRITE_TIME_COMMAND];
   const beside = (error: unknown) => {
     if (!hasReason(error, 'on-another-host')) throw error;
-    return engine.swarm.execBeside(container, { command });
+    return engine.swarm.execInSidecar(container, { command });
   };
   const stdout = await engine
     .exec(container, { command })

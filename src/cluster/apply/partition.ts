@@ -33,7 +33,7 @@ export async function startPartition(
     dropAllCapabilities: true,
     addedCapabilities: ['NET_ADMIN'],
     noNewPrivileges: true,
-    removesItself: true,
+    autoRemove: true,
     logRotation: { maxSizeBytes: 65_536, maxFiles: 1 },
   });
   try {

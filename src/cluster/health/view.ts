@@ -62,7 +62,7 @@ export async function viewMembers(
       observedMember?.container.state === 'running' && isAttached
         ? await addressOf(engine, observed, member)
         : undefined;
-    const timeoutMs = observedMember?.container.trouble === undefined ? probe.timeoutMs : LOST_MEMBER_TIMEOUT_MS;
+    const timeoutMs = observedMember?.container.swarmError === undefined ? probe.timeoutMs : LOST_MEMBER_TIMEOUT_MS;
     const health = address
       ? await probeMember({ id: member.id, role: member.role, address }, { ...probe, timeoutMs }, ['conf'])
       : unprobedHealth(member.id, member.role);

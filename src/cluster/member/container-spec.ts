@@ -86,7 +86,7 @@ export function memberContainerSpec(
     // Podman knows no owner of a tmpfs, so everybody may write to it. Only ZooKeeper runs there.
     tmpfs: { '/logs': 'mode=1777,size=64m' },
     restart: 'no',
-    laterRestart: settings.restart,
+    deferredRestart: settings.restart,
     memoryBytes: settings.memoryBytes ?? settings.heapBytes + NON_HEAP_MEMORY_BYTES,
     ...(settings.cpus === null ? {} : { cpus: settings.cpus }),
     pidsLimit: 1024,

@@ -86,7 +86,7 @@ function summarize(
 ): ClusterSummary {
   const record = { ...latest, ports: portsInUse(latest, containers) };
   const ids = memberIds(record);
-  const running = containers.filter(({ state, trouble }) => state === 'running' && trouble === undefined).length;
+  const running = containers.filter(({ state, swarmError }) => state === 'running' && swarmError === undefined).length;
   return {
     name: record.cluster,
     size: record.settings.size,

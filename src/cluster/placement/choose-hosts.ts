@@ -1,5 +1,5 @@
 /** Chooses hosts of a Docker Swarm for new members: one host each, so that no host takes two of them away. Pure. */
-import { isAway, type SwarmHost } from '../../engine/index.js';
+import { isHostUnavailable, type SwarmHost } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { compare } from '../../runtime/compare.js';
@@ -27,7 +27,7 @@ const DEFAULT_CLIENT_PORT = 2181;
 /** Throws `refused` if there are not enough hosts, and names them. */
 export function chooseHosts({ name, ids, spread, swarmHosts, ensembles }: HostRequest): Hosts {
   // A host that was installed again has the name of its old entry.
-  refuseDuplicateNames(swarmHosts.filter((host) => !isAway(host)));
+  refuseDuplicateNames(swarmHosts.filter((host) => !isHostUnavailable(host)));
   const taken = hostIds(ensembles.filter((ensemble) => ensemble.name === name));
   const occupiedHostIds = hostIds(ensembles);
   const own = swarmHosts.filter(({ id }) => taken.includes(id));
@@ -35,7 +35,7 @@ export function chooseHosts({ name, ids, spread, swarmHosts, ensembles }: HostRe
     one.name === name ? Object.values(one.hosts).map((host) => host.name) : [],
   );
   const free = swarmHosts.filter(
-    (host) => host.obstacle === null && !taken.includes(host.id) && !names.includes(host.name),
+    (host) => host.unavailableReason === null && !taken.includes(host.id) && !names.includes(host.name),
   );
   if (free.length < ids.length) throw notEnoughHostsError(name, ids.length, free, swarmHosts, taken);
   const zoneOf = ({ labels }: SwarmHost): string => (spread === null ? '' : (labels[spread] ?? ''));
@@ -107,7 +107,7 @@ function notEnoughHostsError(
   taken: readonly string[],
 ): ZkdError {
   const hostStates = swarmHosts.map((host) => {
-    const state = taken.includes(host.id) ? 'has a member already' : (host.obstacle ?? 'free');
+    const state = taken.includes(host.id) ? 'has a member already' : (host.unavailableReason ?? 'free');
     return `${host.name} (${state})`;
   });
   // Fewer members are an answer only for a new ensemble: one that grows would lose some.

@@ -60,7 +60,7 @@ export const createOneEnginePlacement = (engine: Engine): Placement => ({
     });
   },
 
-  prerequisites: async () => ((await engine.createsContainersLast()) ? ['network', 'volumes'] : []),
+  prerequisites: async () => ((await engine.createsDependenciesFirst()) ? ['network', 'volumes'] : []),
   spec: async (member, { members, record, network }) => memberContainerSpec(member, members, record, network),
   explainPortConflict: (bind, port, details) => explainPortTaken(engine, bind, port, details),
 

@@ -3,7 +3,7 @@
  * volumes: it writes its own configuration at each start, from files that the swarm gives it.
  */
 import { posix } from 'node:path';
-import type { ContainerSpec, SwarmPlace } from '../../engine/index.js';
+import type { ContainerSpec, SwarmPlacement } from '../../engine/index.js';
 import { memberContainerSpec } from '../member/container-spec.js';
 import { confFiles } from '../member/files.js';
 import { serverLines, initialServerList, type DesiredMember } from '../model/members.js';
@@ -42,7 +42,7 @@ export async function buildSwarmContainerSpec(member: DesiredMember, request: Sp
   const credential = await request.secrets.credential();
   const isNew = !observed.volumes.has(volumeKey(member.id, 'data')) || isNeverStarted(observed);
   const prefix = `zkd-${record.cluster}`;
-  const place: SwarmPlace = {
+  const placement: SwarmPlacement = {
     host: host.id,
     // So that no agent takes it for a service to register.
     labels: { [LABEL.schema]: SCHEMA },
@@ -89,6 +89,6 @@ export async function buildSwarmContainerSpec(member: DesiredMember, request: Sp
     },
     networkAliases: [host.name],
     ports: [{ containerPort: port, hostAddress: '0.0.0.0', hostPort: port }],
-    place,
+    placement,
   };
 }

@@ -77,10 +77,11 @@ export function checkForShrinkage(before: EnsembleRecord, after: EnsembleRecord)
 /** Throws `refused` unless each member's host can run containers, or has left the swarm. */
 export function requireAvailableHosts(record: EnsembleRecord, hosts: readonly SwarmHost[]): void {
   const unavailable = hosts.filter(
-    ({ id, obstacle }) => obstacle !== null && Object.values(record.hosts ?? {}).some((own) => own.id === id),
+    ({ id, unavailableReason }) =>
+      unavailableReason !== null && Object.values(record.hosts ?? {}).some((own) => own.id === id),
   );
   if (unavailable.length === 0) return;
-  const states = unavailable.map(({ name, obstacle }) => `${name} is ${obstacle}`).join(', ');
+  const states = unavailable.map(({ name, unavailableReason }) => `${name} is ${unavailableReason}`).join(', ');
   throw new ZkdError('refused', `Members of ensemble "${record.cluster}" may come back with their data: ${states}`, {
     suggestions: [cmd`docker node ls`, ...suggestRemovingLostHosts({ record, hosts })],
     details: { cluster: record.cluster, hosts: unavailable.map(({ name }) => name) },
@@ -96,10 +97,10 @@ export function buildLocalSeedRecord(
   requireAvailableHosts(record, hosts);
   const hostOf = ({ id }: MemberEntry): SwarmHost | undefined =>
     hosts.find((host) => host.id === record.hosts?.[id]?.id);
-  const localHost = hosts.find(({ isHere, obstacle }) => isHere && obstacle === null);
+  const localHost = hosts.find(({ isLocal, unavailableReason }) => isLocal && unavailableReason === null);
   const voters = membersAndJoiners(record).filter(({ role }) => role === 'participant');
   const seed =
-    membersAndJoiners(record).find((member) => hostOf(member)?.isHere) ??
+    membersAndJoiners(record).find((member) => hostOf(member)?.isLocal) ??
     voters.find((member) => isNew || !hostOf(member));
   if (localHost && seed?.role === 'participant') {
     const placed = { ...record, hosts: { ...record.hosts, [seed.id]: toMemberHost(localHost) } };

@@ -101,11 +101,11 @@ export const createSwarmPlacement = (engine: Engine): Placement => ({
     await engine.removeContainer(containerId, { force: true });
     await engine.removeVolume(volumeName(record.cluster, member.id, 'conf'));
   },
-  mountsOf: ({ id }) => engine.swarm.findMountsHere(id),
+  mountsOf: ({ id }) => engine.swarm.findLocalMounts(id),
   runOnFiles: ({ member, command, timeoutMs }) =>
-    engine.swarm.execBeside(member.container.id, { command, timeoutMs, isWriting: true }),
+    engine.swarm.execInSidecar(member.container.id, { command, timeoutMs, canWrite: true }),
   runAdmin: ({ container, args, line }) =>
-    engine.swarm.execBeside(container, {
+    engine.swarm.execInSidecar(container, {
       command: ['/bin/bash', '-c', ADMIN_SCRIPT, 'zkd', line, ...args],
       timeoutMs: ADMIN_TIMEOUT_MS,
     }),

@@ -105,12 +105,12 @@ function requireFreeHost(
   isTaken: boolean,
 ): SwarmHost {
   const named = all.filter((host) => host.name === name);
-  const host = named.find(({ obstacle }) => obstacle === null) ?? named[0];
+  const host = named.find(({ unavailableReason }) => unavailableReason === null) ?? named[0];
   if (!host) throw new ZkdError('not-found', `The swarm has no host "${name}"`, { suggestions: [cmd`docker node ls`] });
-  if (host.obstacle === null && !isTaken) return host;
+  if (host.unavailableReason === null && !isTaken) return host;
   throw new ZkdError(
     'refused',
-    `Host ${name} cannot take a member: ${isTaken ? 'it has one' : `it is ${host.obstacle}`}`,
+    `Host ${name} cannot take a member: ${isTaken ? 'it has one' : `it is ${host.unavailableReason}`}`,
     {
       suggestions: [cmd`docker node ls`],
       details: { cluster, host: name },

@@ -1,5 +1,5 @@
 /** Members on a swarm whose hosts are lost, and what to do about them. Pure. */
-import { isAway, type SwarmHost } from '../../engine/index.js';
+import { isHostUnavailable, type SwarmHost } from '../../engine/index.js';
 import { desiredMembers, type MemberHost, type DesiredMember } from '../model/members.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { EnsembleRecord } from '../model/record.js';
@@ -21,7 +21,7 @@ export function findLostHosts({ record, hosts }: ObservedHosts): LostHost[] {
   if (!record || !hosts) return [];
   return desiredMembers(record).flatMap((member) => {
     const found = hosts.find(({ id }) => id === member.host?.id);
-    return member.host && (!found || isAway(found)) ? [{ member, host: member.host, isGone: !found }] : [];
+    return member.host && (!found || isHostUnavailable(found)) ? [{ member, host: member.host, isGone: !found }] : [];
   });
 }
 
@@ -34,13 +34,13 @@ export function chooseReplacementHosts(
   { record, hosts = [] }: ObservedHosts,
 ): ReadonlyMap<string, SwarmHost> {
   const used = hosts.filter(({ id }) => Object.values(record?.hosts ?? {}).some((host) => host.id === id));
-  const free = hosts.filter((host) => host.obstacle === null && !used.includes(host));
+  const free = hosts.filter((host) => host.unavailableReason === null && !used.includes(host));
   const chosen = new Map(
     lost.flatMap(({ id, name }) => free.filter((host) => host.name === name).map((host) => [id, host] as const)),
   );
   const zoneOf = ({ labels }: SwarmHost): string | undefined => labels[record?.settings.spread ?? ''];
   for (const { id } of lost.filter((host) => !chosen.has(host.id))) {
-    const taken = [...used.filter((host) => !isAway(host)), ...chosen.values()];
+    const taken = [...used.filter((host) => !isHostUnavailable(host)), ...chosen.values()];
     const countInZone = (host: SwarmHost): number => taken.filter((other) => zoneOf(other) === zoneOf(host)).length;
     const [next] = free
       .filter((host) => taken.every(({ name }) => name !== host.name))

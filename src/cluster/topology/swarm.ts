@@ -46,7 +46,7 @@ export const SWARM: Topology = {
 async function findLocalMembers(engine: Engine, record: EnsembleRecord): Promise<MemberFilter> {
   const { cluster, hosts = {} } = record;
   const swarmHosts = await engine.swarm.listHosts();
-  const localHost = swarmHosts.find(({ isHere }) => isHere);
+  const localHost = swarmHosts.find(({ isLocal: isHere }) => isHere);
   const isLocal: MemberFilter = ({ id }) => hosts[id]?.id === localHost?.id;
   if (desiredMembers(record).some(isLocal)) return isLocal;
   const names = Object.values(hosts).map(({ name }) => name);

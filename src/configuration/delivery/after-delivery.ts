@@ -72,7 +72,7 @@ async function sendSignal(
   timeoutMs: number,
 ): Promise<string | undefined> {
   const hasPolicy = container.restartPolicy !== 'no';
-  if (hasPolicy && container.hasOwnProcesses && (await trySignalFromInside(engine, container.id, name, timeoutMs)))
+  if (hasPolicy && container.hasOwnPidNamespace && (await trySignalFromInside(engine, container.id, name, timeoutMs)))
     return undefined;
   await engine.killContainer(container.id, name);
   if (!hasPolicy) return undefined;

@@ -42,7 +42,7 @@ export function evaluateHealth(
   const hasNewCheck = lastHealthCheck !== null && (wasRestarted || Date.parse(lastHealthCheck.startedAt) >= notifiedAt);
   if (health === 'unhealthy' && hasNewCheck && before.health !== 'unhealthy')
     return { problem: 'its health check fails' };
-  return health === 'healthy' && hasNewCheck && lastHealthCheck.isGood ? 'healthy' : 'not-yet';
+  return health === 'healthy' && hasNewCheck && lastHealthCheck.hasPassed ? 'healthy' : 'not-yet';
 }
 
 /**

@@ -108,10 +108,10 @@ export async function checkFits(
   const sizeOf = (subset: readonly TransactionStep[]): number =>
     transactionSize([condition, ...subset], session.chroot ?? '');
   const largest = steps.reduce((a, b) => (stepSize(b) > stepSize(a) ? b : a));
-  if (!(await session.takes(sizeOf([largest]))))
+  if (!(await session.acceptsRequestSize(sizeOf([largest]))))
     throw tooLargeError(`The value of "${largest.path}" is too large for the servers`, { path: largest.path });
   const size = sizeOf(steps.map(withoutData));
-  if (await session.takes(size)) return;
+  if (await session.acceptsRequestSize(size)) return;
   const reason = `their names and ACLs need a request of ${size} bytes, which is more than the servers take`;
   throw tooLargeError(`${steps.length} znodes are too many to change at once: ${reason}`, { path: condition.path });
 }

@@ -1,6 +1,6 @@
 /** Reads what a plan needs: the nodes of the keys to change, and the ACLs of their folders. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { isWholeAcl, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isUnmaskedAcl, OPEN_ACL, type AclEntry, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { createNode } from '../../znodes/index.js';
 import { backOff, MAX_ATTEMPTS, writeConflictError } from './commit.js';
 import { findAffectedFolders, planChange, type KeyChange, type Plan, type PlanOptions } from './plan.js';
@@ -72,7 +72,7 @@ export async function readAcls(
 ): Promise<Map<string, readonly AclEntry[]>> {
   const read = async (path: string): Promise<readonly [string, readonly AclEntry[]]> => {
     const { acl } = await session.getAcl(path);
-    if (!isWholeAcl(acl))
+    if (!isUnmaskedAcl(acl))
       throw deniedError(path, 'does not show its whole access control list, so zkd cannot use the list for new znodes');
     return [path, acl];
   };

@@ -5,7 +5,7 @@
  */
 import { hasReason } from '../../errors.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
-import { isReadByAll, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isWorldReadable, parentPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { foldersOf, keyOfPath } from './keys.js';
 import type { Configuration } from './read.js';
 import { readTree, withFolders } from './tree.js';
@@ -66,7 +66,7 @@ export async function hasSecrets(session: ZooKeeperSession, { root, keys: known 
 async function isRestricted(session: ZooKeeperSession, path: string): Promise<boolean> {
   try {
     const { acl } = await session.getAcl(path);
-    return !isReadByAll(acl);
+    return !isWorldReadable(acl);
   } catch (error) {
     if (hasReason(error, 'no-node')) return false;
     if (hasReason(error, 'no-auth')) return true;

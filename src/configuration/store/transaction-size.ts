@@ -1,6 +1,6 @@
 /** How many steps fit into a transaction on the servers of a session. */
 import { ZkdError } from '../../errors.js';
-import { LARGEST_TRANSACTION, stepSize, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { MAX_TRANSACTION_BYTES, stepSize, type TransactionStep, type ZooKeeperSession } from '../../zookeeper/index.js';
 
 /** Upper limit for the size of a state. */
 const MAX_STATE_BYTES = 12 * 1024;
@@ -12,8 +12,8 @@ const MAX_CHECKS_BYTES = 64 * 1024;
 /** Returns the bytes for steps beside a state: enough for all of these, if the servers take that many by default. */
 export async function findCapacity(session: ZooKeeperSession, steps: readonly TransactionStep[]): Promise<number> {
   const totalBytes = steps.reduce((sum, step) => sum + stepSize(step, session.chroot ?? ''), 0);
-  let capacity = Math.min(totalBytes, LARGEST_TRANSACTION - MAX_STATE_BYTES);
-  while (capacity > MIN_CAPACITY_BYTES && !(await session.takes(capacity + MAX_STATE_BYTES)))
+  let capacity = Math.min(totalBytes, MAX_TRANSACTION_BYTES - MAX_STATE_BYTES);
+  while (capacity > MIN_CAPACITY_BYTES && !(await session.acceptsRequestSize(capacity + MAX_STATE_BYTES)))
     capacity = Math.floor(capacity / 2);
   return capacity;
 }

@@ -1,5 +1,5 @@
 /** Finds the reasons to reject a change before anything is written. */
-import { LARGEST_TRANSACTION, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { MAX_TRANSACTION_BYTES, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { checkFits } from './decide.js';
 import type { KeyChange } from './plan.js';
 import { readPlan, type PreparedPlan } from './prepare.js';
@@ -20,7 +20,7 @@ const VALUE_OVERHEAD_BYTES = 1124;
 export async function checkSizes(session: ZooKeeperSession, changes: readonly KeyChange[]): Promise<void> {
   for (const { key, value } of changes) {
     const size = (value?.length ?? 0) + VALUE_OVERHEAD_BYTES;
-    if (size <= LARGEST_TRANSACTION || (await session.takes(size))) continue;
+    if (size <= MAX_TRANSACTION_BYTES || (await session.acceptsRequestSize(size))) continue;
     throw tooLargeError(`The value of "${key}" is too large for the servers: it has ${value?.length} bytes`, { key });
   }
 }

@@ -14,7 +14,7 @@ import type { FileEntry } from '../engine.js';
  * directory is missing, the engine then refuses the write instead of creating it. Entries at or below one of the
  * `mounts` are written into that.
  */
-export function byExistingDirectory(
+export function groupByExistingDirectory(
   files: readonly FileEntry[],
   mounts: readonly string[] = [],
 ): ReadonlyMap<string, readonly FileEntry[]> {

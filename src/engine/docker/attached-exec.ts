@@ -8,12 +8,12 @@ import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { retryWhile } from '../../runtime/async/retry-until.js';
 import type { DockerClient } from './client.js';
-import { isRefused, toZkdError, unlessRefused } from './errors.js';
-import type { Attempt } from './errors.js';
-import { createExec, exitCodeOf, runInside, type Exec } from './exec.js';
+import { isApiError, toZkdError, ignoreApiError } from './errors.js';
+import type { EngineOperation } from './errors.js';
+import { createExec, waitForExitCode, runExec, type Exec } from './exec.js';
 import SIGNAL_SCRIPT from './signal-command.sh';
-import { frames } from './streams.js';
-import type { AttachedExec, AttachedExecOptions, ExecEnd, OutputChunk, TerminalSize } from '../engine.js';
+import { readFrames } from './streams.js';
+import type { AttachedExec, AttachedExecOptions, ExecExitStatus, OutputChunk, TerminalSize } from '../engine.js';
 
 /**
  * If a command cannot be started, the engine writes the error to the command's output, and always reports exit code
@@ -30,17 +30,17 @@ const MARK = 'ZKD_EXEC';
 /** A command cannot be resized until it has started, and the engine does not report when that is. */
 const RESIZE = { timeoutMs: 2000, intervalMs: 20 };
 const isTooEarly = (error: unknown): boolean =>
-  isRefused(error, /not started|no such process|cannot resize a stopped|exec process/i);
+  isApiError(error, /not started|no such process|cannot resize a stopped|exec process/i);
 
 /**
  * Starts a command. Rejects with the engine's refusal if the container does not run. Later errors are translated with
  * `attempt`.
  */
-export async function attachInside(
+export async function startAttachedExec(
   docker: DockerClient,
   id: string,
   options: AttachedExecOptions,
-  attempt: Attempt,
+  attempt: EngineOperation,
 ): Promise<AttachedExec> {
   const { env, terminal } = options;
   const mark = randomBytes(8).toString('hex');
@@ -56,7 +56,7 @@ interface Started {
   readonly container: string;
   readonly options: AttachedExecOptions;
   readonly mark: string;
-  readonly attempt: Attempt;
+  readonly attempt: EngineOperation;
 }
 
 class DockerAttachedExec implements AttachedExec {
@@ -99,17 +99,17 @@ class DockerAttachedExec implements AttachedExec {
     const { container, options, mark } = this.#started;
     const command = ['sh', '-c', SIGNAL_SCRIPT, 'zkd-signal', `${MARK}=${mark}`, name];
     return this.#translated(async () => {
-      const found = runInside(this.#docker, container, {
+      const found = runExec(this.#docker, container, {
         command,
         ...(options.user !== undefined && { user: options.user }),
       });
-      return (await unlessRefused(found, /is not running|no such container/i))?.exitCode === 0;
+      return (await ignoreApiError(found, /is not running|no such container/i))?.exitCode === 0;
     });
   }
 
-  end(): Promise<ExecEnd> {
+  end(): Promise<ExecExitStatus> {
     return this.#translated(async () => {
-      const exitCode = await exitCodeOf(this.#exec);
+      const exitCode = await waitForExitCode(this.#exec);
       if (this.#startError === null) return { exitCode, startError: null };
       return { exitCode: NOT_THERE.test(this.#startError) ? 127 : 126, startError: this.#startError };
     });
@@ -122,7 +122,9 @@ class DockerAttachedExec implements AttachedExec {
   async *#read(): AsyncGenerator<OutputChunk, void, undefined> {
     const source = this.#connection as AsyncIterable<Buffer>;
     try {
-      yield* this.#withoutStartFailure(this.#started.options.terminal ? screen(source) : frames(source, MESSAGE_BYTES));
+      yield* this.#withoutStartFailure(
+        this.#started.options.terminal ? screen(source) : readFrames(source, MESSAGE_BYTES),
+      );
     } catch (error) {
       throw toZkdError(error, this.#started.attempt);
     }
@@ -139,7 +141,7 @@ class DockerAttachedExec implements AttachedExec {
       if (!suspect) yield chunk;
     }
     if (!suspect) return;
-    if ((await exitCodeOf(this.#exec)) < 126) yield suspect;
+    if ((await waitForExitCode(this.#exec)) < 126) yield suspect;
     else this.#startError = suspect.data.toString('utf8').trim();
   }
 

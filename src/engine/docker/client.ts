@@ -7,24 +7,24 @@ import Docker from 'dockerode';
 import { ZkdError } from '../../errors.js';
 import type { LogLine, LogOptions } from '../inside.js';
 import type { DockerConnection } from './connection.js';
-import { EngineRefusal } from './errors.js';
-import { sendThrough, type Dial, type Modem, type Send } from './modem.js';
-import { logLines, sinceQuery } from './streams.js';
+import { EngineApiError } from './errors.js';
+import { createSender, type ModemRequest, type Modem, type SendRequest } from './modem.js';
+import { readLogLines, formatTimeQuery } from './streams.js';
 
 /** dockerode's methods need an argument for a registry's credentials. With this one none are sent. */
 export const NO_CREDENTIALS = {};
 
 export class DockerClient extends Docker {
-  readonly #send: Send;
+  readonly #send: SendRequest;
   readonly #signal: AbortSignal | undefined;
 
   /** `isPodman`: podman lacks a few abilities without saying so. */
   constructor(
-    send: Send,
+    send: SendRequest,
     readonly isPodman = false,
     signal?: AbortSignal,
   ) {
-    const dial = (request: Dial, callback: (error: unknown, answer?: unknown) => void): void =>
+    const dial = (request: ModemRequest, callback: (error: unknown, answer?: unknown) => void): void =>
       void send(request, signal)
         .then((answer) => callback(null, answer))
         .catch(callback);
@@ -65,15 +65,15 @@ export class DockerClient extends Docker {
     id: string,
     { follow = false, tail, since }: LogOptions,
   ): Promise<AsyncGenerator<LogLine, void, undefined>> {
-    const options = { stdout: true, stderr: true, timestamps: true, follow, tail, since: sinceQuery(since) };
+    const options = { stdout: true, stderr: true, timestamps: true, follow, tail, since: formatTimeQuery(since) };
     const request = { method: 'GET', path: `/${kind}s/${segment(kind, id)}/logs`, options, isStream: true };
-    return logLines((await this.#send(request, this.#signal)) as IncomingMessage);
+    return readLogLines((await this.#send(request, this.#signal)) as IncomingMessage);
   }
 }
 
 /** Names may contain anything that a user typed. Those that the engine would normalize must not reach another path. */
 function segment(kind: string, name: string): string {
-  if (/^\.{0,2}$|\//.test(name)) throw new EngineRefusal(404, `No such ${kind}: ${name}`);
+  if (/^\.{0,2}$|\//.test(name)) throw new EngineApiError(404, `No such ${kind}: ${name}`);
   return encodeURIComponent(name);
 }
 
@@ -81,23 +81,26 @@ function segment(kind: string, name: string): string {
  * Checks that the engine answers at all, so that there is only one login or failure before many parallel requests.
  * Long requests have no time limit, so nothing else ends the wait for a server that accepts connections and is silent.
  */
-export async function greet({ agent, options, greetingTimeoutMs }: DockerConnection): Promise<DockerClient> {
+export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerConnection): Promise<DockerClient> {
   const modem = modemFor(options);
-  const signal = AbortSignal.timeout(greetingTimeoutMs);
+  const signal = AbortSignal.timeout(pingTimeoutMs);
   try {
     // dockerode's `ping` does not return the headers.
-    const answer = (await sendThrough(modem)(
+    const answer = (await createSender(modem)(
       { method: 'GET', path: '/_ping', isStream: true },
       signal,
     )) as IncomingMessage;
     await text(answer);
     const { headers } = answer;
-    return new DockerClient(sendThrough(modem, commonVersion(headers['api-version'])), 'libpod-api-version' in headers);
+    return new DockerClient(
+      createSender(modem, commonVersion(headers['api-version'])),
+      'libpod-api-version' in headers,
+    );
   } catch (error) {
-    if (error instanceof EngineRefusal) return new DockerClient(sendThrough(modem));
+    if (error instanceof EngineApiError) return new DockerClient(createSender(modem));
     agent.destroy();
     if (!signal.aborted) throw error;
-    throw Object.assign(new Error(`no answer within ${greetingTimeoutMs / 1000} s`), {
+    throw Object.assign(new Error(`no answer within ${pingTimeoutMs / 1000} s`), {
       code: 'ETIMEDOUT',
       cause: error,
     });

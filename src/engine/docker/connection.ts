@@ -18,7 +18,7 @@ export interface DockerConnection {
   readonly agent: HttpAgent;
   readonly options: Readonly<Record<string, unknown>>;
   /** Time limit for the first answer. */
-  readonly greetingTimeoutMs: number;
+  readonly pingTimeoutMs: number;
 }
 
 /** Without this limit, an engine behind a firewall that drops packets would block a command for minutes. */
@@ -48,7 +48,7 @@ const NOTHING_FROM_ENVIRONMENT = {
 const PLAIN: object = { servername: '' };
 
 /** Prepares a connection. Throws a ZkdError if a TLS file is unreadable. */
-export function dockerConnection(transport: EngineTransport): DockerConnection {
+export function createDockerConnection(transport: EngineTransport): DockerConnection {
   const common = { ...NOTHING_FROM_ENVIRONMENT, pathPrefix: '/', timeout: undefined, protocol: 'http' };
   switch (transport.kind) {
     case 'unix': {
@@ -56,7 +56,7 @@ export function dockerConnection(transport: EngineTransport): DockerConnection {
       return {
         agent,
         options: { ...common, agent, socketPath: transport.socketPath },
-        greetingTimeoutMs: GREETING_TIMEOUT_MS.unix,
+        pingTimeoutMs: GREETING_TIMEOUT_MS.unix,
       };
     }
     case 'tcp': {
@@ -69,12 +69,12 @@ export function dockerConnection(transport: EngineTransport): DockerConnection {
       return {
         agent,
         options: { ...common, agent, host, port, protocol: tls === undefined ? 'http' : 'https' },
-        greetingTimeoutMs: GREETING_TIMEOUT_MS.tcp,
+        pingTimeoutMs: GREETING_TIMEOUT_MS.tcp,
       };
     }
     case 'ssh': {
       const agent = madeForModem(new SshAgent(transport));
-      return { agent, options: { ...common, agent, host: 'docker' }, greetingTimeoutMs: GREETING_TIMEOUT_MS.ssh };
+      return { agent, options: { ...common, agent, host: 'docker' }, pingTimeoutMs: GREETING_TIMEOUT_MS.ssh };
     }
   }
 }

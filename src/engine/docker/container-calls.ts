@@ -2,12 +2,12 @@
 import { retryUntil, retryWhile } from '../../runtime/async/retry-until.js';
 import { findOwnContainerId } from '../../runtime/process/own-container.js';
 import type { ContainerCalls, ContainerDetails } from '../containers.js';
-import { createBody, details, summary, type InspectedContainer } from './containers.js';
-import { isRefused, isUndoneUpdate } from './errors.js';
+import { toCreateBody, toContainerDetails, toContainerSummary, type InspectedContainer } from './containers.js';
+import { isApiError, isUpdateRace } from './errors.js';
 import type { DockerLink } from './link.js';
-import { NO_SUCH_CALL, prepareContainer } from './podman.js';
-import { specOf } from './read-spec.js';
-import { filters } from './resources.js';
+import { UNSUPPORTED_CALL, prepareContainer } from './podman.js';
+import { toContainerSpec } from './read-spec.js';
+import { formatFilters } from './resources.js';
 
 /** How long to wait for a removal that another client has started. */
 const REMOVAL = { timeoutMs: 60_000, intervalMs: 100 };
@@ -19,7 +19,7 @@ const inSeconds = ({ timeoutMs }: { readonly timeoutMs: number }) => ({ t: Math.
 export const containerCalls = (link: DockerLink): ContainerCalls => ({
   createContainer: (spec) =>
     link.attempt(`create container "${spec.name}"`, async (docker) => {
-      const body = createBody(docker.isPodman ? await prepareContainer(docker, spec) : spec);
+      const body = toCreateBody(docker.isPodman ? await prepareContainer(docker, spec) : spec);
       return (await docker.createContainer({ ...body, name: spec.name })).id;
     }),
 
@@ -45,8 +45,8 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
       try {
         await docker.getContainer(id).remove({ force, v: anonymousVolumes });
       } catch (error) {
-        if (isRefused(error, /no such container/i)) return;
-        if (!isRefused(error, /removal .* is already in progress/i)) throw error;
+        if (isApiError(error, /no such container/i)) return;
+        if (!isApiError(error, /removal .* is already in progress/i)) throw error;
         const going = (await findContainer(link, id))?.id;
         if (going && !(await retryUntil(async () => !(await findContainer(link, going)) || undefined, REMOVAL)))
           throw error;
@@ -64,18 +64,19 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
     link.act(`set the restart policy of container "${id}"`, async (docker) => {
       try {
         await retryWhile(
-          isUndoneUpdate,
+          isUpdateRace,
           () => docker.getContainer(id).update({ RestartPolicy: { Name: policy } }),
           UPDATE,
         );
       } catch (error) {
-        // The container may have been created with this policy, see `ContainerSpec.laterRestart`.
-        if (!isRefused(error, NO_SUCH_CALL) || (await findContainer(link, id))?.restartPolicy !== policy) throw error;
+        // The container may have been created with this policy, see `ContainerSpec.deferredRestart`.
+        if (!isApiError(error, UNSUPPORTED_CALL) || (await findContainer(link, id))?.restartPolicy !== policy)
+          throw error;
       }
     }),
 
   readSpec: async (id) =>
-    specOf(await link.attempt(`inspect container "${id}"`, (docker) => docker.getContainer(id).inspect())),
+    toContainerSpec(await link.attempt(`inspect container "${id}"`, (docker) => docker.getContainer(id).inspect())),
 
   findContainer: (idOrName) => findContainer(link, idOrName),
 
@@ -86,7 +87,7 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
 
   listContainers: (labels) =>
     link.attempt('list containers', async (docker) =>
-      (await docker.listContainers({ all: true, filters: filters(labels) })).map(summary),
+      (await docker.listContainers({ all: true, filters: formatFilters(labels) })).map(toContainerSummary),
     ),
 });
 
@@ -102,5 +103,5 @@ export async function findContainer(link: DockerLink, idOrName: string): Promise
   // happens to begin with it.
   const isMeant =
     found.Name === `/${idOrName}` || found.Id === idOrName || (idOrName.length >= 12 && found.Id.startsWith(idOrName));
-  return isMeant ? details(found as InspectedContainer) : undefined;
+  return isMeant ? toContainerDetails(found as InspectedContainer) : undefined;
 }

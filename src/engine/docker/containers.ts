@@ -15,12 +15,12 @@ import type {
   Labels,
   VolumeMount,
 } from '../engine.js';
-import { limitsBody } from './limits.js';
+import { toHostLimits } from './limits.js';
 import {
-  bindings,
+  toPortBindings,
   exposedPorts,
   listedPorts,
-  portMap,
+  toPortMap,
   publishedPorts,
   type ListedPorts,
   type PortMap,
@@ -108,13 +108,13 @@ export interface EventMessage {
 }
 
 /** The body of the call that creates a container and its missing volumes. */
-export function createBody(spec: ContainerSpec): Record<string, unknown> {
+export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
   const ports = spec.ports ?? [];
   return compact({
     Image: spec.image,
     Entrypoint: spec.entrypoint,
     Cmd: spec.command,
-    Env: spec.env && environment(spec.env),
+    Env: spec.env && formatEnv(spec.env),
     Labels: spec.labels,
     Hostname: spec.hostname,
     User: spec.user,
@@ -127,17 +127,17 @@ export function createBody(spec: ContainerSpec): Record<string, unknown> {
         Name: spec.restart ?? 'no',
         MaximumRetryCount: spec.restart === 'on-failure' ? spec.restartRetries : undefined,
       }),
-      ...limitsBody(spec),
+      ...toHostLimits(spec),
       CapDrop: spec.dropAllCapabilities === true ? ['ALL'] : undefined,
       CapAdd: spec.addedCapabilities,
-      AutoRemove: spec.removesItself,
+      AutoRemove: spec.autoRemove,
       SecurityOpt: spec.noNewPrivileges === true ? ['no-new-privileges:true'] : undefined,
       LogConfig: spec.logRotation && {
         Type: 'json-file',
         Config: { 'max-size': String(spec.logRotation.maxSizeBytes), 'max-file': String(spec.logRotation.maxFiles) },
       },
       NetworkMode: spec.network,
-      PortBindings: portMap(ports),
+      PortBindings: toPortMap(ports),
     }),
     // Podman refuses settings for a container without a network of its own.
     NetworkingConfig:
@@ -148,7 +148,7 @@ export function createBody(spec: ContainerSpec): Record<string, unknown> {
 }
 
 /** Converts a listed container. */
-export function summary(listed: ListedContainer): ContainerSummary {
+export function toContainerSummary(listed: ListedContainer): ContainerSummary {
   return {
     id: listed.Id,
     // A container has exactly one name without a second slash. Legacy links add others.
@@ -168,7 +168,7 @@ export function summary(listed: ListedContainer): ContainerSummary {
 }
 
 /** Converts an inspected container. */
-export function details(inspected: InspectedContainer): ContainerDetails {
+export function toContainerDetails(inspected: InspectedContainer): ContainerDetails {
   const { State: state, Config: config, HostConfig: host, NetworkSettings: net } = inspected;
   const startedAt = moment(state.StartedAt);
   const word = containerState(state.Status);
@@ -181,8 +181,8 @@ export function details(inspected: InspectedContainer): ContainerDetails {
     imageId: inspected.Image,
     labels: config.Labels ?? {},
     state: status,
-    createdAt: utc(inspected.Created),
-    ports: bindings(net.Ports),
+    createdAt: toUtc(inspected.Created),
+    ports: toPortBindings(net.Ports),
     exposedPorts: exposedPorts(net.Ports),
     networks: networks(net.Networks),
     networkMode: host.NetworkMode ?? '',
@@ -195,7 +195,7 @@ export function details(inspected: InspectedContainer): ContainerDetails {
     finishedAt: moment(state.FinishedAt),
     restartPolicy: host.RestartPolicy?.Name || 'no',
     health: status === 'running' ? containerHealth(state.Health?.Status) : null,
-    env: Object.fromEntries((config.Env ?? []).map(variable)),
+    env: Object.fromEntries((config.Env ?? []).map(parseEnvEntry)),
     hostname: config.Hostname ?? '',
     networkAliases: aliasesByNetwork(net.Networks),
     user: config.User ?? '',
@@ -204,9 +204,9 @@ export function details(inspected: InspectedContainer): ContainerDetails {
     declaredPorts: exposedPorts(config.ExposedPorts),
     stopSignal: config.StopSignal || 'SIGTERM',
     lastHealthCheck: lastHealthCheck(state.Health?.Log?.at(-1)),
-    hasOwnProcesses: !host.PidMode,
+    hasOwnPidNamespace: !host.PidMode,
     command: config.Cmd ?? [],
-    wantedPorts: bindings(host.PortBindings),
+    configuredPorts: toPortBindings(host.PortBindings),
   };
 }
 
@@ -217,14 +217,14 @@ const containerHealth = (word: string | undefined): ContainerHealth | null =>
   word === 'healthy' || word === 'unhealthy' || word === 'starting' ? word : null;
 
 function lastHealthCheck(last: HealthCheckResult | undefined): ContainerDetails['lastHealthCheck'] {
-  return last ? { startedAt: utc(last.Start), isGood: last.ExitCode === 0 } : null;
+  return last ? { startedAt: toUtc(last.Start), hasPassed: last.ExitCode === 0 } : null;
 }
 
 /**
  * Converts a line of the event stream. The nanoseconds are read from the line itself, because they exceed 2^53 and the
  * JSON parser rounds them.
  */
-export function engineEvent(message: EventMessage, line: string): EngineEvent {
+export function toEngineEvent(message: EventMessage, line: string): EngineEvent {
   const nanoseconds = /"timeNano":\d+(\d{9})\}$/.exec(line)?.[1] ?? '000000000';
   return {
     time: `${new Date(message.time * 1000).toISOString().slice(0, 19)}.${nanoseconds}Z`,
@@ -246,7 +246,7 @@ function actionOf({ Type, Action, HealthStatus }: EventMessage): string {
  * Converts an engine's time to UTC and keeps the nanoseconds. Networks and volumes have times in the engine's time
  * zone.
  */
-export function utc(time: string): string {
+export function toUtc(time: string): string {
   const zoned = /^(.*?)(\.\d+)?([+-]\d\d:\d\d)$/.exec(time);
   return zoned === null
     ? time
@@ -254,12 +254,12 @@ export function utc(time: string): string {
 }
 
 /** Converts an environment to `K=V` strings. */
-export function environment(env: Readonly<Record<string, string>>): string[] {
+export function formatEnv(env: Readonly<Record<string, string>>): string[] {
   return Object.entries(env).map(([name, value]) => `${name}=${value}`);
 }
 
 /** Splits `NAME=value` into a pair. */
-export function variable(word: string): [string, string] {
+export function parseEnvEntry(word: string): [string, string] {
   const equals = word.indexOf('=');
   return equals === -1 ? [word, ''] : [word.slice(0, equals), word.slice(equals + 1)];
 }
@@ -333,7 +333,7 @@ function bareName(name: string): string {
 }
 
 function moment(time: string): string | null {
-  return time === '' || time.startsWith('0001-01-01') ? null : utc(time);
+  return time === '' || time.startsWith('0001-01-01') ? null : toUtc(time);
 }
 
 /** Removes the keys whose value is undefined. */

@@ -1,14 +1,14 @@
 /** Implements the engine interface for one Docker engine. Calls are independent, so any number may run in parallel. */
 import type { Engine, EngineEvent } from '../engine.js';
 import { containerCalls } from './container-calls.js';
-import { engineEvent, type EventMessage } from './containers.js';
+import { toEngineEvent, type EventMessage } from './containers.js';
 import { imageCalls, type FindCredentials } from './images.js';
-import { insideCalls } from './inside-calls.js';
+import { containerIoCalls } from './inside-calls.js';
 import type { DockerLink } from './link.js';
 import { networkCalls } from './networks.js';
-import { stableId } from './podman.js';
-import { filters } from './resources.js';
-import { lines, sinceQuery } from './streams.js';
+import { stableEngineId } from './podman.js';
+import { formatFilters } from './resources.js';
+import { readLines, formatTimeQuery } from './streams.js';
 import { volumeCalls } from './volumes.js';
 
 /** An engine without what the manager of a swarm adds: see `swarm/swarm-engine.ts`. */
@@ -23,10 +23,10 @@ interface DockerInfo {
   readonly Swarm?: { readonly NodeAddr?: string; readonly Nodes?: number };
 }
 
-export const dockerEngine = (link: DockerLink, findCredentials: FindCredentials): LocalEngine => ({
+export const createDockerEngine = (link: DockerLink, findCredentials: FindCredentials): LocalEngine => ({
   endpoint: link.endpoint,
   ...containerCalls(link),
-  ...insideCalls(link),
+  ...containerIoCalls(link),
   ...imageCalls(link, findCredentials),
   ...networkCalls(link),
   ...volumeCalls(link),
@@ -40,28 +40,31 @@ export const dockerEngine = (link: DockerLink, findCredentials: FindCredentials)
     link.attempt('get its ID', async (docker) => {
       const { ID, Name, DockerRootDir, Swarm } = (await docker.info()) as DockerInfo;
       return {
-        id: docker.isPodman ? stableId(Name, DockerRootDir) : ID,
+        id: docker.isPodman ? stableEngineId(Name, DockerRootDir) : ID,
         name: Name,
         ...(Swarm?.NodeAddr && Swarm.Nodes !== 1 && { swarmAddress: Swarm.NodeAddr }),
       };
     }),
 
-  createsContainersLast: () => link.attempt('get its version', async (docker) => docker.isPodman),
+  createsDependenciesFirst: () => link.attempt('get its version', async (docker) => docker.isPodman),
 
   readClock: async () =>
     Date.parse((await link.attempt<DockerInfo>('get its time', (docker) => docker.info())).SystemTime),
 
   events({ labels, signal, since, until }) {
     const what = 'follow events';
-    const period: object = { ...(since && { since: sinceQuery(since) }), ...(until && { until: sinceQuery(until) }) };
+    const period: object = {
+      ...(since && { since: formatTimeQuery(since) }),
+      ...(until && { until: formatTimeQuery(until) }),
+    };
     // Send the request at once: events count from this call, not from the first read.
     const answer = link.attempt(what, (docker) =>
-      docker.until(signal).getEvents({ filters: filters(labels), ...period }),
+      docker.until(signal).getEvents({ filters: formatFilters(labels), ...period }),
     );
     answer.catch(() => undefined);
     async function* read(): AsyncGenerator<EngineEvent, void, undefined> {
-      for await (const line of lines((await answer) as AsyncIterable<Buffer>))
-        yield engineEvent(JSON.parse(line) as EventMessage, line);
+      for await (const line of readLines((await answer) as AsyncIterable<Buffer>))
+        yield toEngineEvent(JSON.parse(line) as EventMessage, line);
       if (until === undefined) throw Object.assign(new Error(), { code: 'ECONNRESET' });
     }
     return link.stream(what, signal, async () => read());

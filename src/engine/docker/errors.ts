@@ -11,7 +11,7 @@ import type { EngineEndpoint } from '../engine.js';
 import { suggestEngineStart, suggestPortLookup, suggestSocketAccess } from './host-commands.js';
 
 /** The engine's refusal of a request. Internal to the adapter: {@link toZkdError} translates it. */
-export class EngineRefusal extends Error {
+export class EngineApiError extends Error {
   constructor(
     readonly status: number,
     /** The engine's message. */
@@ -22,7 +22,7 @@ export class EngineRefusal extends Error {
 }
 
 /** The operation that failed. */
-export interface Attempt {
+export interface EngineOperation {
   /** Completes "Cannot ...": `start container "zkd-dev-1"`. */
   readonly what: string;
   readonly endpoint: EngineEndpoint;
@@ -90,15 +90,15 @@ const TEXTS: readonly (readonly [RegExp, EngineErrorReason])[] = [
 ];
 
 /** Translates any error of an operation. A ZkdError is returned unchanged. */
-export function toZkdError(error: unknown, attempt: Attempt): ZkdError {
+export function toZkdError(error: unknown, attempt: EngineOperation): ZkdError {
   if (error instanceof ZkdError) return error;
-  if (error instanceof EngineRefusal) return refusal(error, attempt);
+  if (error instanceof EngineApiError) return refusal(error, attempt);
   return connectionError(error, attempt);
 }
 
 /** Whether the engine refused the request with this message. */
-export function isRefused(error: unknown, words: RegExp): boolean {
-  return error instanceof EngineRefusal && words.test(error.words);
+export function isApiError(error: unknown, words: RegExp): boolean {
+  return error instanceof EngineApiError && words.test(error.words);
 }
 
 /**
@@ -106,8 +106,8 @@ export function isRefused(error: unknown, words: RegExp): boolean {
  * addresses a process that no longer runs, and undoes the update; a retry shortly after succeeds. The message depends
  * on the progress of the end: "cannot update a stopped container", "ttrpc: closed", "no such process".
  */
-export function isUndoneUpdate(error: unknown): boolean {
-  if (!(error instanceof EngineRefusal)) return false;
+export function isUpdateRace(error: unknown): boolean {
+  if (!(error instanceof EngineApiError)) return false;
   const { status, words } = error;
   if (/cannot update a (?:stopped container|deleted process)|container not running/i.test(words)) return true;
   // Any other failure below the engine. A full disk and similar causes have their own reasons.
@@ -115,11 +115,11 @@ export function isUndoneUpdate(error: unknown): boolean {
 }
 
 /** Returns undefined if the engine refuses with this message. */
-export async function unlessRefused<T>(answer: Promise<T>, words: RegExp | undefined): Promise<T | undefined> {
+export async function ignoreApiError<T>(answer: Promise<T>, words: RegExp | undefined): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {
-    if (words !== undefined && isRefused(error, words)) return undefined;
+    if (words !== undefined && isApiError(error, words)) return undefined;
     throw error;
   }
 }
@@ -134,21 +134,21 @@ export function reasonOf(words: string): EngineErrorReason {
  * failed: port is already allocated`, `listen tcp4 127.0.0.1:2181: bind: address already in use`, `failed to bind host
  * port 127.0.0.1:2181/tcp: address already in use`, `Bind for :::2181 failed`.
  */
-export function takenPort(words: string): { address?: string; port?: number } {
+export function parsePortConflict(words: string): { address?: string; port?: number } {
   const found = /(?:Bind for|listen tcp[46]?|host port(?: for)?) (\[[0-9a-f:]+\]|::|[0-9.]*):(\d+)/i.exec(words);
   if (found === null) return {};
   const address = (found[1] ?? '').replace(/^\[(.*)\]$/, '$1');
   return { ...(address === '' ? {} : { address }), port: Number(found[2]) };
 }
 
-function refusal(error: EngineRefusal, attempt: Attempt): ZkdError {
+function refusal(error: EngineApiError, attempt: EngineOperation): ZkdError {
   const { what, reason: wanted } = attempt;
   const found = reasonOf(error.words);
   const reason = wanted !== undefined && found !== 'disk-full' && found !== 'unreachable' ? wanted : found;
   const details: Record<string, unknown> = { reason, engine: error.words };
   let message = `Cannot ${what}: ${error.words}`;
   if (reason === 'port-taken') {
-    const { address, port } = takenPort(error.words);
+    const { address, port } = parsePortConflict(error.words);
     Object.assign(details, { ...(port !== undefined && { port }), ...(address !== undefined && { address }) });
     if (port !== undefined)
       message = `Cannot ${what}: port ${address === undefined ? '' : `${address}:`}${port} is taken`;
@@ -165,7 +165,7 @@ function withShortIds(text: string): string {
   return text.replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1');
 }
 
-function connectionError(error: unknown, attempt: Attempt): ZkdError {
+function connectionError(error: unknown, attempt: EngineOperation): ZkdError {
   const { what, endpoint } = attempt;
   const code = errorCode(error);
   const denied = code === 'EACCES' || code === 'EPERM';
@@ -226,7 +226,7 @@ function sshLogin(url: string): string {
 function suggestions(
   reason: EngineErrorReason,
   details: Readonly<Record<string, unknown>>,
-  { endpoint, platform = process.platform }: Attempt,
+  { endpoint, platform = process.platform }: EngineOperation,
 ): Suggestion[] {
   switch (reason) {
     case 'unreachable':

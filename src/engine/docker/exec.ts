@@ -6,9 +6,9 @@
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { AttachedExecOptions } from '../inside.js';
 import type { DockerClient } from './client.js';
-import { environment } from './containers.js';
-import { EngineRefusal } from './errors.js';
-import { frames } from './streams.js';
+import { formatEnv } from './containers.js';
+import { EngineApiError } from './errors.js';
+import { readFrames } from './streams.js';
 import type { ExecOptions, ExecResult } from '../engine.js';
 
 export type Exec = ReturnType<DockerClient['getExec']>;
@@ -21,11 +21,11 @@ export const createExec = (docker: DockerClient, id: string, options: AttachedEx
     AttachStderr: true,
     Tty: options.terminal !== undefined,
     User: options.user,
-    Env: options.env && environment(options.env),
+    Env: options.env && formatEnv(options.env),
   });
 
 /** Runs a command to its end. Rejects with the engine's refusal if the container does not run. */
-export async function runInside(
+export async function runExec(
   docker: DockerClient,
   id: string,
   { stdin, ...options }: ExecOptions,
@@ -34,9 +34,9 @@ export async function runInside(
   const output = await exec.start({ Detach: false, Tty: false, hijack: stdin !== undefined });
   if (stdin !== undefined) output.end(stdin);
   const written = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-  for await (const { stream, data } of frames(output)) written[stream].push(data);
+  for await (const { stream, data } of readFrames(output)) written[stream].push(data);
   return {
-    exitCode: await exitCodeOf(exec),
+    exitCode: await waitForExitCode(exec),
     stdout: Buffer.concat(written.stdout),
     stderr: Buffer.concat(written.stderr),
   };
@@ -46,9 +46,9 @@ export async function runInside(
  * Returns the exit code of a command whose output has ended. The engine may record the exit slightly later, so this
  * polls.
  */
-export async function exitCodeOf(exec: Exec): Promise<number> {
+export async function waitForExitCode(exec: Exec): Promise<number> {
   const look = () => exec.inspect().then(({ Running, ExitCode }) => (Running ? undefined : (ExitCode ?? undefined)));
   const exitCode = await retryUntil(look, { timeoutMs: 5000, intervalMs: 20 });
   if (exitCode !== undefined) return exitCode;
-  throw new EngineRefusal(500, 'the output of the command has ended, but the command has not');
+  throw new EngineApiError(500, 'the output of the command has ended, but the command has not');
 }

@@ -8,11 +8,11 @@ import { Readable } from 'node:stream';
 import { retryWhile } from '../../runtime/async/retry-until.js';
 import { readTar } from '../../runtime/streams/tar.js';
 import type { StreamedFile } from '../inside.js';
-import { hasEntry, byExistingDirectory, packArchive, unpackArchive, type ArchivedFile } from './archive.js';
+import { hasEntry, groupByExistingDirectory, packArchive, unpackArchive, type ArchivedFile } from './archive.js';
 import type { DockerClient } from './client.js';
-import { EngineRefusal, isRefused } from './errors.js';
+import { EngineApiError, isApiError } from './errors.js';
 import type { FileEntry, FileSummary } from '../engine.js';
-import { mountsOf } from './podman.js';
+import { listMountPoints } from './podman.js';
 
 /** Type bits of a Go file mode. A regular file has none of them. */
 const NOT_REGULAR = 0x8000_0000 | 0x0800_0000 | 0x0400_0000 | 0x0200_0000 | 0x0100_0000;
@@ -27,16 +27,16 @@ const NO_ROOT = /fallback to chroot: no such file or directory/;
 
 /** Repeats a request for a second while the engine does not find the container's root directory. */
 const onceFound = <T>(send: () => Promise<T>): Promise<T> =>
-  retryWhile((error) => isRefused(error, NO_ROOT), send, { timeoutMs: 1000, intervalMs: 100 });
+  retryWhile((error) => isApiError(error, NO_ROOT), send, { timeoutMs: 1000, intervalMs: 100 });
 
 /**
  * Sends one call for each directory that must exist. The engine would create missing parents, owned by root; this way
  * it refuses instead.
  */
 export async function writeFiles(docker: DockerClient, id: string, files: readonly FileEntry[]): Promise<void> {
-  const mounts = docker.isPodman ? await mountsOf(docker, id) : [];
+  const mounts = docker.isPodman ? await listMountPoints(docker, id) : [];
   await Promise.all(
-    [...byExistingDirectory(files, mounts)].map(async ([root, entries]) => {
+    [...groupByExistingDirectory(files, mounts)].map(async ([root, entries]) => {
       const archive = await packArchive(entries, root);
       // Otherwise the engine would replace a directory, including its contents, by a file of the same name.
       await onceFound(() => docker.getContainer(id).putArchive(archive, { ...at(root), noOverwriteDirNonDir: true }));
@@ -54,7 +54,7 @@ async function openArchive(
   try {
     return await onceFound(() => docker.getContainer(id)[method](at(path)) as Promise<IncomingMessage>);
   } catch (error) {
-    if (!(error instanceof EngineRefusal) || error.status !== 404) throw error;
+    if (!(error instanceof EngineApiError) || error.status !== 404) throw error;
     // Engines say it in different words, and none to a HEAD request: check whether the container is missing.
     await docker.getContainer(id).inspect();
     return undefined;

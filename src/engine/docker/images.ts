@@ -1,18 +1,18 @@
 /** The calls of a Docker engine for images. */
 import { ZkdError } from '../../errors.js';
 import type { ImageCalls } from '../engine.js';
-import type { FoundCredentials } from '../registry-credentials.js';
+import type { CredentialLookup } from '../registry-credentials.js';
 import type { DockerClient } from './client.js';
 import { NO_CREDENTIALS } from './client.js';
-import { EngineRefusal } from './errors.js';
+import { EngineApiError } from './errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { DockerLink } from './link.js';
 import { PullTracker, type PullMessage } from './pull-progress.js';
-import { filters, imageSummary, pullQuery, type DockerImage } from './resources.js';
-import { lines } from './streams.js';
+import { formatFilters, toImageSummary, toPullQuery, type DockerImage } from './resources.js';
+import { readLines } from './streams.js';
 
 /** Called before each pull. */
-export type FindCredentials = (reference: string, signal?: AbortSignal) => Promise<FoundCredentials>;
+export type FindCredentials = (reference: string, signal?: AbortSignal) => Promise<CredentialLookup>;
 
 export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): ImageCalls => ({
   async pullImage(reference, { signal, onRequest, onProgress } = {}) {
@@ -20,36 +20,38 @@ export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): 
     const tracker = new PullTracker();
     const pull = async (docker: DockerClient): Promise<void> => {
       onRequest?.();
-      const answer = await docker.until(signal).createImage(found.credentials ?? NO_CREDENTIALS, pullQuery(reference));
-      for await (const line of lines(answer as AsyncIterable<Buffer>)) {
+      const answer = await docker
+        .until(signal)
+        .createImage(found.credentials ?? NO_CREDENTIALS, toPullQuery(reference));
+      for await (const line of readLines(answer as AsyncIterable<Buffer>)) {
         const message = JSON.parse(line) as PullMessage;
         const { error, errorDetail } = message;
         // The status 200 was sent long before the pull failed.
         if (error !== undefined || errorDetail !== undefined)
-          throw new EngineRefusal(500, errorDetail?.message ?? error ?? '');
+          throw new EngineApiError(500, errorDetail?.message ?? error ?? '');
         onProgress?.(tracker.add(message));
       }
     };
     await link.attempt(`pull image "${reference}"`, pull, 'image-unavailable').catch((error: unknown) => {
-      throw signal?.aborted === true ? pullAbandoned(reference, signal.reason) : withCredentialsHint(error, found);
+      throw signal?.aborted === true ? pullCancelledError(reference, signal.reason) : withCredentialsHint(error, found);
     });
   },
 
   findImage: (reference) =>
     link.find(
       `inspect image "${reference}"`,
-      async (docker) => imageSummary((await docker.getImage(reference).inspect()) as DockerImage),
+      async (docker) => toImageSummary((await docker.getImage(reference).inspect()) as DockerImage),
       /no such image|invalid reference format/i,
     ),
 
   listImages: (labels) =>
     link.attempt('list images', async (docker) =>
-      (await docker.listImages({ filters: filters(labels) })).map(imageSummary),
+      (await docker.listImages({ filters: formatFilters(labels) })).map(toImageSummary),
     ),
 });
 
 /** The error of an aborted pull: the signal's own reason if it is a ZkdError. */
-export function pullAbandoned(image: string, reason: unknown): ZkdError {
+export function pullCancelledError(image: string, reason: unknown): ZkdError {
   if (reason instanceof ZkdError) return reason;
   const details = { reason: 'image-unavailable' as const, image };
   return new ZkdError('engine-unavailable', `Pulling image "${image}" was cancelled`, { cause: reason, details });
@@ -63,7 +65,7 @@ const NEEDS_CREDENTIALS =
 const RATE_LIMIT = /toomanyrequests|too many requests/i;
 
 /** Suggests `docker login`, and says which credentials were sent, if a login could get the pull accepted. */
-export function withCredentialsHint(error: unknown, { registry, credentials, problem }: FoundCredentials): unknown {
+export function withCredentialsHint(error: unknown, { registry, credentials, problem }: CredentialLookup): unknown {
   if (!(error instanceof ZkdError)) return error;
   const words = error.details['engine'];
   if (typeof words !== 'string') return error;

@@ -1,7 +1,7 @@
 /** The calls of a Docker engine for what is inside a container: files, commands and the log. */
-import type { InsideCalls } from '../inside.js';
-import { attachInside } from './attached-exec.js';
-import { runInside } from './exec.js';
+import type { ContainerIoCalls } from '../inside.js';
+import { startAttachedExec } from './attached-exec.js';
+import { runExec } from './exec.js';
 import * as files from './files.js';
 import type { DockerLink } from './link.js';
 
@@ -9,7 +9,7 @@ const reading = (id: string, path: string): string => `read ${path} of container
 const writing = (id: string): string => `write files into container "${id}"`;
 const running = (id: string, [program = 'nothing']: readonly string[]): string => `run ${program} in container "${id}"`;
 
-export const insideCalls = (link: DockerLink): InsideCalls => ({
+export const containerIoCalls = (link: DockerLink): ContainerIoCalls => ({
   writeFiles: (id, entries) => link.act(writing(id), (docker) => files.writeFiles(docker, id, entries)),
   writeArchive: (id, folder, tar) => link.act(writing(id), (docker) => files.writeArchive(docker, id, folder, tar)),
   findFile: (id, path) =>
@@ -21,10 +21,10 @@ export const insideCalls = (link: DockerLink): InsideCalls => ({
   streamFiles: (id, path) =>
     link.stream(reading(id, path), undefined, async (docker) => files.streamFiles(docker, id, path)),
   hasFile: (id, path, prefix) => link.attempt(reading(id, path), (docker) => files.hasFile(docker, id, path, prefix)),
-  exec: (id, options) => link.attempt(running(id, options.command), (docker) => runInside(docker, id, options)),
+  exec: (id, options) => link.attempt(running(id, options.command), (docker) => runExec(docker, id, options)),
   attachExec(id, options) {
     const what = running(id, options.command);
-    return link.attempt(what, (docker) => attachInside(docker, id, options, { what, endpoint: link.endpoint }));
+    return link.attempt(what, (docker) => startAttachedExec(docker, id, options, { what, endpoint: link.endpoint }));
   },
   logs: (id, options = {}) =>
     link.stream(`read the log of container "${id}"`, options.signal, (docker) =>

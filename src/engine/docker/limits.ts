@@ -26,7 +26,7 @@ export type HostLimits = Readonly<
 const UNLIMITED = -1;
 
 /** Returns the fields of `HostConfig`. Where `tuning` contradicts `memoryBytes` or `cpus`, those win. */
-export function limitsBody({ memoryBytes, cpus, pidsLimit, tuning = {} }: Limits): HostLimits {
+export function toHostLimits({ memoryBytes, cpus, pidsLimit, tuning = {} }: Limits): HostLimits {
   // No swap by default: a Java heap that is swapped out misses its ticks.
   const { swapBytes = 0, memoryReservationBytes: reservation } = tuning;
   const copied = Object.entries(FIELDS).map(([key, field]) => [field, tuning[key as keyof typeof FIELDS]]);

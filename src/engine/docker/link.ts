@@ -4,11 +4,11 @@ import { Lazy } from '../../runtime/async/lazy.js';
 import type { EngineConnection, EngineTransport } from '../endpoint.js';
 import type { EngineEndpoint } from '../engine.js';
 import type { DockerClient } from './client.js';
-import { greet } from './client.js';
-import { dockerConnection, type DockerConnection } from './connection.js';
-import { toZkdError, unlessRefused } from './errors.js';
+import { negotiateClient } from './client.js';
+import { createDockerConnection, type DockerConnection } from './connection.js';
+import { toZkdError, ignoreApiError } from './errors.js';
 
-export type Request<T> = (docker: DockerClient) => Promise<T>;
+export type DockerRequest<T> = (docker: DockerClient) => Promise<T>;
 
 export class DockerLink {
   readonly endpoint: EngineEndpoint;
@@ -23,7 +23,7 @@ export class DockerLink {
   }
 
   /** `what` completes "Cannot ...". `reason`: see {@link Attempt}. */
-  async attempt<T>(what: string, request: Request<T>, reason?: EngineErrorReason): Promise<T> {
+  async attempt<T>(what: string, request: DockerRequest<T>, reason?: EngineErrorReason): Promise<T> {
     try {
       return await request(await this.#client.get(() => this.#connect()));
     } catch (error) {
@@ -32,12 +32,12 @@ export class DockerLink {
   }
 
   /** Undefined if the refusal matches `absent`. */
-  find<T>(what: string, request: Request<T>, absent?: RegExp): Promise<T | undefined> {
-    return this.attempt(what, (docker) => unlessRefused(Promise.resolve(docker).then(request), absent));
+  find<T>(what: string, request: DockerRequest<T>, absent?: RegExp): Promise<T | undefined> {
+    return this.attempt(what, (docker) => ignoreApiError(Promise.resolve(docker).then(request), absent));
   }
 
   /** For a request whose answer does not matter. A refusal that matches `alreadySo` means that nothing was to do. */
-  async act(what: string, request: Request<unknown>, alreadySo?: RegExp): Promise<void> {
+  async act(what: string, request: DockerRequest<unknown>, alreadySo?: RegExp): Promise<void> {
     await this.find(what, request, alreadySo);
   }
 
@@ -45,7 +45,7 @@ export class DockerLink {
   async *stream<T>(
     what: string,
     signal: AbortSignal | undefined,
-    open: Request<AsyncIterable<T>>,
+    open: DockerRequest<AsyncIterable<T>>,
   ): AsyncGenerator<T, void, undefined> {
     try {
       yield* await this.attempt(what, (docker) => open(docker.until(signal)));
@@ -63,6 +63,6 @@ export class DockerLink {
 
   async #connect(): Promise<DockerClient> {
     if (this.#isClosed) throw new Error('The connection was closed before it was made');
-    return greet((this.#connection = dockerConnection(this.#transport)));
+    return negotiateClient((this.#connection = createDockerConnection(this.#transport)));
   }
 }

@@ -1,16 +1,16 @@
 /**
  * Stands between dockerode's methods and its modem, and corrects how requests are sent and answers are read: see
- * docs/adr/0025. Rejects with EngineRefusal or the connection's own error, which `errors.ts` translates.
+ * docs/adr/0025. Rejects with EngineApiError or the connection's own error, which `errors.ts` translates.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { debugLog } from '../../runtime/debug.js';
-import { EngineRefusal } from './errors.js';
+import { EngineApiError } from './errors.js';
 
 /** A request as a method of dockerode describes it. */
-export interface Dial {
+export interface ModemRequest {
   readonly method: string;
   readonly path: string;
   /** The query and the body in one. */
@@ -26,13 +26,13 @@ export interface Modem {
 }
 
 /** Sends a request. Returns the parsed body; for a stream the unread response, or the upgraded connection. */
-export type Send = (request: Dial, signal?: AbortSignal) => Promise<unknown>;
+export type SendRequest = (request: ModemRequest, signal?: AbortSignal) => Promise<unknown>;
 
 /** The modem passes on only answers whose status is in this list. */
 const ANY_STATUS = Object.fromEntries(Array.from({ length: 500 }, (_, index) => [index + 100, true]));
 
 /** `version`: that of the API, if one was agreed on. Status 304 counts as success. */
-export function sendThrough(modem: Modem, version?: string): Send {
+export function createSender(modem: Modem, version?: string): SendRequest {
   const log = debugLog('engine');
   const dial = promisify(modem.dial.bind(modem));
   return async (request, signal) => {
@@ -66,7 +66,7 @@ function queryAndBody(options: object): { readonly _query: object; readonly _bod
 
 async function read(
   answer: IncomingMessage,
-  { method, isStream, hijack }: Dial,
+  { method, isStream, hijack }: ModemRequest,
   signal?: AbortSignal,
 ): Promise<unknown> {
   // The reader of the body gets the error. Without a listener, that of an unread answer would end the process.
@@ -74,7 +74,7 @@ async function read(
   endOnAbort(answer, signal);
   const status = answer.statusCode ?? 0;
   if (hijack || (status >= 300 && status !== 304))
-    throw new EngineRefusal(status, refusalWords((await text(answer)).trim(), answer));
+    throw new EngineApiError(status, refusalWords((await text(answer)).trim(), answer));
   if (isStream) return answer;
   const body = await text(answer);
   return method === 'GET' || body.startsWith('{') ? JSON.parse(body) : undefined;

@@ -1,19 +1,19 @@
 /** The calls of a Docker engine for networks. */
 import type { NetworkCalls } from '../engine.js';
 import { findContainer } from './container-calls.js';
-import { EngineRefusal, unlessRefused } from './errors.js';
+import { EngineApiError, ignoreApiError } from './errors.js';
 import type { DockerLink } from './link.js';
-import { filters, networkBody, networkSummary, type DockerNetwork } from './resources.js';
+import { formatFilters, toNetworkBody, toNetworkSummary, type DockerNetwork } from './resources.js';
 
 export const networkCalls = (link: DockerLink): NetworkCalls => ({
   createNetwork: async (spec) =>
-    (await link.attempt(`create network "${spec.name}"`, (docker) => docker.createNetwork(networkBody(spec)))).id,
+    (await link.attempt(`create network "${spec.name}"`, (docker) => docker.createNetwork(toNetworkBody(spec)))).id,
 
   async listNetworks({ labels, name }) {
-    const query = { filters: filters(labels, name === undefined ? {} : { name: [name] }) };
+    const query = { filters: formatFilters(labels, name === undefined ? {} : { name: [name] }) };
     const listed = await link.attempt('list networks', (docker) => docker.listNetworks(query));
     // The engine's filter also matches names that only contain the given one.
-    return listed.map(networkSummary).filter((network) => name === undefined || network.name === name);
+    return listed.map(toNetworkSummary).filter((network) => name === undefined || network.name === name);
   },
 
   async listAttachments(id) {
@@ -44,7 +44,7 @@ export const networkCalls = (link: DockerLink): NetworkCalls => ({
     link.act(`disconnect container "${Container}" from network "${id}"`, async (docker) => {
       // The rules for the ports would stay, and keep the next container from being reached.
       if (docker.isPodman && (await findContainer(link, Container))?.ports.length)
-        throw new EngineRefusal(409, 'podman would not release its published ports');
-      await unlessRefused(docker.getNetwork(id).disconnect({ Container }), /is not connected to/i);
+        throw new EngineApiError(409, 'podman would not release its published ports');
+      await ignoreApiError(docker.getNetwork(id).disconnect({ Container }), /is not connected to/i);
     }),
 });

@@ -1,30 +1,30 @@
 /** Does what podman's Docker-compatible API leaves out, or does in another way without saying so. */
 import { createHash } from 'node:crypto';
 import type { DockerClient } from './client.js';
-import { isRefused, unlessRefused } from './errors.js';
+import { isApiError, ignoreApiError } from './errors.js';
 import type { ContainerSpec, LabelFilter, VolumeSummary } from '../engine.js';
 
 /** The answer to a call that podman does not have, at least in this version. */
-export const NO_SUCH_CALL = /^(?:not found$|podman does not support)/i;
+export const UNSUPPORTED_CALL = /^(?:not found$|podman does not support)/i;
 
 /** Creates the volumes of a container, and returns the specification to create it with. */
 export async function prepareContainer(docker: DockerClient, spec: ContainerSpec): Promise<ContainerSpec> {
-  const { laterRestart } = spec;
+  const { deferredRestart } = spec;
   const [canSetLater] = await Promise.all([
-    laterRestart === undefined || canSetRestartPolicy(docker),
+    deferredRestart === undefined || canSetRestartPolicy(docker),
     createLabelledVolumes(docker, spec),
   ]);
   // These versions start a container again only if it has run before, so it may have the policy from the beginning.
-  return laterRestart === undefined || canSetLater ? spec : { ...spec, restart: laterRestart };
+  return deferredRestart === undefined || canSetLater ? spec : { ...spec, restart: deferredRestart };
 }
 
 /** Podman has no such call before version 5.1. No container can have this name. */
 async function canSetRestartPolicy(docker: DockerClient): Promise<boolean> {
   try {
-    await unlessRefused(docker.getContainer('-').update({}), /no such container/i);
+    await ignoreApiError(docker.getContainer('-').update({}), /no such container/i);
     return true;
   } catch (error) {
-    if (isRefused(error, NO_SUCH_CALL)) return false;
+    if (isApiError(error, UNSUPPORTED_CALL)) return false;
     throw error;
   }
 }
@@ -46,12 +46,12 @@ export function hasLabels({ labels }: VolumeSummary, filter: LabelFilter = {}): 
 }
 
 /** Podman writes to the file system below a volume if a file is named from the root. */
-export async function mountsOf(docker: DockerClient, containerId: string): Promise<string[]> {
+export async function listMountPoints(docker: DockerClient, containerId: string): Promise<string[]> {
   type Mounted = { Mounts?: { Destination: string }[] | null };
   const { Mounts } = (await docker.getContainer(containerId).inspect()) as Mounted;
   return (Mounts ?? []).map(({ Destination }) => Destination);
 }
 
 /** An ID that stays the same; podman has another one in each answer. */
-export const stableId = (host: string, storage: string): string =>
+export const stableEngineId = (host: string, storage: string): string =>
   createHash('sha256').update(`${host}\n${storage}`).digest('hex').slice(0, 32);

@@ -14,7 +14,7 @@ export type PortMap = Nullable<Record<string, Nullable<readonly { HostIp?: strin
 export type ListedPorts = Nullable<readonly { IP?: string; PrivatePort: number; PublicPort?: number; Type: string }[]>;
 
 /** Converts the ports to publish to the format of a creation. */
-export function portMap(ports: readonly PortBinding[]): Record<string, { HostIp: string; HostPort: string }[]> {
+export function toPortMap(ports: readonly PortBinding[]): Record<string, { HostIp: string; HostPort: string }[]> {
   const map: Record<string, { HostIp: string; HostPort: string }[]> = {};
   for (const { containerPort, hostAddress, hostPort } of ports) {
     (map[`${containerPort}/tcp`] ??= []).push({ HostIp: hostAddress, HostPort: String(hostPort) });
@@ -33,7 +33,7 @@ export function publishedPorts(listed: ListedPorts): PortBinding[] {
 }
 
 /** Returns the ports of an inspection that are published, or will be at the next start. */
-export function bindings(map: PortMap): PortBinding[] {
+export function toPortBindings(map: PortMap): PortBinding[] {
   const all = Object.entries(map ?? {}).flatMap(([key, hosts]) =>
     key.endsWith('/tcp')
       ? (hosts ?? []).map(({ HostIp, HostPort }) => ({
@@ -51,13 +51,13 @@ export function exposedPorts(map: Nullable<Readonly<Record<string, unknown>>>): 
   const exposed = Object.entries(map ?? {}).flatMap(([key, hosts]) => {
     const [port = '', protocol = 'tcp'] = key.split('/');
     if (protocol !== 'tcp' && protocol !== 'udp') return [];
-    const bindings = (Array.isArray(hosts) ? (hosts as { HostIp?: string; HostPort?: string }[]) : []).map(
+    const toPortBindings = (Array.isArray(hosts) ? (hosts as { HostIp?: string; HostPort?: string }[]) : []).map(
       ({ HostIp, HostPort }) => ({
         hostAddress: HostIp || '0.0.0.0',
         hostPort: Number(HostPort ?? 0),
       }),
     );
-    return [{ port: Number.parseInt(port, 10), protocol, bindings: ipv4Only(bindings) } as const];
+    return [{ port: Number.parseInt(port, 10), protocol, bindings: ipv4Only(toPortBindings) } as const];
   });
   return byNumber(exposed);
 }
@@ -75,8 +75,8 @@ export function listedPorts(listed: ListedPorts): ExposedPort[] {
   return byNumber([...exposed.values()]);
 }
 
-function ipv4Only(bindings: ExposedPort['bindings']): ExposedPort['bindings'] {
-  return bindings.filter(({ hostAddress }) => !hostAddress.includes(':'));
+function ipv4Only(toPortBindings: ExposedPort['bindings']): ExposedPort['bindings'] {
+  return toPortBindings.filter(({ hostAddress }) => !hostAddress.includes(':'));
 }
 
 function byNumber(exposed: readonly ExposedPort[]): ExposedPort[] {

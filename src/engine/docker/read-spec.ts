@@ -1,14 +1,16 @@
 /** Reads the settings of a container from its inspection. Pure. */
 import type { DockerClient } from './client.js';
 import type { ContainerSpec, HealthCheck, VolumeMount } from '../containers.js';
-import { details, type InspectedContainer } from './containers.js';
+import { toContainerDetails, type InspectedContainer } from './containers.js';
 import { readLimits } from './limits.js';
 import type { PortMap } from './ports.js';
 
 type Inspection = Awaited<ReturnType<ReturnType<DockerClient['getContainer']>['inspect']>>;
 
-export function specOf(inspected: Inspection): ContainerSpec {
-  const { name, image, command, env, labels, user, restartPolicy } = details(inspected as InspectedContainer);
+export function toContainerSpec(inspected: Inspection): ContainerSpec {
+  const { name, image, command, env, labels, user, restartPolicy } = toContainerDetails(
+    inspected as InspectedContainer,
+  );
   const {
     HostConfig: host,
     Config: { Healthcheck: check },

@@ -3,7 +3,7 @@
  * are defined here, and every field that some engine version omits is optional. Formats: Docker Engine API 1.41.
  */
 import type { ImageSummary, LabelFilter, Labels, NetworkSpec, NetworkSummary, VolumeSummary } from '../engine.js';
-import { utc, variable } from './containers.js';
+import { toUtc, parseEnvEntry } from './containers.js';
 
 type Nullable<T> = T | null | undefined;
 
@@ -41,7 +41,7 @@ export interface DockerVolume {
 }
 
 /** Converts an image. */
-export function imageSummary({
+export function toImageSummary({
   Id,
   RepoTags,
   RepoDigests,
@@ -50,27 +50,27 @@ export function imageSummary({
   Config,
 }: DockerImage): ImageSummary {
   const references = [...(RepoTags ?? []), ...(RepoDigests ?? [])].filter((reference) => !reference.includes('<none>'));
-  const createdAt = typeof Created === 'number' ? new Date(Created * 1000).toISOString() : utc(Created ?? '');
+  const createdAt = typeof Created === 'number' ? new Date(Created * 1000).toISOString() : toUtc(Created ?? '');
   const labels = listed ?? Config?.Labels ?? {};
   const inspected = Config && {
-    env: Object.fromEntries((Config.Env ?? []).map(variable)),
+    env: Object.fromEntries((Config.Env ?? []).map(parseEnvEntry)),
     command: [...(Config.Entrypoint ?? []), ...(Config.Cmd ?? [])],
   };
   return { id: Id, references, labels, createdAt, ...inspected };
 }
 
 /** Converts a network. */
-export function networkSummary({ Id, Name, Created, Driver, Labels: labels }: DockerNetwork): NetworkSummary {
-  return { id: Id, name: Name, labels: labels ?? {}, createdAt: utc(Created), driver: Driver };
+export function toNetworkSummary({ Id, Name, Created, Driver, Labels: labels }: DockerNetwork): NetworkSummary {
+  return { id: Id, name: Name, labels: labels ?? {}, createdAt: toUtc(Created), driver: Driver };
 }
 
 /** Converts a volume. */
-export function volumeSummary({ Name, CreatedAt, Labels: labels }: DockerVolume): VolumeSummary {
-  return { name: Name, labels: labels ?? {}, createdAt: utc(CreatedAt ?? '') };
+export function toVolumeSummary({ Name, CreatedAt, Labels: labels }: DockerVolume): VolumeSummary {
+  return { name: Name, labels: labels ?? {}, createdAt: toUtc(CreatedAt ?? '') };
 }
 
 /** The body that creates a network. */
-export function networkBody({
+export function toNetworkBody({
   name,
   labels,
   subnet,
@@ -84,8 +84,8 @@ export function networkBody({
   };
 }
 
-/** The `filters` parameter of a listing. */
-export function filters(
+/** The `formatFilters` parameter of a listing. */
+export function formatFilters(
   labels: LabelFilter | undefined,
   more: Readonly<Record<string, readonly string[]>> = {},
 ): string {
@@ -97,7 +97,7 @@ export function filters(
  * The query that pulls exactly one image: without a tag the engine would pull all tags. A digest takes precedence over
  * a tag.
  */
-export function pullQuery(reference: string): { fromImage: string; tag: string } {
+export function toPullQuery(reference: string): { fromImage: string; tag: string } {
   const [name = '', digest] = reference.split('@');
   const colon = name.indexOf(':', name.lastIndexOf('/') + 1);
   const fromImage = colon === -1 ? name : name.slice(0, colon);

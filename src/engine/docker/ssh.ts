@@ -28,7 +28,7 @@ const LASTING = /\/events\?|[?&]follow=true|\/images\/create\?|\/exec\/[^/]+\/st
 const CONFIGURATION_TIMEOUT_MS = 5000;
 
 /** The login arguments for ssh(1). */
-export function loginWords({ host, port, user }: SshTarget): string[] {
+export function sshLoginArgs({ host, port, user }: SshTarget): string[] {
   const login = [...(user === undefined ? [] : ['-l', user]), ...(port === undefined ? [] : ['-p', String(port)])];
   return [...login, '--', host];
 }
@@ -37,8 +37,8 @@ export function loginWords({ host, port, user }: SshTarget): string[] {
  * Returns the host that `ssh` really connects to: the given name may be an alias from ssh's configuration, which only
  * ssh knows. This asks ssh without connecting. Returns the given name if ssh does not know.
  */
-export async function effectiveHost(target: SshTarget): Promise<string> {
-  const { stdout } = await runHelper(['ssh', '-G', ...loginWords(target)], { timeoutMs: CONFIGURATION_TIMEOUT_MS });
+export async function resolveSshHost(target: SshTarget): Promise<string> {
+  const { stdout } = await runHelper(['ssh', '-G', ...sshLoginArgs(target)], { timeoutMs: CONFIGURATION_TIMEOUT_MS });
   return /^hostname (\S+)$/m.exec(stdout)?.[1] ?? target.host;
 }
 
@@ -104,7 +104,7 @@ function dial(target: SshTarget): ChildSocket {
     '-o',
     'ConnectTimeout=15',
     '-T',
-    ...loginWords(target),
+    ...sshLoginArgs(target),
     'docker',
     // The remote shell splits the arguments again.
     ...words.map(asShellWord),
@@ -130,7 +130,7 @@ async function isLoggedIn(socket: ChildSocket): Promise<void> {
  * Shortens ssh's error output to one line. ssh prints a frame around the message about a changed host key, and its
  * advice is meant for users who run `ssh` themselves. Pure.
  */
-export function sshWords(complaint: string): string {
+export function summarizeSshError(complaint: string): string {
   if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(complaint))
     return 'its host key has changed: another machine may be answering there';
   if (/Host key verification failed|No \S+ host key is known/.test(complaint)) return 'its host key is unknown';
@@ -163,7 +163,8 @@ class ChildSocket extends Duplex {
     child.on('error', (error) => this.destroy(error));
     child.on('close', (status) => {
       if (status === 0 && ended) this.push(null);
-      else this.destroy(new Error(sshWords(complaint) || `${command} ended with status ${status ?? 'unknown'}`));
+      else
+        this.destroy(new Error(summarizeSshError(complaint) || `${command} ended with status ${status ?? 'unknown'}`));
     });
   }
 

@@ -4,7 +4,7 @@
  * `docker logs --timestamps`, one JSON document per line.
  */
 import type { LogLine, OutputChunk } from '../engine.js';
-import { EngineRefusal } from './errors.js';
+import { EngineApiError } from './errors.js';
 import { MIB } from '../../runtime/bytes.js';
 
 export type Frame = OutputChunk;
@@ -19,7 +19,7 @@ const LONGEST_LINE = MIB;
  * Splits a multiplexed stream into frames, regardless of its chunks. Frames of more than `wholeBytes` are yielded in
  * parts as they arrive, so that they are not copied. Rejects at an error frame of the engine.
  */
-export async function* frames(
+export async function* readFrames(
   source: AsyncIterable<Buffer>,
   wholeBytes = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<Frame, void, undefined> {
@@ -48,7 +48,7 @@ async function* framesByChunk(
       const end = HEADER + pending.readUInt32BE(4);
       if (pending.length < end && (kind === 3 || end - HEADER <= wholeBytes)) break;
       const data = pending.subarray(HEADER, end);
-      if (kind === 3) throw new EngineRefusal(500, data.toString('utf8').trim());
+      if (kind === 3) throw new EngineApiError(500, data.toString('utf8').trim());
       missing = Math.max(end - pending.length, 0);
       pending = pending.subarray(end);
       stream = kind === 2 ? 'stderr' : 'stdout';
@@ -63,7 +63,7 @@ async function* framesByChunk(
  * Parses the log lines of a log call with timestamps, for containers with or without a terminal. The engine stores long
  * lines in parts of 16 KiB; they are joined again, with the time of the first part.
  */
-export async function* logLines(source: AsyncIterable<Buffer>): AsyncGenerator<LogLine, void, undefined> {
+export async function* readLogLines(source: AsyncIterable<Buffer>): AsyncGenerator<LogLine, void, undefined> {
   const open = new Map<Frame['stream'], { time: string; parts: Buffer[]; size: number }>();
   function* completedBy({ stream, data }: Frame): Generator<LogLine, void, undefined> {
     for (const part of splitAfterNewlines(data)) {
@@ -85,7 +85,7 @@ export async function* logLines(source: AsyncIterable<Buffer>): AsyncGenerator<L
 }
 
 /** Formats a time for the log call as `seconds.nanoseconds`. A number would lose the nanoseconds. */
-export function sinceQuery(since: number | string | undefined): string | undefined {
+export function formatTimeQuery(since: number | string | undefined): string | undefined {
   if (since === undefined) return undefined;
   if (typeof since === 'number') return String(since);
   const fraction = /\.(\d{1,9})/.exec(since)?.[1] ?? '';
@@ -93,7 +93,7 @@ export function sinceQuery(since: number | string | undefined): string | undefin
 }
 
 /** Yields the lines of a stream without their line ends, and skips empty ones. */
-export async function* lines(source: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
+export async function* readLines(source: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
   let parts: Buffer[] = [];
   for await (const chunk of source) {
     for (const part of splitAfterNewlines(chunk)) {
@@ -120,7 +120,7 @@ async function* logFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Iterabl
     if (first.done === true) return;
     const whole = prepend(first.value, iterator);
     if ((first.value[0] ?? 0) <= 3) yield* framesByChunk(whole);
-    else for await (const line of lines(whole)) yield [{ stream: 'stdout', data: Buffer.from(`${line}\n`) }];
+    else for await (const line of readLines(whole)) yield [{ stream: 'stdout', data: Buffer.from(`${line}\n`) }];
   } finally {
     await iterator.return?.();
   }

@@ -2,7 +2,7 @@
 import type { VolumeCalls } from '../engine.js';
 import type { DockerLink } from './link.js';
 import { hasLabels } from './podman.js';
-import { filters, volumeSummary, type DockerVolume } from './resources.js';
+import { formatFilters, toVolumeSummary, type DockerVolume } from './resources.js';
 
 export const volumeCalls = (link: DockerLink): VolumeCalls => ({
   createVolume: (Name, Labels = {}) =>
@@ -10,12 +10,12 @@ export const volumeCalls = (link: DockerLink): VolumeCalls => ({
 
   async listVolumes({ labels, names }) {
     if (names?.length === 0) return [];
-    const query = { filters: filters(labels, names === undefined ? {} : { name: names }) };
+    const query = { filters: formatFilters(labels, names === undefined ? {} : { name: names }) };
     const { Volumes } = await link.attempt<{ Volumes: DockerVolume[] | null }>('list volumes', (docker) =>
       docker.listVolumes(query),
     );
     return (Volumes ?? [])
-      .map(volumeSummary)
+      .map(toVolumeSummary)
       .filter((volume) => hasLabels(volume, labels) && (names === undefined || names.includes(volume.name)));
   },
 

@@ -5,10 +5,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import type { KeptData } from './kept-volumes.js';
+import type { VolumeLocation } from './kept-volumes.js';
 import type { Services } from './services.js';
 
-type Emptied = KeptData & { readonly name: string };
+type Emptied = VolumeLocation & { readonly name: string };
 
 interface Round {
   readonly volumes: Emptied[];
@@ -45,7 +45,7 @@ export class VolumeEmptier {
         const host = hosts.find((other) => other.id === id);
         // With a host that is no longer in the swarm, its data is gone.
         if (!host) return [id, Promise.resolve()];
-        if (host.obstacle !== null) return [id, Promise.reject(away(host.name, host.obstacle))];
+        if (host.unavailableReason !== null) return [id, Promise.reject(away(host.name, host.unavailableReason))];
         return [
           id,
           this.#emptyOn(

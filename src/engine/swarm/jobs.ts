@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { ExecResult } from '../engine.js';
-import { isLiving, isRunning } from './service-details.js';
-import { readLog } from './service-log.js';
+import { isActive, isRunning } from './service-details.js';
+import { readServiceLog } from './service-log.js';
 import type { SwarmApi } from './swarm-api.js';
 import type { SwarmTask } from './swarm-json.js';
 
@@ -34,12 +34,12 @@ export class Jobs {
   run(job: Job, { onlyErrors = false } = {}): Promise<ExecResult> {
     return this.#with(
       job,
-      (task) => !isLiving(task),
+      (task) => !isActive(task),
       async (id, container) => {
         const lines = { stdout: [] as string[], stderr: [] as string[] };
         const exitCode = container.ExitCode ?? 0;
         if (!onlyErrors || exitCode !== 0)
-          for await (const { stream, line } of readLog(this.#api, id, {})) lines[stream].push(line);
+          for await (const { stream, line } of readServiceLog(this.#api, id, {})) lines[stream].push(line);
         const text = (stream: 'stdout' | 'stderr'): Buffer => Buffer.from(lines[stream].join('\n'));
         return { exitCode, stdout: text('stdout'), stderr: text('stderr') };
       },
@@ -50,7 +50,7 @@ export class Jobs {
   during<T>(job: Job, work: (container: string) => Promise<T>): Promise<T> {
     return this.#with(
       job,
-      (task) => isRunning(task) || !isLiving(task),
+      (task) => isRunning(task) || !isActive(task),
       (_, { ContainerID = '' }) => work(ContainerID),
     );
   }
@@ -89,7 +89,7 @@ export class Jobs {
     const isOld = (time: string): boolean => Date.now() - Date.parse(time) > ABANDONED_MS;
     const old = jobs.filter(({ CreatedAt }) => isOld(CreatedAt)).map(({ ID }) => ID);
     if (old.length === 0) return;
-    const current = (await this.#api.tasks(old)).filter((task) => isLiving(task) || !isOld(task.Status.Timestamp));
+    const current = (await this.#api.tasks(old)).filter((task) => isActive(task) || !isOld(task.Status.Timestamp));
     const needed = new Set(current.map(({ ServiceID }) => ServiceID));
     await Promise.all(old.filter((id) => !needed.has(id)).map((id) => this.#remove(id)));
   }

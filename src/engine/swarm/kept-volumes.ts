@@ -4,10 +4,10 @@
  */
 import { randomBytes } from 'node:crypto';
 import { hasReason } from '../../errors.js';
-import { utc } from '../docker/containers.js';
-import { filters } from '../docker/resources.js';
+import { toUtc } from '../docker/containers.js';
+import { formatFilters } from '../docker/resources.js';
 import type { LabelFilter, Labels, VolumeSummary } from '../engine.js';
-import type { PlacedSpec } from './service-body.js';
+import type { SwarmContainerSpec } from './service-body.js';
 import type { SwarmApi } from './swarm-api.js';
 import type { SwarmConfig } from './swarm-json.js';
 
@@ -15,7 +15,7 @@ import type { SwarmConfig } from './swarm-json.js';
 const ENTRY = 'zkd.swarm.volume';
 
 /** Where the data of a volume is. */
-export interface KeptData {
+export interface VolumeLocation {
   readonly host: string;
   /** The volume's name on the host. It has a random end: data of an earlier volume of this name is not used again. */
   readonly source: string;
@@ -26,10 +26,10 @@ export interface KeptData {
 
 interface Entry extends VolumeSummary {
   readonly id: string;
-  readonly data: KeptData | null;
+  readonly data: VolumeLocation | null;
 }
 
-export class KeptVolumes {
+export class SwarmVolumes {
   readonly #api: SwarmApi;
 
   constructor(api: SwarmApi) {
@@ -37,13 +37,13 @@ export class KeptVolumes {
   }
 
   async list(labels: LabelFilter = {}): Promise<Entry[]> {
-    const query = { filters: filters({ ...labels, [ENTRY]: true }) };
+    const query = { filters: formatFilters({ ...labels, [ENTRY]: true }) };
     const found = await this.#api.ask('list volumes', (docker) => docker.listConfigs(query));
     return (found as SwarmConfig[]).map(entry);
   }
 
   /** Succeeds if there is one of this name. */
-  async create(name: string, labels: Labels, data: KeptData | null): Promise<void> {
+  async create(name: string, labels: Labels, data: VolumeLocation | null): Promise<void> {
     const body = {
       Name: name,
       Labels: { ...labels, [ENTRY]: 'true' },
@@ -57,7 +57,7 @@ export class KeptVolumes {
   }
 
   /** The names on the host for the volumes of a container: those that exist, and new ones. */
-  async sourcesFor({ mounts = [] }: PlacedSpec): Promise<ReadonlyMap<string, string>> {
+  async sourcesFor({ mounts = [] }: SwarmContainerSpec): Promise<ReadonlyMap<string, string>> {
     const known = new Map((await this.list()).map(({ name, data }) => [name, data?.source]));
     return new Map(
       mounts.map(({ volume = '' }) => [volume, known.get(volume) ?? `${volume}.${randomBytes(4).toString('hex')}`]),
@@ -66,13 +66,13 @@ export class KeptVolumes {
 
   /** Notes where the data of a container's volumes is. */
   async keep(
-    { mounts = [], tmpfs = {}, place, image }: PlacedSpec,
+    { mounts = [], tmpfs = {}, placement, image }: SwarmContainerSpec,
     sources: ReadonlyMap<string, string>,
   ): Promise<void> {
     const folders = [...mounts.map(({ target }) => target), ...Object.keys(tmpfs)];
     await Promise.all(
       mounts.map(({ volume = '', labels = {} }) =>
-        this.create(volume, labels, { host: place.host, source: sources.get(volume) ?? '', image, folders }),
+        this.create(volume, labels, { host: placement.host, source: sources.get(volume) ?? '', image, folders }),
       ),
     );
   }
@@ -91,6 +91,6 @@ export class KeptVolumes {
 
 function entry({ ID, CreatedAt, Spec }: SwarmConfig): Entry {
   const { [ENTRY]: _, ...labels } = Spec.Labels ?? {};
-  const data = JSON.parse(Buffer.from(Spec.Data ?? '', 'base64').toString('utf8') || 'null') as KeptData | null;
-  return { id: ID, name: Spec.Name, labels, createdAt: utc(CreatedAt), data };
+  const data = JSON.parse(Buffer.from(Spec.Data ?? '', 'base64').toString('utf8') || 'null') as VolumeLocation | null;
+  return { id: ID, name: Spec.Name, labels, createdAt: toUtc(CreatedAt), data };
 }

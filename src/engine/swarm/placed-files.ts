@@ -4,16 +4,16 @@
  */
 import { createHash } from 'node:crypto';
 import { hasReason } from '../../errors.js';
-import type { PlacedFile } from './places.js';
-import type { PlacedSpec, Reference, ServiceReferences } from './service-body.js';
+import type { SwarmFile } from './places.js';
+import type { SwarmContainerSpec, ObjectReference, ServiceReferences } from './service-body.js';
 import type { SwarmApi } from './swarm-api.js';
 import type { ServiceSpec } from './swarm-json.js';
 
 type Kind = 'Config' | 'Secret';
 
-const hashOf = ({ content }: PlacedFile): string => createHash('sha256').update(content).digest('hex').slice(0, 10);
+const hashOf = ({ content }: SwarmFile): string => createHash('sha256').update(content).digest('hex').slice(0, 10);
 
-export class PlacedFiles {
+export class SwarmFiles {
   readonly #api: SwarmApi;
 
   constructor(api: SwarmApi) {
@@ -21,10 +21,10 @@ export class PlacedFiles {
   }
 
   /** Creates what the swarm does not have yet. */
-  async create({ place }: PlacedSpec): Promise<Pick<ServiceReferences, 'configs' | 'secret'>> {
+  async create({ placement }: SwarmContainerSpec): Promise<Pick<ServiceReferences, 'configs' | 'secret'>> {
     const [configs, secret] = await Promise.all([
       Promise.all(
-        place.files.map(
+        placement.files.map(
           async (file) =>
             [
               file,
@@ -32,7 +32,7 @@ export class PlacedFiles {
             ] as const,
         ),
       ),
-      this.#find('Secret', place.secret.name, place.secret),
+      this.#find('Secret', placement.secret.name, placement.secret),
     ]);
     return { configs: new Map(configs), secret };
   }
@@ -49,7 +49,7 @@ export class PlacedFiles {
     ]);
   }
 
-  async #find(kind: Kind, name: string, { content }: PlacedFile): Promise<Reference> {
+  async #find(kind: Kind, name: string, { content }: SwarmFile): Promise<ObjectReference> {
     const body = { Name: name, Labels: {}, Data: Buffer.from(content).toString('base64') };
     const what = `give the swarm the file "${name}"`;
     try {

@@ -1,7 +1,7 @@
 /** Secrets that belong to no container. A swarm shows a secret only to a container that has it. */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { LocalEngine } from '../docker/engine.js';
-import { unlessRefused } from '../docker/errors.js';
+import { ignoreApiError } from '../docker/errors.js';
 import type { SwarmCalls } from '../engine.js';
 import type { Services } from './services.js';
 
@@ -15,7 +15,7 @@ export function secretCalls(
 ): Pick<SwarmCalls, `${'create' | 'read' | 'remove'}Secret`> {
   const { api, jobs } = services;
   const find = async (name: string): Promise<string | undefined> =>
-    (await api.ask(`find secret "${name}"`, (docker) => unlessRefused(docker.getSecret(name).inspect(), /not found/i)))
+    (await api.ask(`find secret "${name}"`, (docker) => ignoreApiError(docker.getSecret(name).inspect(), /not found/i)))
       ?.ID;
   return {
     async createSecret(Name, content) {
@@ -33,11 +33,11 @@ export function secretCalls(
     async readSecret(name, { image, folders }) {
       const [id, hosts] = await Promise.all([find(name), services.hosts()]);
       if (id === undefined) return undefined;
-      const here = hosts.find(({ isHere }) => isHere);
-      if (here?.obstacle !== null)
+      const here = hosts.find(({ isLocal }) => isLocal);
+      if (here?.unavailableReason !== null)
         throw new ZkdError(
           'refused',
-          `Cannot read secret "${name}": host ${here?.name} is ${here?.obstacle}, and runs no containers`,
+          `Cannot read secret "${name}": host ${here?.name} is ${here?.unavailableReason}, and runs no containers`,
           { suggestions: ['Name another manager with --docker-host'] },
         );
       const ContainerSpec = {

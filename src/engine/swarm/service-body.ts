@@ -1,30 +1,30 @@
 /** Describes a container on a swarm as a service with a single task that stays on its host. Pure. */
-import { environment } from '../docker/containers.js';
+import { formatEnv } from '../docker/containers.js';
 import type { ContainerSpec } from '../engine.js';
-import type { PlacedFile, SwarmPlace } from './places.js';
+import type { SwarmFile, SwarmPlacement } from './places.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /** Labels that the adapter keeps on a service for itself. */
-export const OWN_LABEL = {
+export const SERVICE_LABEL = {
   host: 'zkd.swarm.host',
   network: 'zkd.swarm.network',
   /** When the container was started last; absent before its first start. */
   started: 'zkd.swarm.started',
 } as const;
 
-export interface PlacedSpec extends ContainerSpec {
-  readonly place: SwarmPlace;
+export interface SwarmContainerSpec extends ContainerSpec {
+  readonly placement: SwarmPlacement;
 }
 
 /** The ids and names under which the swarm has what a service refers to. */
 export interface ServiceReferences {
   /** Volume names on the host, by the names in the description. */
   readonly sources: ReadonlyMap<string, string>;
-  readonly configs: ReadonlyMap<PlacedFile, Reference>;
-  readonly secret: Reference;
+  readonly configs: ReadonlyMap<SwarmFile, ObjectReference>;
+  readonly secret: ObjectReference;
 }
 
-export interface Reference {
+export interface ObjectReference {
   readonly id: string;
   readonly name: string;
 }
@@ -33,33 +33,33 @@ export interface Reference {
 const GRACE_NS = 10e9;
 const RESTART_DELAY_NS = 1e9;
 
-const fileAt = ({ path, mode }: PlacedFile, user = '0:0'): Record<string, unknown> => {
+const fileAt = ({ path, mode }: SwarmFile, user = '0:0'): Record<string, unknown> => {
   const [uid, gid = uid] = user.split(':');
   return { Name: path, UID: uid, GID: gid, Mode: mode };
 };
 
 /** The body that creates or changes a service, with as many containers as `replicas` says: one or none. */
-export function serviceBody(
-  spec: PlacedSpec,
+export function toServiceBody(
+  spec: SwarmContainerSpec,
   { sources, configs, secret }: ServiceReferences,
   { replicas, started }: { readonly replicas: number; readonly started?: string | undefined },
 ): Record<string, unknown> {
-  const { place, network, networkAliases, user, logRotation } = spec;
+  const { placement, network, networkAliases, user, logRotation } = spec;
   return {
     Name: spec.name,
     Labels: {
       ...spec.labels,
-      [OWN_LABEL.host]: place.host,
-      [OWN_LABEL.network]: network ?? '',
-      ...(started === undefined ? {} : { [OWN_LABEL.started]: started }),
+      [SERVICE_LABEL.host]: placement.host,
+      [SERVICE_LABEL.network]: network ?? '',
+      ...(started === undefined ? {} : { [SERVICE_LABEL.started]: started }),
     },
     TaskTemplate: {
       ContainerSpec: {
         Image: spec.image,
-        Labels: place.labels,
-        Command: place.entrypoint,
+        Labels: placement.labels,
+        Command: placement.entrypoint,
         Args: spec.command,
-        Env: environment(spec.env ?? {}),
+        Env: formatEnv(spec.env ?? {}),
         Hostname: spec.hostname,
         User: user,
         CapabilityDrop: spec.dropAllCapabilities === true ? ['ALL'] : undefined,
@@ -81,14 +81,14 @@ export function serviceBody(
             TmpfsOptions: tmpfsOptions(options),
           })),
         ],
-        Configs: place.files
+        Configs: placement.files
           .filter(({ isSecret }) => !isSecret)
           .map((file) => ({
             ConfigID: configs.get(file)?.id,
             ConfigName: configs.get(file)?.name,
             File: fileAt(file, user),
           })),
-        Secrets: [[place.secret, secret] as const, ...[...configs].filter(([{ isSecret }]) => isSecret)].map(
+        Secrets: [[placement.secret, secret] as const, ...[...configs].filter(([{ isSecret }]) => isSecret)].map(
           ([file, { id, name }]) => ({ SecretID: id, SecretName: name, File: fileAt(file, user) }),
         ),
       },
@@ -100,10 +100,10 @@ export function serviceBody(
         },
       },
       RestartPolicy: {
-        Condition: (spec.laterRestart ?? spec.restart) === 'unless-stopped' ? 'any' : 'none',
+        Condition: (spec.deferredRestart ?? spec.restart) === 'unless-stopped' ? 'any' : 'none',
         Delay: RESTART_DELAY_NS,
       },
-      Placement: { Constraints: [`node.id==${place.host}`] },
+      Placement: { Constraints: [`node.id==${placement.host}`] },
       Networks: [{ Target: network, Aliases: networkAliases }],
       LogDriver: logRotation && {
         Name: 'json-file',

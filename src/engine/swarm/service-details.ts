@@ -1,13 +1,13 @@
 /** Converts services, tasks and hosts of a swarm to the containers of the engine's interface. Pure. */
 import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
-import { utc, variable } from '../docker/containers.js';
+import { toUtc, parseEnvEntry } from '../docker/containers.js';
 import type { ContainerDetails, ContainerState } from '../engine.js';
 import type { SwarmHost } from './places.js';
-import { OWN_LABEL } from './service-body.js';
+import { SERVICE_LABEL } from './service-body.js';
 import type { SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
 
-export function swarmHost(
+export function toSwarmHost(
   { ID, Spec, Description, Status, ManagerStatus }: SwarmNode,
   own: string | undefined,
 ): SwarmHost {
@@ -16,9 +16,9 @@ export function swarmHost(
     id: ID,
     name: Description.Hostname,
     address: !Status.Addr || Status.Addr === '0.0.0.0' ? (asManager ?? '') : Status.Addr,
-    obstacle: obstacleOf(Status.State, Spec.Availability),
+    unavailableReason: obstacleOf(Status.State, Spec.Availability),
     isManager: Boolean(ManagerStatus),
-    isHere: ID === own,
+    isLocal: ID === own,
     labels: Spec.Labels ?? {},
   };
 }
@@ -30,21 +30,21 @@ function obstacleOf(state: string, availability: string): string | null {
 }
 
 /** Tasks are never started again: the newest one is the container of now. */
-export const byNewest = (a: SwarmTask, b: SwarmTask): number => compare(b.CreatedAt, a.CreatedAt);
+export const compareNewestFirst = (a: SwarmTask, b: SwarmTask): number => compare(b.CreatedAt, a.CreatedAt);
 
 export const isRunning = ({ Status }: SwarmTask): boolean => Status.State === 'running';
 /** States in which a task has a container that may run, or is going to have one. */
 const LIVING = ['new', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting', 'running'];
-export const isLiving = ({ Status }: SwarmTask): boolean => LIVING.includes(Status.State);
+export const isActive = ({ Status }: SwarmTask): boolean => LIVING.includes(Status.State);
 const hasFailed = ({ Status }: SwarmTask): boolean => ['failed', 'rejected'].includes(Status.State);
 
 /** The name in a description of a volume, whose name on the host has a random end. */
-export const volumeOf = (source: string): string => source.replace(/\.[0-9a-f]+$/, '');
+export const volumeNameOf = (source: string): string => source.replace(/\.[0-9a-f]+$/, '');
 
-export const isWanted = ({ Spec }: SwarmService): boolean => (Spec.Mode?.Replicated?.Replicas ?? 0) > 0;
+export const shouldRun = ({ Spec }: SwarmService): boolean => (Spec.Mode?.Replicated?.Replicas ?? 0) > 0;
 
 /** `tasks` are those of the service, `host` is where it is to run. */
-export function serviceDetails(
+export function toServiceDetails(
   service: SwarmService,
   tasks: readonly SwarmTask[],
   host: SwarmHost | undefined,
@@ -52,19 +52,19 @@ export function serviceDetails(
   const { Spec: spec } = service;
   const { ContainerSpec: container, Resources, RestartPolicy } = spec.TaskTemplate;
   const own = spec.Labels ?? {};
-  const started = own[OWN_LABEL.started] ?? null;
-  const [newest, ...older] = [...tasks].sort(byNewest);
+  const started = own[SERVICE_LABEL.started] ?? null;
+  const [newest, ...older] = [...tasks].sort(compareNewestFirst);
   const failures = tasks.filter((task) => hasFailed(task) && started !== null && task.CreatedAt >= started);
   const state = stateOf(service, newest, failures.length);
-  const trouble = isWanted(service) ? troubleOf(newest, host) : undefined;
-  const last = [newest, ...older].find((task) => task && !isLiving(task));
+  const swarmError = shouldRun(service) ? troubleOf(newest, host) : undefined;
+  const last = [newest, ...older].find((task) => task && !isActive(task));
   const mounts = (container.Mounts ?? []).filter(({ Type }) => Type === 'volume');
   const ports = (spec.EndpointSpec?.Ports ?? []).map(({ TargetPort, PublishedPort }) => ({
     containerPort: TargetPort,
     hostAddress: '0.0.0.0',
     hostPort: PublishedPort,
   }));
-  const network = own[OWN_LABEL.network] ?? '';
+  const network = own[SERVICE_LABEL.network] ?? '';
   const isUp = state === 'running';
   return {
     id: service.ID,
@@ -73,14 +73,14 @@ export function serviceDetails(
     imageId: container.Image,
     labels: Object.fromEntries(Object.entries(own).filter(([key]) => !isOwnLabel(key))),
     state,
-    createdAt: utc(service.CreatedAt),
+    createdAt: toUtc(service.CreatedAt),
     ports: isUp ? ports : [],
     exposedPorts: [],
     networks: [{ name: network, id: '', address: '' }],
     networkMode: network,
-    volumes: Object.fromEntries(mounts.map(({ Source = '', Target }) => [Target, volumeOf(Source)])),
+    volumes: Object.fromEntries(mounts.map(({ Source = '', Target }) => [Target, volumeNameOf(Source)])),
     health: null,
-    ...(trouble === undefined ? {} : { trouble }),
+    ...(swarmError === undefined ? {} : { swarmError }),
     restarts: failures.length,
     exitCode: isUp ? null : (last?.Status.ContainerStatus?.ExitCode ?? null),
     outOfMemory: false,
@@ -88,7 +88,7 @@ export function serviceDetails(
     startedAt: started === null ? null : (newest?.Status.Timestamp ?? started),
     finishedAt: null,
     restartPolicy: RestartPolicy?.Condition === 'any' ? 'unless-stopped' : 'no',
-    env: Object.fromEntries((container.Env ?? []).map(variable)),
+    env: Object.fromEntries((container.Env ?? []).map(parseEnvEntry)),
     hostname: container.Hostname ?? '',
     user: container.User ?? '',
     memoryBytes: Resources?.Limits?.MemoryBytes ?? 0,
@@ -96,21 +96,21 @@ export function serviceDetails(
     declaredPorts: [],
     stopSignal: 'SIGTERM',
     lastHealthCheck: null,
-    hasOwnProcesses: true,
+    hasOwnPidNamespace: true,
     networkAliases: {},
     command: container.Args ?? [],
-    wantedPorts: ports,
+    configuredPorts: ports,
   };
 }
 
-const isOwnLabel = (key: string): boolean => Object.values<string>(OWN_LABEL).includes(key);
+const isOwnLabel = (key: string): boolean => Object.values<string>(SERVICE_LABEL).includes(key);
 
 function stateOf(service: SwarmService, newest: SwarmTask | undefined, failures: number): ContainerState {
-  if (!isWanted(service)) {
+  if (!shouldRun(service)) {
     if (newest && isRunning(newest)) return 'running';
-    return service.Spec.Labels?.[OWN_LABEL.started] === undefined ? 'created' : 'exited';
+    return service.Spec.Labels?.[SERVICE_LABEL.started] === undefined ? 'created' : 'exited';
   }
-  if (newest && !isLiving(newest) && service.Spec.TaskTemplate.RestartPolicy?.Condition === 'none') return 'exited';
+  if (newest && !isActive(newest) && service.Spec.TaskTemplate.RestartPolicy?.Condition === 'none') return 'exited';
   return failures > 0 && !(newest && isRunning(newest)) ? 'restarting' : 'running';
 }
 
@@ -118,12 +118,12 @@ function stateOf(service: SwarmService, newest: SwarmTask | undefined, failures:
 function troubleOf(newest: SwarmTask | undefined, host: SwarmHost | undefined): string | undefined {
   if (!host) return 'its host is no longer in the swarm';
   const isPlaced = newest !== undefined && isRunning(newest);
-  if (host.obstacle !== null && !(isPlaced && ['paused', 'drained'].includes(host.obstacle)))
-    return `its host ${host.name} is ${host.obstacle}`;
+  if (host.unavailableReason !== null && !(isPlaced && ['paused', 'drained'].includes(host.unavailableReason)))
+    return `its host ${host.name} is ${host.unavailableReason}`;
   return !isPlaced && newest?.Status.Err ? `on host ${host.name}: ${newest.Status.Err}` : undefined;
 }
 
-export const onAnotherHost = (name: string, host: SwarmHost | undefined): ZkdError =>
+export const onAnotherHostError = (name: string, host: SwarmHost | undefined): ZkdError =>
   new ZkdError(
     'refused',
     `Cannot look into container "${name}": it is on host ${host?.name}, and only the engine there can do this`,

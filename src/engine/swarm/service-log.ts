@@ -5,7 +5,7 @@ import type { SwarmApi } from './swarm-api.js';
 /** The log of a host that was lost a moment ago neither comes nor ends. */
 const SILENT_MS = 10_000;
 
-export async function* readLog(
+export async function* readServiceLog(
   api: SwarmApi,
   id: string,
   { signal, ...options }: LogOptions,

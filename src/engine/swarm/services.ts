@@ -7,25 +7,25 @@ import { Lazy } from '../../runtime/async/lazy.js';
 import { retryUntil, retryWhile } from '../../runtime/async/retry-until.js';
 import type { ContainerSpec } from '../containers.js';
 import type { FindCredentials } from '../docker/images.js';
-import type { BesideOptions, ContainerDetails, ExecResult, LabelFilter, LogLine, LogOptions } from '../engine.js';
+import type { SidecarExecOptions, ContainerDetails, ExecResult, LabelFilter, LogLine, LogOptions } from '../engine.js';
 import { Jobs } from './jobs.js';
 import { compare } from '../../runtime/compare.js';
-import { KeptVolumes } from './kept-volumes.js';
-import { PlacedFiles } from './placed-files.js';
-import { isAway, type SwarmHost } from './places.js';
-import { OWN_LABEL, serviceBody, type PlacedSpec } from './service-body.js';
+import { SwarmVolumes } from './kept-volumes.js';
+import { SwarmFiles } from './placed-files.js';
+import { isHostUnavailable, type SwarmHost } from './places.js';
+import { SERVICE_LABEL, toServiceBody, type SwarmContainerSpec } from './service-body.js';
 import {
-  byNewest,
-  isLiving,
+  compareNewestFirst,
+  isActive,
   isRunning,
-  isWanted,
-  onAnotherHost,
-  serviceDetails,
-  swarmHost,
+  shouldRun,
+  onAnotherHostError,
+  toServiceDetails,
+  toSwarmHost,
 } from './service-details.js';
-import { readLog } from './service-log.js';
-import { SwarmApi, type Attempt } from './swarm-api.js';
-import type { OwnNode, ServiceSpec, SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
+import { readServiceLog } from './service-log.js';
+import { SwarmApi, type CallEngine } from './swarm-api.js';
+import type { LocalNodeInfo, ServiceSpec, SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
 
 const LOOK_EVERY_MS = 50;
 /** How long a host may take to start or end a container before others judge what is wrong with it. */
@@ -36,18 +36,18 @@ const FORGOTTEN_MS = 5000;
 const PENDING_MS = 5000;
 
 export class Services {
-  readonly volumes: KeptVolumes;
+  readonly volumes: SwarmVolumes;
   readonly jobs: Jobs;
   readonly api: SwarmApi;
-  readonly #files: PlacedFiles;
-  readonly #own = new Lazy<OwnNode | undefined>();
+  readonly #files: SwarmFiles;
+  readonly #own = new Lazy<LocalNodeInfo | undefined>();
   #isAlone = false;
 
-  constructor(attempt: Attempt, answerMs?: number, findCredentials?: FindCredentials) {
+  constructor(attempt: CallEngine, answerMs?: number, findCredentials?: FindCredentials) {
     this.api = new SwarmApi(attempt, answerMs, findCredentials);
-    this.volumes = new KeptVolumes(this.api);
+    this.volumes = new SwarmVolumes(this.api);
     this.jobs = new Jobs(this.api);
-    this.#files = new PlacedFiles(this.api);
+    this.#files = new SwarmFiles(this.api);
   }
 
   /** Undefined while the swarm is locked, and if the engine manages none; then it is asked only once. */
@@ -70,11 +70,11 @@ export class Services {
         .catch((error: unknown) => this.#nameManagers(error)),
       this.#own.get(() => this.#findOwn()),
     ]);
-    return nodes.map((node) => swarmHost(node, own?.NodeID)).sort((a, b) => compare(a.name, b.name));
+    return nodes.map((node) => toSwarmHost(node, own?.NodeID)).sort((a, b) => compare(a.name, b.name));
   }
 
-  async #findOwn(): Promise<OwnNode | undefined> {
-    return (await this.api.ask<{ Swarm?: OwnNode }>('get its ID', (docker) => docker.info())).Swarm;
+  async #findOwn(): Promise<LocalNodeInfo | undefined> {
+    return (await this.api.ask<{ Swarm?: LocalNodeInfo }>('get its ID', (docker) => docker.info())).Swarm;
   }
 
   /** A worker knows where the managers are. */
@@ -104,9 +104,9 @@ export class Services {
     return detailsOf(service, tasks, hosts);
   }
 
-  async create(spec: PlacedSpec): Promise<string> {
+  async create(spec: SwarmContainerSpec): Promise<string> {
     const [sources, files] = await Promise.all([this.volumes.sourcesFor(spec), this.#files.create(spec)]);
-    const body = serviceBody(spec, { sources, ...files }, { replicas: 0 });
+    const body = toServiceBody(spec, { sources, ...files }, { replicas: 0 });
     const id = await this.api.createService(body);
     // After the service, so that a kill in between leaves no volumes without a container.
     await this.volumes.keep(spec, sources);
@@ -114,14 +114,14 @@ export class Services {
   }
 
   /** See `SwarmCalls.changeContainer`. */
-  async change(id: string, spec: PlacedSpec, signal?: AbortSignal): Promise<void> {
+  async change(id: string, spec: SwarmContainerSpec, signal?: AbortSignal): Promise<void> {
     const [sources, files] = await Promise.all([this.volumes.sourcesFor(spec), this.#files.create(spec)]);
     await this.volumes.keep(spec, sources);
     const before = await this.#get(id);
     const changed = ({ Spec }: SwarmService): ServiceSpec => {
-      const started = Spec.Labels?.[OWN_LABEL.started];
+      const started = Spec.Labels?.[SERVICE_LABEL.started];
       const replicas = Spec.Mode?.Replicated?.Replicas ?? 0;
-      return serviceBody(spec, { sources, ...files }, { replicas, started }) as unknown as ServiceSpec;
+      return toServiceBody(spec, { sources, ...files }, { replicas, started }) as unknown as ServiceSpec;
     };
     await this.#replace(id, changed, signal);
     await this.#files.remove(before.Spec);
@@ -130,11 +130,11 @@ export class Services {
   /** See `ContainerCalls.startContainer`. */
   async start(id: string, signal?: AbortSignal): Promise<void> {
     const service = await this.#get(id);
-    if (isWanted(service)) return;
+    if (shouldRun(service)) return;
     const started = new Date().toISOString();
     await this.#update(id, ({ Spec }) => ({
       ...Spec,
-      Labels: { ...Spec.Labels, [OWN_LABEL.started]: started },
+      Labels: { ...Spec.Labels, [SERVICE_LABEL.started]: started },
       Mode: { Replicated: { Replicas: 1 } },
     }));
     await this.#awaitTask(service, [], signal);
@@ -144,16 +144,16 @@ export class Services {
     await this.#update(id, ({ Spec }) => ({ ...Spec, Mode: { Replicated: { Replicas: 0 } } }));
     const hosts = await this.hosts();
     // It is unknown what runs on a host that is away.
-    const present = new Set(hosts.filter((host) => !isAway(host)).map((host) => host.id));
+    const present = new Set(hosts.filter((host) => !isHostUnavailable(host)).map((host) => host.id));
     const hasEnded = async (): Promise<true | undefined> => {
       const tasks = await this.api.tasks([id]);
-      return tasks.some((task) => isLiving(task) && present.has(task.NodeID ?? '')) ? undefined : true;
+      return tasks.some((task) => isActive(task) && present.has(task.NodeID ?? '')) ? undefined : true;
     };
     await retryUntil(hasEnded, { timeoutMs: TASK_MS, intervalMs: LOOK_EVERY_MS });
   }
 
   async restart(id: string): Promise<void> {
-    if (!isWanted(await this.#get(id))) return this.start(id);
+    if (!shouldRun(await this.#get(id))) return this.start(id);
     await this.#replace(id, ({ Spec }) => Spec);
   }
 
@@ -161,7 +161,7 @@ export class Services {
   async remove(id: string, force: boolean): Promise<void> {
     const service = await this.#find(id);
     if (!service) return;
-    if (isWanted(service) && !force)
+    if (shouldRun(service) && !force)
       throw await this.api.refusal(`remove container "${service.Spec.Name}"`, 'You cannot remove a running container');
     await this.#awaitForgotten(id);
     await this.api.remove(`remove service "${service.Spec.Name}"`, 'Service', id);
@@ -173,15 +173,15 @@ export class Services {
   async #awaitForgotten(id: string): Promise<void> {
     const isForgotten = async (): Promise<true | undefined> => {
       const tasks = await this.api.tasks([id]);
-      return tasks.some((task) => task.DesiredState === 'remove' && !isLiving(task)) ? undefined : true;
+      return tasks.some((task) => task.DesiredState === 'remove' && !isActive(task)) ? undefined : true;
     };
     await retryUntil(isForgotten, { timeoutMs: FORGOTTEN_MS, intervalMs: LOOK_EVERY_MS });
   }
 
   async *logs(id: string, options: LogOptions): AsyncGenerator<LogLine, void, undefined> {
     const [service, hosts] = await Promise.all([this.#get(id), this.hosts()]);
-    const host = hosts.find((one) => one.id === service.Spec.Labels?.[OWN_LABEL.host]);
-    if (options.follow || (host && !isAway(host))) yield* readLog(this.api, id, options);
+    const host = hosts.find((one) => one.id === service.Spec.Labels?.[SERVICE_LABEL.host]);
+    if (options.follow || (host && !isHostUnavailable(host))) yield* readServiceLog(this.api, id, options);
   }
 
   /** The id of a container on this engine's own host. */
@@ -189,35 +189,35 @@ export class Services {
     const { Spec } = await this.#get(id);
     const [tasks, hosts] = await Promise.all([this.api.tasks([id]), this.hosts()]);
     const task = tasks.find(isRunning);
-    const host = hosts.find((one) => one.id === (task?.NodeID ?? Spec.Labels?.[OWN_LABEL.host]));
+    const host = hosts.find((one) => one.id === (task?.NodeID ?? Spec.Labels?.[SERVICE_LABEL.host]));
     const container = task?.Status.ContainerStatus?.ContainerID;
-    if (host?.isHere && container) return container;
-    throw host?.isHere
+    if (host?.isLocal && container) return container;
+    throw host?.isLocal
       ? await this.api.refusal(`look into container "${Spec.Name}"`, 'it is not running')
-      : onAnotherHost(Spec.Name, host);
+      : onAnotherHostError(Spec.Name, host);
   }
 
   /** A container of this engine with the image and the volumes of one that is placed on its host. */
   async twinHere(id: string): Promise<ContainerSpec> {
     const [{ Spec }, hosts] = await Promise.all([this.#get(id), this.hosts()]);
-    const host = hosts.find((one) => one.id === Spec.Labels?.[OWN_LABEL.host]);
-    if (!host?.isHere) throw onAnotherHost(Spec.Name, host);
+    const host = hosts.find((one) => one.id === Spec.Labels?.[SERVICE_LABEL.host]);
+    if (!host?.isLocal) throw onAnotherHostError(Spec.Name, host);
     const { Image: image, Mounts } = Spec.TaskTemplate.ContainerSpec;
     const mounts = (Mounts ?? []).flatMap(({ Source, Target }) => (Source ? [{ volume: Source, target: Target }] : []));
     return { name: `${Spec.Name}.files`, image, mounts, network: 'none' };
   }
 
-  /** See `SwarmCalls.execBeside`. */
-  async execBeside(
+  /** See `SwarmCalls.execInSidecar`. */
+  async execInSidecar(
     id: string,
-    { command, isWriting = false, timeoutMs = TASK_MS }: BesideOptions,
+    { command, canWrite = false, timeoutMs = TASK_MS }: SidecarExecOptions,
   ): Promise<ExecResult> {
     const { Spec } = await this.#get(id);
     const { ContainerSpec, ...rest } = Spec.TaskTemplate;
     // With its volumes, so that the image makes none.
     const Mounts = (ContainerSpec.Mounts ?? []).map((mount) => ({
       ...mount,
-      ReadOnly: mount.Type === 'volume' && !isWriting,
+      ReadOnly: mount.Type === 'volume' && !canWrite,
     }));
     const container = { ...ContainerSpec, Mounts, Hostname: '', Command: command, Args: [] };
     const networks = (rest.Networks ?? []).map((network) => ({ ...(network as object), Aliases: [] }));
@@ -232,11 +232,11 @@ export class Services {
     await this.#update(id, (current) => {
       const spec = change(current);
       const ForceUpdate = (current.Spec.TaskTemplate.ForceUpdate ?? 0) + 1;
-      return isWanted(current) ? { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } } : spec;
+      return shouldRun(current) ? { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } } : spec;
     });
-    const host = (await this.hosts()).find(({ id: one }) => one === service.Spec.Labels?.[OWN_LABEL.host]);
+    const host = (await this.hosts()).find(({ id: one }) => one === service.Spec.Labels?.[SERVICE_LABEL.host]);
     // A host that is away makes it when it is back.
-    if (isWanted(service) && host && !isAway(host)) await this.#awaitTask(service, before, signal);
+    if (shouldRun(service) && host && !isHostUnavailable(host)) await this.#awaitTask(service, before, signal);
   }
 
   /** Waits until a new container runs. One that ends at once is judged by those who watch it. */
@@ -246,25 +246,25 @@ export class Services {
     let since = performance.now();
     const look = async (): Promise<SwarmTask | undefined> => {
       const tasks = await this.api.tasks([ID]);
-      const [newest] = tasks.filter((task) => !old.has(task.ID)).sort(byNewest);
+      const [newest] = tasks.filter((task) => !old.has(task.ID)).sort(compareNewestFirst);
       isPulling = newest !== undefined && isPullingImage(newest);
       if (!newest) return undefined;
       if (isPulling && signal?.aborted) return newest;
       const { State, Err } = newest.Status;
-      const isAlone = tasks.every((task) => task === newest || !isLiving(task));
+      const isAlone = tasks.every((task) => task === newest || !isActive(task));
       if (!isAlone) since = performance.now();
       // A port that a program of the host has, for example.
       const hasNotStarted =
         State === 'rejected' || (State === 'failed' && /^starting container failed/.test(Err ?? ''));
       const isHopeless = hasNotStarted || (State === 'pending' && performance.now() - since > PENDING_MS);
       if (Err && isHopeless) {
-        const host = (await this.hosts()).find(({ id }) => id === Spec.Labels?.[OWN_LABEL.host]);
+        const host = (await this.hosts()).find(({ id }) => id === Spec.Labels?.[SERVICE_LABEL.host]);
         throw await this.api.refusal(
           `start container "${Spec.Name}" on ${host?.name ?? 'a host that has left the swarm'}`,
           Err,
         );
       }
-      return isRunning(newest) || !isLiving(newest) ? newest : undefined;
+      return isRunning(newest) || !isActive(newest) ? newest : undefined;
     };
     const wait = async (): Promise<void> => {
       // A pull has no time limit, provided that the caller can end the wait.
@@ -274,7 +274,7 @@ export class Services {
     await wait().catch(async (error: unknown) => {
       const TaskTemplate = await this.api.byImageId((await this.#get(ID)).Spec.TaskTemplate, error);
       // Failures count from the last start.
-      const started = { [OWN_LABEL.started]: new Date().toISOString() };
+      const started = { [SERVICE_LABEL.started]: new Date().toISOString() };
       await this.#replace(ID, (now) => ({ ...now.Spec, Labels: { ...now.Spec.Labels, ...started }, TaskTemplate }));
     });
   }
@@ -311,11 +311,11 @@ export const isServiceId = (id: string): boolean => /^[0-9a-z]{25}$/.test(id);
 const isPullingImage = ({ Status, DesiredState, Spec }: SwarmTask): boolean =>
   Status.State === 'preparing' && DesiredState === 'running' && !Spec?.ContainerSpec?.Image.startsWith('sha256:');
 
-const isContainer = ({ Spec }: SwarmService): boolean => Spec.Labels?.[OWN_LABEL.host] !== undefined;
+const isContainer = ({ Spec }: SwarmService): boolean => Spec.Labels?.[SERVICE_LABEL.host] !== undefined;
 
 const detailsOf = (service: SwarmService, tasks: readonly SwarmTask[], hosts: readonly SwarmHost[]): ContainerDetails =>
-  serviceDetails(
+  toServiceDetails(
     service,
     tasks.filter((task) => task.ServiceID === service.ID),
-    hosts.find(({ id }) => id === service.Spec.Labels?.[OWN_LABEL.host]),
+    hosts.find(({ id }) => id === service.Spec.Labels?.[SERVICE_LABEL.host]),
   );

@@ -1,16 +1,16 @@
 /** Requests to a swarm manager. Each has a time limit: without a majority of the managers they would wait for ever. */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { NO_CREDENTIALS } from '../docker/client.js';
-import { EngineRefusal, isRefused, unlessRefused } from '../docker/errors.js';
+import { EngineApiError, isApiError, ignoreApiError } from '../docker/errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { FindCredentials } from '../docker/images.js';
 import type { DockerLink } from '../docker/link.js';
-import { type Request } from '../docker/link.js';
-import { NO_SUCH_CALL } from '../docker/podman.js';
-import { filters } from '../docker/resources.js';
+import { type DockerRequest } from '../docker/link.js';
+import { UNSUPPORTED_CALL } from '../docker/podman.js';
+import { formatFilters } from '../docker/resources.js';
 import type { ServiceSpec, SwarmService, SwarmTask } from './swarm-json.js';
 
-export type Attempt = DockerLink['attempt'];
+export type CallEngine = DockerLink['attempt'];
 
 const LONGEST_ANSWER_MS = 15_000;
 /** Managers that are well need less, and a shorter `--timeout` must not make them look lost. */
@@ -18,11 +18,11 @@ const SHORTEST_ANSWER_MS = 1000;
 
 export class SwarmApi {
   /** Without a time limit. */
-  readonly attempt: Attempt;
+  readonly attempt: CallEngine;
   readonly #answerMs: number;
 
   constructor(
-    attempt: Attempt,
+    attempt: CallEngine,
     answerMs = LONGEST_ANSWER_MS,
     private readonly findCredentials?: FindCredentials,
   ) {
@@ -33,13 +33,13 @@ export class SwarmApi {
   tasks(service: readonly string[]): Promise<SwarmTask[]> {
     return this.ask(
       'list tasks',
-      (docker) => docker.listTasks({ filters: filters({}, { service }) }) as Promise<SwarmTask[]>,
+      (docker) => docker.listTasks({ filters: formatFilters({}, { service }) }) as Promise<SwarmTask[]>,
     );
   }
 
-  async services(...wanted: Parameters<typeof filters>): Promise<SwarmService[]> {
+  async services(...wanted: Parameters<typeof formatFilters>): Promise<SwarmService[]> {
     return (await this.ask<unknown>('list services', (docker) =>
-      docker.listServices({ filters: filters(...wanted) }),
+      docker.listServices({ filters: formatFilters(...wanted) }),
     )) as SwarmService[];
   }
 
@@ -88,15 +88,15 @@ export class SwarmApi {
 
   /** An error in the swarm's words, as if it had refused a request. */
   refusal(what: string, words: string): Promise<unknown> {
-    return this.attempt(what, () => Promise.reject(new EngineRefusal(409, words))).catch((error: unknown) => error);
+    return this.attempt(what, () => Promise.reject(new EngineApiError(409, words))).catch((error: unknown) => error);
   }
 
   /** What another zkd has removed in the meantime is removed. */
   async remove(what: string, kind: 'Service' | 'Config' | 'Secret', id: string): Promise<void> {
-    await this.ask(what, (docker) => unlessRefused(docker[`get${kind}`](id).remove(), /not found/i));
+    await this.ask(what, (docker) => ignoreApiError(docker[`get${kind}`](id).remove(), /not found/i));
   }
 
-  async ask<T>(what: string, request: Request<T>): Promise<T> {
+  async ask<T>(what: string, request: DockerRequest<T>): Promise<T> {
     const signal = AbortSignal.timeout(this.#answerMs);
     try {
       return await this.attempt(what, (docker) => request(docker.until(signal)).catch(withoutSwarm));
@@ -112,7 +112,7 @@ export class SwarmApi {
 
 /** An engine that has no such calls is no manager either. */
 const withoutSwarm = (error: unknown): never => {
-  throw isRefused(error, NO_SUCH_CALL) ? new EngineRefusal(503, 'This node is not a swarm manager') : error;
+  throw isApiError(error, UNSUPPORTED_CALL) ? new EngineApiError(503, 'This node is not a swarm manager') : error;
 };
 
 const noMajority = (what: string, why: string, cause: unknown): ZkdError =>

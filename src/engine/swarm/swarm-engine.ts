@@ -5,23 +5,27 @@
 import { hasReason } from '../../errors.js';
 import { retryUntil, retryWhile } from '../../runtime/async/retry-until.js';
 import type { ContainerSpec } from '../containers.js';
-import { dockerEngine, type LocalEngine } from '../docker/engine.js';
+import { createDockerEngine, type LocalEngine } from '../docker/engine.js';
 import type { FindCredentials } from '../docker/images.js';
 import { DockerLink } from '../docker/link.js';
 import type { EngineConnection } from '../endpoint.js';
 import type { Engine, NetworkCalls, VolumeCalls } from '../engine.js';
 import { VolumeEmptier } from './empty-volumes.js';
 import { secretCalls } from './secrets.js';
-import type { PlacedSpec } from './service-body.js';
+import type { SwarmContainerSpec } from './service-body.js';
 import { isServiceId, Services } from './services.js';
 
 /** An overlay network is gone some seconds after it was removed. Until then its name is taken. */
 const NETWORK = { timeoutMs: 20_000, intervalMs: 200 };
 
 /** Connects at the first call. `answerMs`: how long the managers of the swarm may take for an answer. */
-export function swarmEngine(connection: EngineConnection, findCredentials: FindCredentials, answerMs?: number): Engine {
+export function createSwarmEngine(
+  connection: EngineConnection,
+  findCredentials: FindCredentials,
+  answerMs?: number,
+): Engine {
   const link = new DockerLink(connection);
-  const local = dockerEngine(link, findCredentials);
+  const local = createDockerEngine(link, findCredentials);
   const services = new Services((what, request) => link.attempt(what, request), answerMs, findCredentials);
   return {
     ...local,
@@ -32,8 +36,8 @@ export function swarmEngine(connection: EngineConnection, findCredentials: FindC
       ...secretCalls(services, local),
       listHosts: () => services.hosts(),
       renameVolume: (name, to, labels) => services.volumes.rename(name, to, labels),
-      execBeside: (id, options) => services.execBeside(id, options),
-      findMountsHere: async (id) => (await services.twinHere(id)).mounts ?? [],
+      execInSidecar: (id, options) => services.execInSidecar(id, options),
+      findLocalMounts: async (id) => (await services.twinHere(id)).mounts ?? [],
       async changeContainer(id, spec, signal) {
         if (!isPlaced(spec)) throw new TypeError(`Container "${spec.name}" has no place on a swarm`);
         await services.change(id, spec, signal);
@@ -139,4 +143,4 @@ async function together<T>(here: Promise<T[]>, services: Services, list: () => P
   return own;
 }
 
-const isPlaced = (spec: ContainerSpec): spec is PlacedSpec => spec.place !== undefined;
+const isPlaced = (spec: ContainerSpec): spec is SwarmContainerSpec => spec.placement !== undefined;

@@ -63,7 +63,7 @@ export interface SwarmNode {
 }
 
 /** What a host knows about its swarm. */
-export interface OwnNode {
+export interface LocalNodeInfo {
   readonly NodeID?: string;
   readonly RemoteManagers?: Nullable<readonly { readonly Addr: string }[]>;
 }

@@ -6,7 +6,7 @@ import {
   isExhaustedSequence,
   joinPath,
   nodeName,
-  outOfNumbers,
+  sequenceExhaustedError,
   parentPath,
 } from '../../zookeeper/index.js';
 import { readName } from '../inspect/layouts.js';
@@ -26,7 +26,7 @@ export interface NumberCheck {
 export async function checkNumber(queueing: Queueing, node: string, check: NumberCheck): Promise<void> {
   const path = parentPath(node) ?? '/';
   if (isExhaustedSequence(sequenceOf(check.kind, nodeName(node))))
-    throw outOfNumbers(path, await planReset(queueing, path, check));
+    throw sequenceExhaustedError(path, await planReset(queueing, path, check));
   const tie = findTie(check.kind, nodeName(node), check.names);
   if (tie !== undefined) throw sameNumber(path, tie);
 }

@@ -12,7 +12,7 @@ import {
   isExhaustedSequence,
   joinPath,
   nodeName,
-  outOfNumbers,
+  sequenceExhaustedError,
   parentPath,
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
@@ -85,12 +85,12 @@ async function enqueue(session: ZooKeeperSession, base: string): Promise<string>
   } as const;
   const path = await createNode(session, request).catch((error: unknown) => {
     // All nodes have the same prefix, so a number that is given out twice is a name that exists.
-    throw hasReason(error, 'node-exists') ? outOfNumbers(base, [base]) : error;
+    throw hasReason(error, 'node-exists') ? sequenceExhaustedError(base, [base]) : error;
   });
   if (!isExhaustedSequence(nodeName(path).slice(PREFIX.length))) return path;
   // If this fails, the node disappears with the session.
   await session.delete(path).catch(() => undefined);
-  throw outOfNumbers(base, [base]);
+  throw sequenceExhaustedError(base, [base]);
 }
 
 const compareNodes = (one: string, other: string): number =>

@@ -1,6 +1,6 @@
 /** Describes the container that `containers run` would have made with the same flags and another image. */
 import {
-  chosenAliases,
+  explicitAliases,
   type ContainerSpec,
   type ContainerSummary,
   type Engine,
@@ -27,7 +27,7 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
     [engine.readSpec(old.id), engine.findImage(old.imageId), engine.findContainer(old.id)],
   );
   const network = labels[SERVICE_LABEL.network] ?? old.networkMode;
-  const networkAliases = details ? chosenAliases(details, network) : [];
+  const networkAliases = details ? explicitAliases(details, network) : [];
   const successorEnv = withoutInherited(env, oldImage?.env ?? {}, {
     names: readExplicitNames(old.labels, '--env'),
     digest: digests['--env'],

@@ -1,6 +1,6 @@
 /** Copies a tree to another path or to another ensemble. */
 import { hasReason, ZkdError } from '../../errors.js';
-import { isWholeAcl, OPEN_ACL, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isUnmaskedAcl, OPEN_ACL, type AclEntry, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { WriteTreeOptions, WriteTreeResult } from './write-tree-options.js';
 import { writeTree } from './write-tree.js';
 import { readTree } from './read-tree.js';
@@ -49,7 +49,7 @@ async function readParentAcl(
   const found = await session.getAcl(path).catch((error: unknown) => {
     if (!hasReason(error, 'no-auth')) throw error;
   });
-  if (found !== undefined && isWholeAcl(found.acl)) return found.acl;
+  if (found !== undefined && isUnmaskedAcl(found.acl)) return found.acl;
   onOpenParent?.(path);
   return OPEN_ACL;
 }

@@ -176,7 +176,7 @@ export class Counters {
     const pairBytes = pair.reduce((sum, step) => sum + stepSize(step, this.#session.chroot ?? ''), 0);
     if (missing * pairBytes <= SMALL_REQUEST) return missing;
     let bytes = BYTES_AT_ONCE;
-    while (bytes > SMALL_REQUEST && !(await this.#session.takes(bytes))) bytes /= 2;
+    while (bytes > SMALL_REQUEST && !(await this.#session.acceptsRequestSize(bytes))) bytes /= 2;
     return Math.max(1, Math.min(MAX_PAIRS, Math.floor(bytes / pairBytes)));
   }
 }

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { hasReason, ZkdError } from '../../errors.js';
 import {
   formatAclEntry,
-  isWholeAcl,
+  isUnmaskedAcl,
   joinPath,
   OPEN_ACL,
   parentPath,
@@ -70,7 +70,7 @@ export class ParentAccess {
   /** Adds the temporary entries to an existing parent. Returns false if the session may not do that. */
   async unlock(path: string): Promise<boolean> {
     const found = await readAcl(this.#session, path);
-    if (!found || !isWholeAcl(found.acl) || isTemporaryAcl(found.acl)) return false;
+    if (!found || !isUnmaskedAcl(found.acl) || isTemporaryAcl(found.acl)) return false;
     if (!this.#session.hasCredentials && !allowsEverybody(found.acl, 'admin')) return false;
     if (!(await ensureIdentity(this.#session))) return false;
     try {
@@ -136,7 +136,8 @@ export async function readAcl(session: ZooKeeperSession, path: string): Promise<
       return hasReason(error, 'no-auth') ? 'denied' : undefined;
     });
   const first = await read();
-  const isHidden = first === 'denied' || (first !== undefined && isTemporaryAcl(first.acl) && !isWholeAcl(first.acl));
+  const isHidden =
+    first === 'denied' || (first !== undefined && isTemporaryAcl(first.acl) && !isUnmaskedAcl(first.acl));
   const found = isHidden && (await regainImporterIdentity(session)) ? await read() : first;
   return found === 'denied' ? undefined : found;
 }

@@ -1,5 +1,5 @@
 /** Reads a tree as records, which can be exported, copied and compared. */
-import { isWholeAcl, nextSequenceOf, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isUnmaskedAcl, nextSequenceOf, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { TreeRecord } from './record-format.js';
 import { isReserved, relativePath } from '../tree/tree-path.js';
 import { walk } from '../tree/walk.js';
@@ -29,7 +29,7 @@ export async function* readTree(
   })) {
     if (stat?.kind === 'ephemeral' && !ephemerals) continue;
     const { kind, ttlMs } = stat ?? { kind: null, ttlMs: null };
-    const wholeAcl = acl && isWholeAcl(acl) ? acl : null;
+    const wholeAcl = acl && isUnmaskedAcl(acl) ? acl : null;
     const record = { path: relativePath(root, path), data, acl: wholeAcl, kind, ttlMs, stat };
     const nextSequence = stat ? nextSequenceOf(stat) : 0;
     yield nextSequence === 0 ? record : { ...record, nextSequence };

@@ -4,7 +4,7 @@
  */
 import { hasReason, ZkdError } from '../../errors.js';
 import { systemClock, type Clock } from '../../runtime/async/retry-until.js';
-import { isOpenAcl, isReadByAll, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { isOpenAcl, isWorldReadable, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { deniedFailure } from '../tree/failures.js';
 import { findChange, StalePlanError, type Revision } from '../tree/revision.js';
 import { CreateUnknown, isCreated, withInitialAcl, type NodeAccess, type Wanted } from './create-node.js';
@@ -212,7 +212,7 @@ async function write(
   const writeData = async (): Promise<void> => {
     if (fields.includes('data')) await session.set(path, wanted.data, { version: found.stat.version });
   };
-  const isPublic = isReadByAll(wanted.acl);
+  const isPublic = isWorldReadable(wanted.acl);
   // The new ACL may take away this session's permission to write.
   if (isPublic) await writeData();
   if (fields.includes('acl'))

@@ -3,4 +3,4 @@ export { permissionBits, toAcl } from '../acl.js';
 export type { RawAclEntry } from '../client.js';
 export { PacketWriter } from '../protocol/jute.js';
 export { OP } from '../protocol/operations.js';
-export { PacketCutter, PacketReader } from '../protocol/packet-reader.js';
+export { PacketSplitter, PacketReader } from '../protocol/packet-reader.js';

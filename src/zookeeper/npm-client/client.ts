@@ -11,12 +11,12 @@ import type {
   Client,
   ClientEvents,
   ClientRequests,
-  Creation,
-  Done,
+  CreateParameters,
+  Callback,
   RawAcl,
   RawChildren,
   RawNode,
-  SessionPass,
+  ResumeToken,
   WithStat,
 } from '../client.js';
 import { NULL_DATA } from '../null-data.js';
@@ -43,7 +43,7 @@ export class NpmClient implements Client, ClientRequests {
   readonly requests: ClientRequests = this;
   /** This client never requests a read-only connection. */
   readonly isReadOnly = false;
-  readonly pass: SessionPass;
+  readonly pass: ResumeToken;
   readonly timeoutMs: number;
   readonly askedAt: Timestamp;
   readonly #client: NativeClient;
@@ -82,7 +82,7 @@ export class NpmClient implements Client, ClientRequests {
     this.#events = events;
   }
 
-  get(path: string, isWatched: boolean, done: Done<RawNode>): void {
+  get(path: string, isWatched: boolean, done: Callback<RawNode>): void {
     const answered = (code: number, _text: string, stat: RawStat | null, data: Buffer | null): void =>
       done(codeOf(code), stat ? { stat, data: data ?? NULL_DATA } : undefined);
     this.#ask(done, (native) =>
@@ -90,7 +90,7 @@ export class NpmClient implements Client, ClientRequests {
     );
   }
 
-  exists(path: string, isWatched: boolean, done: Done<WithStat>): void {
+  exists(path: string, isWatched: boolean, done: Callback<WithStat>): void {
     const answered = (code: number, _text: string, stat: RawStat | null): void =>
       done(codeOf(code), stat ? { stat } : undefined);
     this.#ask(done, (native) =>
@@ -98,7 +98,7 @@ export class NpmClient implements Client, ClientRequests {
     );
   }
 
-  children(path: string, isWatched: boolean, done: Done<RawChildren>): void {
+  children(path: string, isWatched: boolean, done: Callback<RawChildren>): void {
     const answered = (code: number, _text: string, names: string[] | null, stat: RawStat | null): void =>
       done(codeOf(code), stat ? { stat, names: names ?? [] } : undefined);
     this.#ask(done, (native) =>
@@ -108,11 +108,11 @@ export class NpmClient implements Client, ClientRequests {
     );
   }
 
-  getAcl(path: string, done: Done<RawAcl>): void {
+  getAcl(path: string, done: Callback<RawAcl>): void {
     this.#protocol.getAcl(path, done);
   }
 
-  create(path: string, data: Uint8Array, creation: Creation, done: Done<string>): void {
+  create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void {
     const { flags, ttlMs } = creation;
     // The library cannot send null. An ephemeral node has to belong to the library's session, so it gets empty data.
     if (data === NULL_DATA && !EPHEMERAL_FLAGS.includes(flags)) {
@@ -129,11 +129,11 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /** The library does not know this request. */
-  createWithStat(path: string, data: Uint8Array, done: Done<WithStat>): void {
+  createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
     this.#protocol.createWithStat(path, data, (code, answer) => this.#awaitWrites(() => done(code, answer)));
   }
 
-  set(path: string, data: Uint8Array, version: number, done: Done<WithStat>): void {
+  set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void {
     if (data === NULL_DATA) {
       this.#protocol.set(path, data, version, (code, answer) => this.#awaitWrites(() => done(code, answer)));
       return;
@@ -144,16 +144,16 @@ export class NpmClient implements Client, ClientRequests {
     );
   }
 
-  delete(path: string, version: number, done: Done): void {
+  delete(path: string, version: number, done: Callback): void {
     this.#ask(done, (native) => native.a_delete_(path, version, (code) => done(codeOf(code))));
   }
 
   /** The library does not return the node's new stat, and afterwards the session may have no permission to read it. */
-  setAcl(path: string, acl: readonly AclEntry[], version: number, done: Done<WithStat>): void {
+  setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void {
     this.#protocol.setAcl(path, acl, version, (code, answer) => this.#awaitWrites(() => done(code, answer)));
   }
 
-  sync(path: string, done: Done): void {
+  sync(path: string, done: Callback): void {
     this.#ask(done, (native) => native.a_sync(path, (code) => done(codeOf(code))));
   }
 
@@ -171,7 +171,7 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   /** The library sends credentials only together with another request. */
-  authenticate(scheme: string, credential: string, done: Done): void {
+  authenticate(scheme: string, credential: string, done: Callback): void {
     this.#protocol.authenticate(scheme, credential);
     this.#ask(done, (native) => {
       const refusal = native.add_auth(scheme, credential, (code) => done(codeOf(code)));
@@ -180,7 +180,7 @@ export class NpmClient implements Client, ClientRequests {
     });
   }
 
-  watchTree(_path: string, done: Done<bigint>): void {
+  watchTree(_path: string, done: Callback<bigint>): void {
     done(UNIMPLEMENTED);
   }
 

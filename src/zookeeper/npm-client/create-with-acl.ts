@@ -16,7 +16,7 @@ import type { CreationSteps, WriteOptions } from '../session/writes.js';
  * Returns the function for one session. That function returns the path. If a step fails, it deletes the node again; if
  * that fails, too, `details.left` names the node.
  */
-export function makeCreation(): NonNullable<WriteOptions['createInSteps']> {
+export function makeStepwiseCreate(): NonNullable<WriteOptions['createInSteps']> {
   const only = new Lazy<readonly AclEntry[]>();
   return async (steps, acl, isEmpty) => {
     const closed = isEmpty ? undefined : await only.get(() => identify(steps));

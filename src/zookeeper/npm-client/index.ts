@@ -5,13 +5,13 @@
 import type { ClientKind } from '../session/connect.js';
 import type { SessionOptions } from '../port.js';
 import { setExtraStdioProvider } from '../../runtime/process/extra-stdio.js';
-import { makeCreation } from './create-with-acl.js';
-import { keepSockets } from './keep-sockets.js';
-import { makeOpen } from './open.js';
+import { makeStepwiseCreate } from './create-with-acl.js';
+import { maskInheritedSockets } from './keep-sockets.js';
+import { makeOpenClient } from './open.js';
 import { ProtocolSession } from './protocol-session.js';
 
 /** Must be called once for each session. */
 export function npmClient(options: SessionOptions): ClientKind {
-  setExtraStdioProvider(keepSockets);
-  return { open: makeOpen(new ProtocolSession(options)), createInSteps: makeCreation() };
+  setExtraStdioProvider(maskInheritedSockets);
+  return { open: makeOpenClient(new ProtocolSession(options)), createInSteps: makeStepwiseCreate() };
 }

@@ -17,7 +17,7 @@ const FIRST = 3;
  * already belongs to another socket, and no session of this process could reconnect. Returns an empty list without
  * `/proc`: on macOS, Node closes all other descriptors when it starts a child.
  */
-export function keepSockets(): ExtraStdio {
+export function maskInheritedSockets(): ExtraStdio {
   const inherited = openDescriptors().filter(isInheritedSocket);
   const length = Math.max(FIRST, ...inherited.map((fd) => fd + 1)) - FIRST;
   return Array.from({ length }, (_, index) =>

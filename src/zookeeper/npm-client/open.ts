@@ -40,7 +40,7 @@ async function loadClient(): Promise<NativeClientClass> {
   }
 }
 
-export const makeOpen =
+export const makeOpenClient =
   (protocol: ProtocolSession): OpenClient =>
   async (addresses, { chroot = '', sessionTimeoutMs = SESSION_TIMEOUT_MS, pass, tls }, over) => {
     if (tls) throw new ZkdError('usage', 'ZKD_CLIENT=zookeeper cannot use TLS: unset it');

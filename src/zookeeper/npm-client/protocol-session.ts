@@ -2,7 +2,7 @@
  * A second session, with zkd's own client, for what the library cannot do: access control lists, transactions, null
  * data, and returning the stat of a new node.
  */
-import type { Creation, Done, RawAcl, WithStat } from '../client.js';
+import type { CreateParameters, Callback, RawAcl, WithStat } from '../client.js';
 import { openConnection } from '../session/connect.js';
 import { openProtocolClient } from '../protocol/open-protocol-client.js';
 import type { AclEntry, SessionOptions, TransactionStep } from '../port.js';
@@ -21,7 +21,7 @@ export class ProtocolSession {
     this.#options = options;
   }
 
-  getAcl(path: string, done: Done<RawAcl>): void {
+  getAcl(path: string, done: Callback<RawAcl>): void {
     this.#send(done, {
       verb: 'read the ACL of',
       path,
@@ -34,23 +34,23 @@ export class ProtocolSession {
     });
   }
 
-  create(path: string, data: Uint8Array, creation: Creation, done: Done<string>): void {
+  create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void {
     this.#write(done, 'create', path, (client, answered) => client.create(path, data, creation, answered));
   }
 
-  set(path: string, data: Uint8Array, version: number, done: Done<WithStat>): void {
+  set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void {
     this.#write(done, 'set', path, (client, answered) => client.set(path, data, version, answered));
   }
 
-  createWithStat(path: string, data: Uint8Array, done: Done<WithStat>): void {
+  createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
     this.#write(done, 'create', path, (client, answered) => client.createWithStat(path, data, answered));
   }
 
-  transact(steps: readonly TransactionStep[], done: Done<{ readonly refused: TransactionStep | undefined }>): void {
+  transact(steps: readonly TransactionStep[], done: Callback<{ readonly refused: TransactionStep | undefined }>): void {
     this.#write(done, 'write', steps[0]?.path ?? '/', (client, answered) => client.transact(steps, answered));
   }
 
-  setAcl(path: string, acl: readonly AclEntry[], version: number, done: Done<WithStat>): void {
+  setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void {
     this.#write(done, 'set the ACL of', path, (client, answered) => client.setAcl(path, acl, version, answered));
   }
 
@@ -69,11 +69,11 @@ export class ProtocolSession {
     );
   }
 
-  #write<Answer>(done: Done<Answer>, verb: string, path: string, send: Request<Answer>['send']): void {
+  #write<Answer>(done: Callback<Answer>, verb: string, path: string, send: Request<Answer>['send']): void {
     this.#send(done, { verb, path, isWrite: true, send, lookUp: () => Promise.resolve('unknown') });
   }
 
-  #send<Answer>(done: Done<Answer>, request: Omit<Request<Answer>, 'deadline'>): void {
+  #send<Answer>(done: Callback<Answer>, request: Omit<Request<Answer>, 'deadline'>): void {
     const { timeoutMs = TIMEOUT_MS } = this.#options;
     this.#opening ??= openConnection(openProtocolClient, { ...this.#options, auth: this.#credentials });
     void this.#opening

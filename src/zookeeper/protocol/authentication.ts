@@ -1,15 +1,15 @@
 /** Sends credentials on one connection. Other requests wait during a SASL handshake. */
-import type { Done, SaslProblem } from '../client.js';
+import type { Callback, SaslProblem } from '../client.js';
 import { authPacket, saslPacket } from './jute.js';
 import { CONNECTION_LOST, type RequestQueue } from './request-queue.js';
-import { answerChallenge } from './sasl.js';
+import { respondToChallenge } from './sasl.js';
 
 const AUTH_FAILED = -115;
 
 export class Authentication {
   readonly #queue: RequestQueue;
   readonly #onRefused: () => void;
-  readonly #waiting: Done<SaslProblem>[] = [];
+  readonly #waiting: Callback<SaslProblem>[] = [];
 
   /** `onRefused`: the server refuses the credentials, and closes the connection. */
   constructor(queue: RequestQueue, onRefused: () => void) {
@@ -17,7 +17,7 @@ export class Authentication {
     this.#onRefused = onRefused;
   }
 
-  authenticate(scheme: string, credential: string, done: Done<SaslProblem>): void {
+  authenticate(scheme: string, credential: string, done: Callback<SaslProblem>): void {
     if (scheme === 'sasl') this.#handshake(credential, done);
     else if (this.#queue.isOver) done(CONNECTION_LOST);
     else {
@@ -37,7 +37,7 @@ export class Authentication {
     for (const done of this.#waiting.splice(0)) done(CONNECTION_LOST);
   }
 
-  #handshake(credential: string, done: Done<SaslProblem>): void {
+  #handshake(credential: string, done: Callback<SaslProblem>): void {
     const end = (code: number, problem?: SaslProblem): void => {
       this.#queue.release();
       done(code, problem);
@@ -53,7 +53,7 @@ export class Authentication {
         },
       );
     const respond = (challenge: string): void => {
-      const answer = answerChallenge(challenge, credential);
+      const answer = respondToChallenge(challenge, credential);
       if (answer) step(answer.response, (proof) => end(proof === answer.proof ? 0 : AUTH_FAILED));
       else end(AUTH_FAILED, 'no-challenge');
     };

@@ -3,7 +3,7 @@
  * length. Pure.
  */
 import { OPEN_ACL, permissionBits } from '../acl.js';
-import type { Creation } from '../client.js';
+import type { CreateParameters } from '../client.js';
 import { NULL_DATA } from '../null-data.js';
 import { OP, XID } from './operations.js';
 import { PacketReader } from './packet-reader.js';
@@ -86,13 +86,13 @@ export function connectPacket(
 }
 
 /** `ConnectResponse`. */
-export interface Grant extends SessionKey {
+export interface ConnectResponse extends SessionKey {
   /** 0 or less if the session does not exist. */
   readonly timeoutMs: number;
   readonly isReadOnly: boolean;
 }
 
-export function readGrant(packet: Buffer): Grant {
+export function readConnectResponse(packet: Buffer): ConnectResponse {
   const reader = new PacketReader(packet);
   reader.int();
   const timeoutMs = reader.int();
@@ -133,7 +133,7 @@ export function createPacket(
   xid: number,
   path: string,
   data: Uint8Array,
-  { flags, ttlMs, acl = OPEN_ACL }: Creation,
+  { flags, ttlMs, acl = OPEN_ACL }: CreateParameters,
 ): Buffer {
   const op = ttlMs !== undefined ? OP.createTtl : flags === CONTAINER_FLAG ? OP.createContainer : OP.create;
   const writer = writeAcl(new PacketWriter().int(xid).int(op).string(path).buffer(data), acl).int(flags);

@@ -2,11 +2,11 @@
 import type { Socket } from 'node:net';
 import { currentTimestamp } from '../../runtime/timestamp.js';
 import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
-import type { EndReason, KnownAddress, OpenClient, OpenClientOptions } from '../client.js';
-import { closePacket, connectPacket, readGrant } from './jute.js';
-import { PacketCutter } from './packet-reader.js';
-import { ProtocolClient, type Granted } from './protocol-client.js';
-import { askWhatItKnows, type Knows } from '../server-release.js';
+import type { EndReason, ResolvedAddress, OpenClient, OpenClientOptions } from '../client.js';
+import { closePacket, connectPacket, readConnectResponse } from './jute.js';
+import { PacketSplitter } from './packet-reader.js';
+import { ProtocolClient, type EstablishedConnection } from './protocol-client.js';
+import { createSupportCheck, type SupportCheck } from '../server-release.js';
 import { openSocket } from '../server-socket.js';
 
 const SESSION_TIMEOUT_MS = 10_000;
@@ -30,7 +30,7 @@ export const openProtocolClient: OpenClient = async (addresses, options, over) =
 };
 
 async function begin(
-  addresses: readonly KnownAddress[],
+  addresses: readonly ResolvedAddress[],
   options: OpenClientOptions,
   over: AbortSignal,
 ): Promise<Outcome> {
@@ -68,7 +68,7 @@ async function begin(
 }
 
 async function resume(
-  addresses: readonly KnownAddress[],
+  addresses: readonly ResolvedAddress[],
   options: OpenClientOptions,
   over: AbortSignal,
 ): Promise<Outcome> {
@@ -82,12 +82,12 @@ async function resume(
 
 /** A probe asks for the server's release first, because that takes a connection of its own. */
 function ask(
-  address: KnownAddress,
+  address: ResolvedAddress,
   options: OpenClientOptions,
   over: AbortSignal,
   atMostMs?: number,
 ): Promise<Outcome> {
-  const knowsUntil = (signal: AbortSignal): Knows => askWhatItKnows(address, options.tls, signal);
+  const knowsUntil = (signal: AbortSignal): SupportCheck => createSupportCheck(address, options.tls, signal);
   if (!options.isProbe) return requestSession(address, { ...options, knowsUntil }, over, atMostMs);
   const knows = knowsUntil(over);
   return knows('readGroup').then(() =>
@@ -97,15 +97,15 @@ function ask(
 
 /** Requests a session from one server. If it is granted too late, it is ended at once. */
 function requestSession(
-  address: KnownAddress,
-  options: OpenClientOptions & Pick<Granted, 'knowsUntil'>,
+  address: ResolvedAddress,
+  options: OpenClientOptions & Pick<EstablishedConnection, 'knowsUntil'>,
   over: AbortSignal,
   atMostMs?: number,
 ): Promise<Outcome> {
   const { pass, sessionTimeoutMs = SESSION_TIMEOUT_MS, chroot, mayBeReadOnly, tls, knowsUntil } = options;
   return new Promise((resolve) => {
     const askedAt = currentTimestamp();
-    const cutter = new PacketCutter();
+    const cutter = new PacketSplitter();
     let client: ProtocolClient | undefined;
     let isAsked = false;
     let isUnwanted = false;
@@ -123,7 +123,7 @@ function requestSession(
       settle(undefined);
     };
     const begin = (packet: Buffer): void => {
-      const grant = readGrant(packet);
+      const grant = readConnectResponse(packet);
       if (isUnwanted) {
         socket.end(closePacket(1));
         return;
@@ -181,13 +181,13 @@ function requestSession(
 }
 
 /** Rotates the addresses, so that not all clients use the first one. */
-function shuffled(addresses: readonly KnownAddress[]): KnownAddress[] {
+function shuffled(addresses: readonly ResolvedAddress[]): ResolvedAddress[] {
   const from = Math.floor(Math.random() * addresses.length);
   return [...addresses.slice(from), ...addresses.slice(0, from)];
 }
 
 /** Puts the session's last server first: if sessions are local, only that server knows it. */
-const ownFirst = (addresses: readonly KnownAddress[], own: string | undefined): KnownAddress[] => {
-  const isOwn = ({ host, port }: KnownAddress): boolean => `${host}:${port}` === own;
+const ownFirst = (addresses: readonly ResolvedAddress[], own: string | undefined): ResolvedAddress[] => {
+  const isOwn = ({ host, port }: ResolvedAddress): boolean => `${host}:${port}` === own;
   return [...addresses.filter(isOwn), ...addresses.filter((address) => !isOwn(address))];
 };

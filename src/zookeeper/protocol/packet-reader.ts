@@ -156,7 +156,7 @@ export class PacketReader {
 const LONGEST_PACKET = 256 * MIB;
 
 /** Splits a stream of bytes into packets. Throws a RangeError for an impossible length. */
-export class PacketCutter {
+export class PacketSplitter {
   #rest: Buffer[] = [];
   #length = 0;
   /** Number of bytes needed for the next complete packet. */

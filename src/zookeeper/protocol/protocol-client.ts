@@ -6,16 +6,16 @@
 import type { Socket } from 'node:net';
 import type { Timestamp } from '../../runtime/timestamp.js';
 import { Authentication } from './authentication.js';
-import type { Client, ClientEvents, SessionPass } from '../client.js';
-import { closePacket, setWatchesPacket, PING, type Grant, type WatchedPaths } from './jute.js';
+import type { Client, ClientEvents, ResumeToken } from '../client.js';
+import { closePacket, setWatchesPacket, PING, type ConnectResponse, type WatchedPaths } from './jute.js';
 import { XID } from './operations.js';
 import { PacketReader } from './packet-reader.js';
-import { pathBelow, wholePath } from '../paths.js';
+import { stripChroot, addChroot } from '../paths.js';
 import type { NodeChange } from '../port.js';
 import { ProtocolRequests } from './protocol-requests.js';
 import { ReadGroups } from './read-groups.js';
 import { RequestQueue } from './request-queue.js';
-import type { Knows } from '../server-release.js';
+import type { SupportCheck } from '../server-release.js';
 import type { Watches, WatchKind } from '../watches.js';
 
 /** The session has moved to another server, or it must authenticate first. */
@@ -37,16 +37,16 @@ const EVENTS: Readonly<Record<number, readonly WatchKind[]>> = {
 };
 const CHANGES: Readonly<Record<number, NodeChange['type']>> = { 1: 'created', 2: 'deleted', 3: 'changed' };
 
-export interface Granted {
+export interface EstablishedConnection {
   readonly socket: Socket;
-  readonly grant: Grant;
+  readonly grant: ConnectResponse;
   readonly askedAt: Timestamp;
   /** The server's resolved address. */
   readonly server: string;
   /** The latest zxid that the session has seen. */
   readonly zxid: bigint;
   /** The signal aborts when the connection has ended. */
-  readonly knowsUntil: (over: AbortSignal) => Knows;
+  readonly knowsUntil: (over: AbortSignal) => SupportCheck;
   /** Whether `end` waits until the server has committed the end of the session, and has closed the connection. */
   readonly awaitsEnd?: boolean;
 }
@@ -55,7 +55,7 @@ export class ProtocolClient implements Client {
   readonly requests: ProtocolRequests;
   readonly timeoutMs: number;
   readonly askedAt: Timestamp;
-  readonly #granted: Granted;
+  readonly #granted: EstablishedConnection;
   readonly #socket: Socket;
   readonly #chroot: string;
   readonly #alive: NodeJS.Timeout;
@@ -69,7 +69,7 @@ export class ProtocolClient implements Client {
   #restoring = 0;
   #heardAt = performance.now();
 
-  constructor(granted: Granted, chroot: string | undefined) {
+  constructor(granted: EstablishedConnection, chroot: string | undefined) {
     this.#granted = granted;
     this.#socket = granted.socket;
     this.#chroot = chroot === undefined || chroot === '/' ? '' : chroot;
@@ -89,7 +89,7 @@ export class ProtocolClient implements Client {
     this.#alive = setInterval(() => this.#beAlive(), Math.ceil(this.timeoutMs / 6));
   }
 
-  get pass(): SessionPass {
+  get pass(): ResumeToken {
     const { grant, server } = this.#granted;
     return {
       id: BigInt.asUintN(64, grant.id).toString(16),
@@ -114,7 +114,7 @@ export class ProtocolClient implements Client {
   restore(watches: Watches): void {
     let paths = noPaths();
     let size = 0;
-    for (const path of watches.trees()) paths.trees.push(wholePath(this.#chroot, path));
+    for (const path of watches.trees()) paths.trees.push(addChroot(this.#chroot, path));
     // Without its watches, the session would miss changes. So drop the connection and let the next one try again.
     const restored = (code: number): void => {
       if (code === 0) this.#restoring -= 1;
@@ -129,7 +129,7 @@ export class ProtocolClient implements Client {
       size = 0;
     };
     for (const { kind, path, isAbsent } of watches.all()) {
-      const whole = wholePath(this.#chroot, path);
+      const whole = addChroot(this.#chroot, path);
       paths[kind === 'children' ? 'children' : isAbsent ? 'absent' : 'data'].push(whole);
       size += Buffer.byteLength(whole) + 4;
       if (size > WATCHES_AT_ONCE) flush();
@@ -199,7 +199,7 @@ export class ProtocolClient implements Client {
   #fire(reader: PacketReader): void {
     const type = reader.int();
     reader.int();
-    const path = pathBelow(this.#chroot, reader.string());
+    const path = stripChroot(this.#chroot, reader.string());
     const change = CHANGES[type];
     for (const kind of EVENTS[type] ?? []) this.#events?.onFired(kind, path, change === 'deleted');
     if (change) this.#events?.onChange({ type: change, path });

@@ -1,6 +1,15 @@
 /** Translates the requests of a session into packets of ZooKeeper's protocol. */
 import type { Authentication } from './authentication.js';
-import type { ClientRequests, Creation, Done, RawAcl, RawChildren, RawNode, SaslProblem, WithStat } from '../client.js';
+import type {
+  ClientRequests,
+  CreateParameters,
+  Callback,
+  RawAcl,
+  RawChildren,
+  RawNode,
+  SaslProblem,
+  WithStat,
+} from '../client.js';
 import {
   CONTAINER_FLAG,
   createPacket,
@@ -14,10 +23,10 @@ import {
   watchTreePacket,
 } from './jute.js';
 import type { PacketReader } from './packet-reader.js';
-import { pathBelow, wholePath } from '../paths.js';
+import { stripChroot, addChroot } from '../paths.js';
 import type { AclEntry, TransactionStep } from '../port.js';
 import { UNIMPLEMENTED, type RequestQueue } from './request-queue.js';
-import type { Knows, NewerRequest } from '../server-release.js';
+import type { SupportCheck, NewerRequest } from '../server-release.js';
 
 /** Reads of longer paths are sent alone, because a request for several could become larger than servers allow. */
 const LONGEST_SHARED_PATH = 1000;
@@ -29,7 +38,7 @@ export interface ProtocolConnection {
   readonly chroot: string;
   /** Returns the latest zxid that the session has seen. */
   readonly zxid: () => bigint;
-  readonly knows: Knows;
+  readonly knows: SupportCheck;
 }
 
 export class ProtocolRequests implements ClientRequests {
@@ -49,7 +58,7 @@ export class ProtocolRequests implements ClientRequests {
     return this.#hasEphemerals;
   }
 
-  get(path: string, isWatched: boolean, done: Done<RawNode>): void {
+  get(path: string, isWatched: boolean, done: Callback<RawNode>): void {
     const whole = this.#whole(path);
     if (!isWatched && whole.length <= LONGEST_SHARED_PATH) this.#queue.read(whole, done);
     else
@@ -60,7 +69,7 @@ export class ProtocolRequests implements ClientRequests {
       );
   }
 
-  exists(path: string, isWatched: boolean, done: Done<WithStat>): void {
+  exists(path: string, isWatched: boolean, done: Callback<WithStat>): void {
     this.#ask(
       (xid) => readPacket(xid, 'exists', this.#whole(path), isWatched),
       done,
@@ -68,7 +77,7 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  children(path: string, isWatched: boolean, done: Done<RawChildren>): void {
+  children(path: string, isWatched: boolean, done: Callback<RawChildren>): void {
     this.#ask(
       (xid) => readPacket(xid, 'children', this.#whole(path), isWatched),
       done,
@@ -76,7 +85,7 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  getAcl(path: string, done: Done<RawAcl>): void {
+  getAcl(path: string, done: Callback<RawAcl>): void {
     this.#ask(
       (xid) => pathPacket(xid, 'getAcl', this.#whole(path)),
       done,
@@ -84,19 +93,19 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  create(path: string, data: Uint8Array, creation: Creation, done: Done<string>): void {
+  create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void {
     this.#hasEphemerals ||= (creation.flags & 1) === 1;
     const send = (): void =>
       this.#ask(
         (xid) => createPacket(xid, this.#whole(path), data, creation),
         done,
-        (reader) => pathBelow(this.#chroot, reader.string()),
+        (reader) => stripChroot(this.#chroot, reader.string()),
       );
     if (creation.flags === CONTAINER_FLAG) this.#unlessUnknown('createContainer', done, send);
     else send();
   }
 
-  createWithStat(path: string, data: Uint8Array, done: Done<WithStat>): void {
+  createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
     this.#unlessUnknown('createWithStat', done, () =>
       this.#ask(
         (xid) => createWithStatPacket(xid, this.#whole(path), data),
@@ -106,7 +115,7 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  set(path: string, data: Uint8Array, version: number, done: Done<WithStat>): void {
+  set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void {
     this.#ask(
       (xid) => setPacket(xid, this.#whole(path), data, version),
       done,
@@ -114,7 +123,7 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  delete(path: string, version: number, done: Done): void {
+  delete(path: string, version: number, done: Callback): void {
     this.#ask(
       (xid) => deletePacket(xid, this.#whole(path), version),
       done,
@@ -122,7 +131,7 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  setAcl(path: string, acl: readonly AclEntry[], version: number, done: Done<WithStat>): void {
+  setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void {
     this.#ask(
       (xid) => setAclPacket(xid, this.#whole(path), acl, version),
       done,
@@ -130,7 +139,7 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  sync(path: string, done: Done): void {
+  sync(path: string, done: Callback): void {
     this.#ask(
       (xid) => pathPacket(xid, 'sync', this.#whole(path)),
       done,
@@ -149,11 +158,11 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  authenticate(scheme: string, credential: string, done: Done<SaslProblem>): void {
+  authenticate(scheme: string, credential: string, done: Callback<SaslProblem>): void {
     this.#connection.authentication.authenticate(scheme, credential, done);
   }
 
-  watchTree(path: string, done: Done<bigint>): void {
+  watchTree(path: string, done: Callback<bigint>): void {
     this.#unlessUnknown('watchTree', done, () =>
       this.#ask(
         (xid) => watchTreePacket(xid, this.#whole(path)),
@@ -163,7 +172,7 @@ export class ProtocolRequests implements ClientRequests {
     );
   }
 
-  countBelow(path: string, done: Done<number>): void {
+  countBelow(path: string, done: Callback<number>): void {
     void this.#connection.knows('countBelow').then((isKnown) =>
       // It is optional, and a server that does not know it closes the connection.
       isKnown === true
@@ -181,7 +190,7 @@ export class ProtocolRequests implements ClientRequests {
     void this.#connection.knows(request).then((isKnown) => (isKnown === false ? done(UNIMPLEMENTED) : send()));
   }
 
-  #ask<Answer>(packet: (xid: number) => Buffer, done: Done<Answer>, read: (reader: PacketReader) => Answer): void {
+  #ask<Answer>(packet: (xid: number) => Buffer, done: Callback<Answer>, read: (reader: PacketReader) => Answer): void {
     this.#queue.send(packet, (code, reader) => {
       if (code === 0) done(0, read(reader));
       else done(code);
@@ -189,6 +198,6 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   #whole(path: string): string {
-    return wholePath(this.#chroot, path);
+    return addChroot(this.#chroot, path);
   }
 }

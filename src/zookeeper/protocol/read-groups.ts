@@ -3,7 +3,7 @@
  * part of the time of single answers. And the server keeps a copy of its last 400 answers to single reads, but none of
  * those to groups: reading large znodes one by one would double the heap that they take.
  */
-import type { Knows } from '../server-release.js';
+import type { SupportCheck } from '../server-release.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /** The server needs about three times the size of an answer while it builds it. */
@@ -13,13 +13,13 @@ const MANY_READS = 256;
 const MANY_BYTES = 2 * MIB;
 
 export class ReadGroups {
-  readonly #knows: Knows;
+  readonly #knows: SupportCheck;
   #reads = 0;
   #bytes = 0;
   #isAsked = false;
   #areUsed = false;
 
-  constructor(knows: Knows) {
+  constructor(knows: SupportCheck) {
     this.#knows = knows;
   }
 

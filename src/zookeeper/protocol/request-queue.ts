@@ -3,7 +3,7 @@
  * order.
  */
 import type { Socket } from 'node:net';
-import type { Done, RawNode } from '../client.js';
+import type { Callback, RawNode } from '../client.js';
 import { multiReadPacket, readPacket } from './jute.js';
 import { PacketReader } from './packet-reader.js';
 import { GROUP_SIZE, type ReadGroups } from './read-groups.js';
@@ -23,7 +23,7 @@ interface Waiting {
 
 interface Read {
   readonly path: string;
-  readonly done: Done<RawNode>;
+  readonly done: Callback<RawNode>;
 }
 
 export class RequestQueue {
@@ -67,7 +67,7 @@ export class RequestQueue {
   }
 
   /** Reads a node without a watch, possibly together with others. */
-  read(path: string, done: Done<RawNode>): void {
+  read(path: string, done: Callback<RawNode>): void {
     if (this.#isOver) done(CONNECTION_LOST);
     else {
       this.#reads.push({ path, done });

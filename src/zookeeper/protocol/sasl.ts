@@ -6,7 +6,7 @@ const URI = 'zookeeper/zk-sasl-md5';
 const FIRST_USE = '00000001';
 
 /** The response to a challenge, and the proof that the server returns if it knows the password, too. */
-export interface SaslAnswer {
+export interface SaslResponse {
   readonly response: string;
   readonly proof: string;
 }
@@ -18,11 +18,11 @@ interface SaslTerms {
 }
 
 /** `credential`: `user:password`. Returns undefined if the challenge is not for this mechanism. */
-export function answerChallenge(
+export function respondToChallenge(
   challenge: string,
   credential: string,
   { nonce: own = randomBytes(16).toString('hex'), uri = URI }: SaslTerms = {},
-): SaslAnswer | undefined {
+): SaslResponse | undefined {
   const directives = new Map(
     [...challenge.matchAll(/([\w-]+)=(?:"((?:[^"\\]|\\.)*)"|([^",]*))/g)].map(([, name, quoted, plain]) => [
       name,

@@ -2,20 +2,20 @@
 import { ZkdError } from '../../errors.js';
 import { setLoopAwareTimeout } from '../../runtime/async/loop-aware-timeout.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import type { Client, EndReason, KnownAddress, OpenClient, SessionPass } from '../client.js';
+import type { Client, EndReason, ResolvedAddress, OpenClient, ResumeToken } from '../client.js';
 import { formatServer } from '../connect-string.js';
 import type { ServerAddress, SessionOptions } from '../port.js';
-import type { ServerVerdict } from './probe-server.js';
-import { findServers, probeServers, verdictsOf, type Verdicts } from './probe-servers.js';
+import type { ServerDiagnosis } from './probe-server.js';
+import { resolveServers, probeServers, diagnosesByServer, type Diagnoses } from './probe-servers.js';
 
 const SESSION_TIMEOUT_MS = 10_000;
 /** The default for connecting, and for each operation. */
-export const TIMEOUT_MS = 10_000;
+export const DEFAULT_TIMEOUT_MS = 10_000;
 /** Time limit of the first attempt. It doubles with each attempt. */
-export const FIRST_TRY_MS = 1000;
-export const BETWEEN_TRIES_MS = 100;
+export const FIRST_ATTEMPT_TIMEOUT_MS = 1000;
+export const RETRY_DELAY_MS = 100;
 /** How long a server may refuse connections or stay silent, because it may still be starting. */
-export const GRACE_MS = 2500;
+export const STARTUP_GRACE_MS = 2500;
 
 const LONGEST_RAISED_TRY_MS = 40_000;
 
@@ -23,11 +23,11 @@ const LONGEST_RAISED_TRY_MS = 40_000;
  * Time limit of the longest attempt, of which a probe gets a quarter. A timeout above the default raises it for a busy
  * server.
  */
-export function longestTryMs({
+export function maxAttemptTimeoutMs({
   sessionTimeoutMs = SESSION_TIMEOUT_MS,
-  timeoutMs = TIMEOUT_MS,
+  timeoutMs = DEFAULT_TIMEOUT_MS,
 }: Pick<SessionOptions, 'sessionTimeoutMs' | 'timeoutMs'>): number {
-  const raisedMs = timeoutMs > TIMEOUT_MS ? Math.min(timeoutMs / 2, LONGEST_RAISED_TRY_MS) : 0;
+  const raisedMs = timeoutMs > DEFAULT_TIMEOUT_MS ? Math.min(timeoutMs / 2, LONGEST_RAISED_TRY_MS) : 0;
   return Math.max(sessionTimeoutMs / 2, raisedMs);
 }
 
@@ -39,7 +39,7 @@ interface TimeLimit {
 }
 
 /** Runs `work` with a signal that aborts when the work is done, when its time is up, or when `over` aborts. */
-export async function inTime<T>(
+export async function withTimeLimit<T>(
   { timeMs, atMostMs }: TimeLimit,
   over: AbortSignal | undefined,
   work: (signal: AbortSignal) => Promise<T>,
@@ -62,7 +62,7 @@ export async function inTime<T>(
 
 interface Round {
   readonly client: Client | EndReason | undefined;
-  readonly verdicts: Verdicts;
+  readonly verdicts: Diagnoses;
   /** Whether more time may help: a server was asked for a session, or has not finished its TLS handshake. */
   readonly isTried: boolean;
 }
@@ -72,21 +72,25 @@ interface RoundOptions extends TimeLimit {
   readonly waitedMs: number;
   /** The first attempt skips the probe, because nearly all servers grant a session at once. */
   readonly isFirst?: boolean;
-  readonly pass?: SessionPass;
+  readonly pass?: ResumeToken;
 }
 
 /**
  * Probes the servers, and then connects only to those that serve. Time spent on the others could let an existing
  * session expire.
  */
-export async function playRound(open: OpenClient, options: SessionOptions, round: RoundOptions): Promise<Round> {
+export async function attemptConnection(
+  open: OpenClient,
+  options: SessionOptions,
+  round: RoundOptions,
+): Promise<Round> {
   const { timeMs, waitedMs, isFirst = false, pass } = round;
-  const longestMs = longestTryMs(options);
-  return await inTime(round, options.signal, async (over) => {
-    const results = await (isFirst ? findServers(options.servers, over) : probeServers(options, timeMs / 2, over));
+  const longestMs = maxAttemptTimeoutMs(options);
+  return await withTimeLimit(round, options.signal, async (over) => {
+    const results = await (isFirst ? resolveServers(options.servers, over) : probeServers(options, timeMs / 2, over));
     // A server that accepts connections but does not answer four-letter words may still grant a session.
-    const mayServe = waitedMs < GRACE_MS ? ['yes'] : ['yes', 'maybe'];
-    const addressesOf = (isWanted: (verdict: ServerVerdict | undefined) => boolean): KnownAddress[] =>
+    const mayServe = waitedMs < STARTUP_GRACE_MS ? ['yes'] : ['yes', 'maybe'];
+    const addressesOf = (isWanted: (verdict: ServerDiagnosis | undefined) => boolean): ResolvedAddress[] =>
       results.flatMap(({ server, address, verdict }) =>
         address && isWanted(verdict) ? [{ ...address, name: server.host }] : [],
       );
@@ -94,15 +98,15 @@ export async function playRound(open: OpenClient, options: SessionOptions, round
     // Accept a read-only server only if no other one serves.
     const mayBeReadOnly = options.mayBeReadOnly === true && serving.length === 0;
     const wanted = mayBeReadOnly ? addressesOf((verdict) => verdict?.isReadOnly === true) : serving;
-    const client = await inTime({ timeMs: longestMs, atMostMs: longestMs }, over, (soon) =>
+    const client = await withTimeLimit({ timeMs: longestMs, atMostMs: longestMs }, over, (soon) =>
       open(wanted, { ...options, mayBeReadOnly, pass }, soon),
     );
     const isSlow = options.tls !== undefined && results.some(({ verdict }) => verdict?.problem === 'silent');
-    return { client, verdicts: verdictsOf(results), isTried: wanted.length > 0 || isSlow };
+    return { client, verdicts: diagnosesByServer(results), isTried: wanted.length > 0 || isSlow };
   });
 }
 
-export function unreachable(servers: readonly ServerAddress[], verdicts: Verdicts): ZkdError {
+export function unreachableError(servers: readonly ServerAddress[], verdicts: Diagnoses): ZkdError {
   const problems = servers.map((server) => ({
     server: formatServer(server),
     ...(verdicts.get(server) ?? { problem: 'silent', words: 'does not answer' }),

@@ -5,22 +5,22 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { ZkdError } from '../../errors.js';
 import {
-  BETWEEN_TRIES_MS,
-  FIRST_TRY_MS,
-  GRACE_MS,
-  inTime,
-  longestTryMs,
-  playRound,
-  TIMEOUT_MS,
-  unreachable,
+  RETRY_DELAY_MS,
+  FIRST_ATTEMPT_TIMEOUT_MS,
+  STARTUP_GRACE_MS,
+  withTimeLimit,
+  maxAttemptTimeoutMs,
+  attemptConnection,
+  DEFAULT_TIMEOUT_MS,
+  unreachableError,
 } from './attempts.js';
 import type { Client, OpenClient, SaslProblem } from '../client.js';
-import { probeServers, verdictsOf, type Verdicts } from './probe-servers.js';
+import { probeServers, diagnosesByServer, type Diagnoses } from './probe-servers.js';
 import { checkPath } from '../paths.js';
 import type { SessionOptions, ZooKeeperSession } from '../port.js';
 import { SASL_PROBLEMS } from '../sasl-problems.js';
-import type { ServerVerdict } from './probe-server.js';
-import { refreshed } from './refresh.js';
+import type { ServerDiagnosis } from './probe-server.js';
+import { refreshOptions } from './refresh.js';
 import { reopen } from './reopen.js';
 import { RequestLimit } from './request-limit.js';
 import { SessionConnection } from './session-connection.js';
@@ -40,7 +40,7 @@ export interface ClientKind extends Pick<WriteOptions, 'createInSteps'> {
 
 /** Opens a session with clients of this kind. */
 export async function openSessionWith(kind: ClientKind, options: SessionOptions): Promise<ZooKeeperSession> {
-  const { timeoutMs = TIMEOUT_MS, chroot = '/', auth = [] } = options;
+  const { timeoutMs = DEFAULT_TIMEOUT_MS, chroot = '/', auth = [] } = options;
   const connection = await openConnection(kind.open, options);
   return new Session(connection, {
     ...kind,
@@ -58,10 +58,10 @@ export async function openSessionWith(kind: ClientKind, options: SessionOptions)
  */
 async function takesRequest(options: SessionOptions, requestSize: number): Promise<boolean> {
   const { openProtocolClient } = await import('../protocol/open-protocol-client.js');
-  const connection = await openConnection(openProtocolClient, await refreshed(options));
+  const connection = await openConnection(openProtocolClient, await refreshOptions(options));
   try {
     const path = '/'.padEnd(requestSize - EXISTS_BYTES - Buffer.byteLength(options.chroot ?? ''), 'x');
-    const deadline = performance.now() + (options.timeoutMs ?? TIMEOUT_MS);
+    const deadline = performance.now() + (options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     const reply = await connection.ask((client, done) => client.exists(path, false, done), deadline);
     if (reply === undefined) throw new ZkdError('zookeeper-unavailable', 'ZooKeeper does not answer');
     // Any answer, also a refusal for another reason, shows that the server has read the request.
@@ -73,7 +73,7 @@ async function takesRequest(options: SessionOptions, requestSize: number): Promi
 
 /** Opens a connected and authenticated session, without the interface of `port.ts`. */
 export async function openConnection(open: OpenClient, options: SessionOptions): Promise<SessionConnection> {
-  const { timeoutMs = TIMEOUT_MS, auth = [], signal } = options;
+  const { timeoutMs = DEFAULT_TIMEOUT_MS, auth = [], signal } = options;
   signal?.throwIfAborted();
   checkOptions(options);
   const startedAt = performance.now();
@@ -101,17 +101,17 @@ function checkOptions({ servers, chroot, auth = [] }: SessionOptions): void {
 async function connect(open: OpenClient, options: SessionOptions, deadline: number): Promise<Client> {
   const { servers, signal } = options;
   const startedAt = performance.now();
-  const longestMs = longestTryMs(options);
-  const fullTryMs = Math.min(FIRST_TRY_MS, longestMs);
+  const longestMs = maxAttemptTimeoutMs(options);
+  const fullTryMs = Math.min(FIRST_ATTEMPT_TIMEOUT_MS, longestMs);
   let tryMs = options.isProbe ? longestMs : Math.min(fullTryMs, (deadline - startedAt) / 2);
-  let verdicts: Verdicts = new Map();
+  let verdicts: Diagnoses = new Map();
   for (let isFirst = true; ; isFirst = false) {
     const leftMs = deadline - performance.now();
-    if (leftMs <= 1) throw unreachable(servers, verdicts.size > 0 ? verdicts : await lastLook(options));
+    if (leftMs <= 1) throw unreachableError(servers, verdicts.size > 0 ? verdicts : await lastLook(options));
     const waitedMs = performance.now() - startedAt;
     const timeMs = Math.ceil(Math.min(tryMs, leftMs));
-    const current = isFirst ? options : await refreshed(options);
-    const round = await playRound(open, current, { timeMs, atMostMs: leftMs, waitedMs, isFirst });
+    const current = isFirst ? options : await refreshOptions(options);
+    const round = await attemptConnection(open, current, { timeMs, atMostMs: leftMs, waitedMs, isFirst });
     if (typeof round.client === 'object') return round.client;
     signal?.throwIfAborted();
     // If the last attempt was short, "silent" does not replace an earlier and more informative result.
@@ -120,9 +120,9 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
     );
     verdicts = new Map([...verdicts, ...heard]);
     if (servers.every((server) => isHopeless(verdicts.get(server), performance.now() - startedAt)))
-      throw unreachable(servers, verdicts);
+      throw unreachableError(servers, verdicts);
     if (round.isTried) tryMs = Math.min(tryMs * 2, longestMs);
-    await sleep(Math.max(0, Math.min(BETWEEN_TRIES_MS, deadline - performance.now())));
+    await sleep(Math.max(0, Math.min(RETRY_DELAY_MS, deadline - performance.now())));
   }
 }
 
@@ -130,23 +130,23 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
  * Probes the servers once more if no attempt has brought any result, as on a busy machine, so that the error names a
  * cause.
  */
-async function lastLook({ servers, tls, signal }: SessionOptions): Promise<Verdicts> {
-  const results = await inTime({ timeMs: LAST_LOOK_MS, atMostMs: LAST_LOOK_MS }, signal, (over) =>
+async function lastLook({ servers, tls, signal }: SessionOptions): Promise<Diagnoses> {
+  const results = await withTimeLimit({ timeMs: LAST_LOOK_MS, atMostMs: LAST_LOOK_MS }, signal, (over) =>
     probeServers({ servers, tls }, LAST_LOOK_MS, over),
   );
   signal?.throwIfAborted();
-  return verdictsOf(results);
+  return diagnosesByServer(results);
 }
 
 /** Whether waiting cannot solve the problem. */
-function isHopeless(verdict: ServerVerdict | undefined, waitedMs: number): boolean {
+function isHopeless(verdict: ServerDiagnosis | undefined, waitedMs: number): boolean {
   const lasting = [
     'unresolved',
     'foreign',
     'tls-only',
     'no-tls',
     'tls-failed',
-    ...(waitedMs >= GRACE_MS ? ['refused'] : []),
+    ...(waitedMs >= STARTUP_GRACE_MS ? ['refused'] : []),
   ];
   return verdict !== undefined && lasting.includes(verdict.problem);
 }

@@ -4,22 +4,29 @@
  */
 import { hasReason } from '../../errors.js';
 import { formatAclEntry } from '../acl.js';
-import type { Asked } from '../errors.js';
-import { judgeCreate, judgeDelete, judgeSet, sequentialCandidates, type Judgement, type Seen } from './lost-replies.js';
+import type { ZnodeOperation } from '../errors.js';
+import {
+  evaluateCreate,
+  evaluateDelete,
+  evaluateSet,
+  sequentialCandidates,
+  type WriteOutcome,
+  type NodeState,
+} from './lost-replies.js';
 import { joinPath, nodeName, parentPath } from '../paths.js';
 import type { AclEntry, CreateMode, Stat } from '../port.js';
 import type { Reads } from './reads.js';
-import type { Found } from './session-requests.js';
+import type { LookupResult } from './session-requests.js';
 
 /** The node to read. */
-export interface Look {
-  readonly asked: Asked;
+export interface LookupContext {
+  readonly asked: ZnodeOperation;
   readonly deadline: number;
   readonly reads: Reads;
 }
 
 /** What is known about the session that sent the create. */
-export interface LookForCreation extends Look {
+export interface CreateLookupContext extends LookupContext {
   readonly knownZxid: bigint;
   readonly sessionId: string;
 }
@@ -34,7 +41,7 @@ interface Creation {
 /** At most this many recent children are read. */
 const MOST_CANDIDATES = 64;
 
-async function see({ asked, deadline, reads }: Look): Promise<Seen | null> {
+async function see({ asked, deadline, reads }: LookupContext): Promise<NodeState | null> {
   try {
     return await reads.get(asked, deadline);
   } catch (error) {
@@ -45,29 +52,29 @@ async function see({ asked, deadline, reads }: Look): Promise<Seen | null> {
   }
 }
 
-const foundAs = <Answer>(judgement: Judgement, answer: Answer): Found<Answer> =>
+const foundAs = <Answer>(judgement: WriteOutcome, answer: Answer): LookupResult<Answer> =>
   judgement === 'applied' ? { answer } : judgement;
 
 /** Returns the node's current stat. */
 export async function lookUpSet(
-  look: Look,
+  look: LookupContext,
   asked: { readonly version: number; readonly data: Buffer },
-): Promise<Found<{ readonly seen: Stat }>> {
+): Promise<LookupResult<{ readonly seen: Stat }>> {
   const now = await see(look);
-  return now ? foundAs(judgeSet(asked, now), { seen: now.stat }) : 'unknown';
+  return now ? foundAs(evaluateSet(asked, now), { seen: now.stat }) : 'unknown';
 }
 
 export async function lookUpDelete(
-  look: Look,
+  look: LookupContext,
   asked: { readonly version: number; readonly knownZxid: bigint },
-): Promise<Found<undefined>> {
-  return foundAs(judgeDelete(asked, await look.reads.exists(look.asked, look.deadline)), undefined);
+): Promise<LookupResult<undefined>> {
+  return foundAs(evaluateDelete(asked, await look.reads.exists(look.asked, look.deadline)), undefined);
 }
 
 export async function lookUpSetAcl(
-  look: Look,
+  look: LookupContext,
   asked: { readonly version: number; readonly acl: readonly AclEntry[] },
-): Promise<Found<{ readonly seen: Stat }>> {
+): Promise<LookupResult<{ readonly seen: Stat }>> {
   const stat = await look.reads.exists(look.asked, look.deadline);
   if (stat === null || stat.aversion < asked.version || stat.aversion > asked.version + 1) return 'unknown';
   if (stat.aversion === asked.version) return 'not-applied';
@@ -88,14 +95,14 @@ export async function lookUpSetAcl(
  * created it, so a persistent one does not.
  */
 export async function lookUpCreate(
-  look: LookForCreation,
+  look: CreateLookupContext,
   made: Creation & { readonly isStrict: boolean },
-): Promise<Found<{ readonly seen: Stat }>> {
+): Promise<LookupResult<{ readonly seen: Stat }>> {
   const isEphemeral = made.mode === 'ephemeral';
   const { knownZxid, sessionId } = look;
   const now = await see(look);
   if (now === null) return 'not-applied';
-  const judgement = judgeCreate({ isEphemeral, data: made.data, hasAcl: made.hasAcl, knownZxid, sessionId }, now);
+  const judgement = evaluateCreate({ isEphemeral, data: made.data, hasAcl: made.hasAcl, knownZxid, sessionId }, now);
   if (judgement === 'applied' && made.isStrict && !isEphemeral) return 'unknown';
   return foundAs(judgement, { seen: now.stat });
 }
@@ -114,14 +121,14 @@ export interface OwnSequentials {
  * determined.
  */
 export async function lookUpSequential(
-  look: LookForCreation,
+  look: CreateLookupContext,
   { mode, data, hasAcl }: Creation,
   own: OwnSequentials,
-): Promise<Found<string>> {
+): Promise<LookupResult<string>> {
   const parent = parentPath(look.asked.path) ?? '/';
-  const on = (path: string): Look => ({ ...look, asked: { verb: look.asked.verb, path } });
+  const on = (path: string): LookupContext => ({ ...look, asked: { verb: look.asked.verb, path } });
   const children = await childrenOf(on(parent));
-  const young: { path: string; seen: Seen }[] = [];
+  const young: { path: string; seen: NodeState }[] = [];
   for (const name of sequentialCandidates(nodeName(look.asked.path), children).slice(0, MOST_CANDIDATES)) {
     const path = joinPath(parent, name);
     const seen = await see(on(path));
@@ -141,7 +148,7 @@ export async function lookUpSequential(
   return mine.length === 1 && own.isAlone() ? { answer: only.path } : 'unknown';
 }
 
-async function childrenOf(look: Look): Promise<readonly string[]> {
+async function childrenOf(look: LookupContext): Promise<readonly string[]> {
   try {
     return (await look.reads.children(look.asked, look.deadline)).children;
   } catch (error) {

@@ -7,10 +7,10 @@ import type { Stat } from '../port.js';
 import { compareSequence, SEQUENCE_NUMBER } from '../sequence-numbers.js';
 
 /** `applied`: the node looks as requested. `not-applied`: the request can safely be repeated. */
-export type Judgement = 'applied' | 'not-applied' | 'unknown';
+export type WriteOutcome = 'applied' | 'not-applied' | 'unknown';
 
 /** The current state of a node; `data` is null if it may not be read. */
-export interface Seen {
+export interface NodeState {
   readonly stat: Stat;
   readonly data: Uint8Array | null;
 }
@@ -22,7 +22,10 @@ const isOlderThan = (stat: Stat, zxid: bigint): boolean => BigInt(stat.czxid) <=
  * For a set with an expected version. If two writers set the same bytes with the same expected version, they cannot be
  * distinguished, but the node is as both requested.
  */
-export function judgeSet(asked: { readonly version: number; readonly data: Uint8Array }, now: Seen | null): Judgement {
+export function evaluateSet(
+  asked: { readonly version: number; readonly data: Uint8Array },
+  now: NodeState | null,
+): WriteOutcome {
   if (now === null || now.stat.version < asked.version) return 'unknown';
   if (now.stat.version === asked.version) return 'not-applied';
   if (now.stat.version > asked.version + 1 || now.data === null) return 'unknown';
@@ -30,15 +33,15 @@ export function judgeSet(asked: { readonly version: number; readonly data: Uint8
 }
 
 /** For a delete with an expected version. If the node is missing, this does not show who deleted it. */
-export function judgeDelete(
+export function evaluateDelete(
   asked: { readonly version: number; readonly knownZxid: bigint },
   now: Stat | null,
-): Judgement {
+): WriteOutcome {
   if (now === null) return 'unknown';
   return now.version === asked.version || isOlderThan(now, asked.knownZxid) ? 'not-applied' : 'unknown';
 }
 
-export interface AskedCreate {
+export interface CreateRequest {
   readonly isEphemeral: boolean;
   readonly data: Uint8Array;
   /** A node with its own ACL may be unreadable for this session, too. */
@@ -51,7 +54,7 @@ export interface AskedCreate {
  * For a create with a fixed name. An ephemeral node names its session. Any other node counts as created by the request
  * if it is new, unmodified and as requested.
  */
-export function judgeCreate(asked: AskedCreate, now: Seen | null): Judgement {
+export function evaluateCreate(asked: CreateRequest, now: NodeState | null): WriteOutcome {
   if (now === null) return 'not-applied';
   const { stat, data } = now;
   if (isOlderThan(stat, asked.knownZxid) || asked.isEphemeral !== (stat.ephemeralOwner !== null)) return 'not-applied';

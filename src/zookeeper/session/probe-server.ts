@@ -16,7 +16,7 @@ export type ServerProblem =
   | 'hangs-up' // accepts connections and closes them at once: a port proxy without a server behind it, or a server at its limit
   | 'no-session'; // a ZooKeeper server that answers, but has granted no session
 
-export interface ServerVerdict {
+export interface ServerDiagnosis {
   readonly problem: ServerProblem;
   /** Completes "127.0.0.1:2181 ...". */
   readonly words: string;
@@ -33,7 +33,7 @@ export interface ProbeOptions {
 }
 
 /** Probes a server for at most `timeoutMs`. Never rejects. After an abort the result is `silent`. */
-export async function probeServer(server: SocketAddress, options: ProbeOptions): Promise<ServerVerdict> {
+export async function probeServer(server: SocketAddress, options: ProbeOptions): Promise<ServerDiagnosis> {
   const half = { ...options, timeoutMs: options.timeoutMs / 2 };
   const first = await talk(server, half);
   if (first.kind !== 'nothing') return first.verdict;
@@ -45,7 +45,7 @@ export async function probeServer(server: SocketAddress, options: ProbeOptions):
   return speaksTls ? { problem: 'tls-only', words: TLS_ONLY, serves: 'no' } : first.verdict;
 }
 
-type Talk = { readonly kind: 'verdict' | 'nothing'; readonly verdict: ServerVerdict };
+type Talk = { readonly kind: 'verdict' | 'nothing'; readonly verdict: ServerDiagnosis };
 
 const said = (problem: ServerProblem, words: string): Talk => ({
   kind: 'verdict',

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServerAddress, SessionOptions } from '../port.js';
 import { resolveHost } from '../../runtime/resolve-host.js';
-import { probeServer, type ServerProblem, type ServerVerdict } from './probe-server.js';
+import { probeServer, type ServerProblem, type ServerDiagnosis } from './probe-server.js';
 
 /**
  * How long to wait for other servers after one has answered that it serves. Otherwise the fastest server would get all
@@ -17,17 +17,17 @@ const OTHER_NAMES_MS = 500;
 export interface ProbeResult {
   readonly server: ServerAddress;
   readonly address: ServerAddress | null;
-  readonly verdict: ServerVerdict | undefined;
+  readonly verdict: ServerDiagnosis | undefined;
 }
 
 /** Probe results of the servers that have one. */
-export type Verdicts = ReadonlyMap<ServerAddress, ServerVerdict>;
+export type Diagnoses = ReadonlyMap<ServerAddress, ServerDiagnosis>;
 
 /**
  * Resolves every address of every server without probing it. Never rejects. A host that is not resolved when `over`
  * aborts counts as unresolvable.
  */
-export async function findServers(servers: readonly ServerAddress[], over: AbortSignal): Promise<ProbeResult[]> {
+export async function resolveServers(servers: readonly ServerAddress[], over: AbortSignal): Promise<ProbeResult[]> {
   const late = new AbortController();
   let timer: NodeJS.Timeout | undefined;
   const ends = AbortSignal.any([over, late.signal]);
@@ -53,8 +53,8 @@ export async function probeServers(
   timeMs: number,
   over: AbortSignal,
 ): Promise<ProbeResult[]> {
-  const results = await findServers(servers, over);
-  const verdicts = new Map<ProbeResult, ServerVerdict>();
+  const results = await resolveServers(servers, over);
+  const verdicts = new Map<ProbeResult, ServerDiagnosis>();
   let onServing = (): void => undefined;
   const serving = new Promise<void>((resolve) => (onServing = resolve));
   const looks = results.map(async (result) => {
@@ -76,7 +76,7 @@ async function resolveUntil({ host }: ServerAddress, over: AbortSignal): Promise
 }
 
 /** Returns the most informative result among the addresses of each server. */
-export function verdictsOf(results: readonly ProbeResult[]): Verdicts {
+export function diagnosesByServer(results: readonly ProbeResult[]): Diagnoses {
   const best: readonly ServerProblem[] = [
     'no-session',
     'no-quorum',
@@ -89,7 +89,7 @@ export function verdictsOf(results: readonly ProbeResult[]): Verdicts {
     'refused',
     'unresolved',
   ];
-  const verdicts = new Map<ServerAddress, ServerVerdict>();
+  const verdicts = new Map<ServerAddress, ServerDiagnosis>();
   for (const { server, verdict } of results) {
     if (!verdict) continue;
     const known = verdicts.get(server);

@@ -1,7 +1,7 @@
 /** The read requests of a session. */
 import { toAcl } from '../acl.js';
 import type { RawAcl, RawChildren, RawNode, WithStat } from '../client.js';
-import { codeError, type Asked } from '../errors.js';
+import { codeError, type ZnodeOperation } from '../errors.js';
 import type { NodeAcl, NodeChange, NodeChildren, NodeData, Stat, TreeWatch, Watch } from '../port.js';
 import type { SessionConnection } from './session-connection.js';
 import type { SessionRequests } from './session-requests.js';
@@ -21,7 +21,7 @@ export class Reads {
     this.#requests = requests;
   }
 
-  get(asked: Asked, deadline: number): Promise<NodeData> {
+  get(asked: ZnodeOperation, deadline: number): Promise<NodeData> {
     const { verb, path } = asked;
     return this.#requests.requireAnswer<RawNode, NodeData>(
       { verb, path, deadline, send: (client, done) => client.get(path, false, done) },
@@ -29,7 +29,7 @@ export class Reads {
     );
   }
 
-  async exists(asked: Asked, deadline: number): Promise<Stat | null> {
+  async exists(asked: ZnodeOperation, deadline: number): Promise<Stat | null> {
     const { path } = asked;
     const { code, answer } = await this.#requests.send<WithStat>({
       ...asked,
@@ -41,7 +41,7 @@ export class Reads {
     return toStat(answer.stat);
   }
 
-  children(asked: Asked, deadline: number): Promise<NodeChildren> {
+  children(asked: ZnodeOperation, deadline: number): Promise<NodeChildren> {
     const { verb, path } = asked;
     return this.#requests.requireAnswer<RawChildren, NodeChildren>(
       { verb, path, deadline, send: (client, done) => client.children(path, false, done) },
@@ -49,7 +49,7 @@ export class Reads {
     );
   }
 
-  getAcl(asked: Asked, deadline: number): Promise<NodeAcl> {
+  getAcl(asked: ZnodeOperation, deadline: number): Promise<NodeAcl> {
     const { verb, path } = asked;
     return this.#requests.requireAnswer<RawAcl, NodeAcl>(
       { verb, path, deadline, send: (client, done) => client.getAcl(path, done) },
@@ -60,7 +60,7 @@ export class Reads {
     );
   }
 
-  async countBelow(asked: Asked, deadline: number): Promise<number | null> {
+  async countBelow(asked: ZnodeOperation, deadline: number): Promise<number | null> {
     const { answer } = await this.#requests.send<number>({
       ...asked,
       deadline,
@@ -70,7 +70,7 @@ export class Reads {
   }
 
   async watchNode(
-    asked: Asked,
+    asked: ZnodeOperation,
     deadline: number,
     isExpected: boolean,
   ): Promise<{ readonly node: NodeData | null; readonly watch: Watch }> {
@@ -95,7 +95,7 @@ export class Reads {
   }
 
   /** Sets a watch on a node that does not exist. Returns undefined if it has been created meanwhile. */
-  async #watchAbsence(asked: Asked, deadline: number): Promise<Watch | undefined> {
+  async #watchAbsence(asked: ZnodeOperation, deadline: number): Promise<Watch | undefined> {
     const { path } = asked;
     let watch: Watch | undefined;
     const { code } = await this.#requests.send({
@@ -111,7 +111,7 @@ export class Reads {
     return watch;
   }
 
-  async watchChildren(asked: Asked, deadline: number): Promise<NodeChildren & { readonly watch: Watch }> {
+  async watchChildren(asked: ZnodeOperation, deadline: number): Promise<NodeChildren & { readonly watch: Watch }> {
     const { path } = asked;
     let watch: Watch | undefined;
     const { code, answer } = await this.#requests.send<RawChildren>({
@@ -128,7 +128,11 @@ export class Reads {
   }
 
   /** Returns null if the server or the client does not support such watches. */
-  async watchTree(asked: Asked, deadline: number, onChange: (change: NodeChange) => void): Promise<TreeWatch | null> {
+  async watchTree(
+    asked: ZnodeOperation,
+    deadline: number,
+    onChange: (change: NodeChange) => void,
+  ): Promise<TreeWatch | null> {
     const { path } = asked;
     const { watches } = this.#connection;
     let connection: Watch | undefined;

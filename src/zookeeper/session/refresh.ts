@@ -3,7 +3,7 @@ import { sharesServer } from '../connect-string.js';
 import type { SessionOptions } from '../port.js';
 
 /** Returns the options for the next attempt. */
-export async function refreshed(options: SessionOptions): Promise<SessionOptions> {
+export async function refreshOptions(options: SessionOptions): Promise<SessionOptions> {
   if (!options.refresh) return options;
   const { servers: allowed = options.servers, ...current } = await options.refresh();
   return { ...options, ...current, servers: options.servers.filter((server) => sharesServer([server], allowed)) };

@@ -1,18 +1,24 @@
 /** Resumes a session whose connection was lost. */
 import { pause } from '../../runtime/async/pause.js';
-import { BETWEEN_TRIES_MS, FIRST_TRY_MS, longestTryMs, playRound, unreachable } from './attempts.js';
+import {
+  RETRY_DELAY_MS,
+  FIRST_ATTEMPT_TIMEOUT_MS,
+  maxAttemptTimeoutMs,
+  attemptConnection,
+  unreachableError,
+} from './attempts.js';
 import type { Client, EndReason, OpenClient } from '../client.js';
 import type { SessionOptions } from '../port.js';
-import type { ServerVerdict } from './probe-server.js';
-import { refreshed } from './refresh.js';
+import type { ServerDiagnosis } from './probe-server.js';
+import { refreshOptions } from './refresh.js';
 import type { ReopenRequest } from './session-connection.js';
 
 /** Pauses grow with the outage, but leave a session time to be resumed when the servers are back. */
 const pauseMs = (waitedMs: number, timeoutMs: number): number =>
-  Math.max(BETWEEN_TRIES_MS, Math.min(waitedMs / 20, timeoutMs / 10));
+  Math.max(RETRY_DELAY_MS, Math.min(waitedMs / 20, timeoutMs / 10));
 
 /** A server that has been converted to TLS serves, too, and will never take this session. */
-const isServing = ({ serves, problem }: ServerVerdict): boolean => serves === 'yes' || problem === 'tls-only';
+const isServing = ({ serves, problem }: ServerDiagnosis): boolean => serves === 'yes' || problem === 'tls-only';
 
 /**
  * Tries until it succeeds or the session has ended. A session outlasts any time without a quorum. But it has expired if
@@ -24,16 +30,16 @@ export async function reopen(
   options: SessionOptions,
   { pass, timeoutMs, over, remember }: ReopenRequest,
 ): Promise<Client | EndReason> {
-  const longestMs = longestTryMs({ sessionTimeoutMs: timeoutMs });
+  const longestMs = maxAttemptTimeoutMs({ sessionTimeoutMs: timeoutMs });
   const startedAt = performance.now();
-  let tryMs = Math.min(FIRST_TRY_MS, longestMs);
+  let tryMs = Math.min(FIRST_ATTEMPT_TIMEOUT_MS, longestMs);
   let servingSince: number | undefined;
   let reported: string | undefined;
   const isOver = (): boolean => over.aborted;
   while (!isOver()) {
-    const current = await refreshed(options);
+    const current = await refreshOptions(options);
     for (const { scheme, credential } of current.auth ?? []) remember(scheme, credential);
-    const { client, isTried, verdicts } = await playRound(
+    const { client, isTried, verdicts } = await attemptConnection(
       open,
       { ...current, sessionTimeoutMs: timeoutMs, signal: over },
       { timeMs: tryMs, waitedMs: performance.now() - startedAt, pass },
@@ -47,7 +53,7 @@ export async function reopen(
     const now = performance.now();
     servingSince = [...verdicts.values()].some(isServing) ? (servingSince ?? now) : undefined;
     if (now - (servingSince ?? now) > timeoutMs) return 'session-expired';
-    const { message } = unreachable(options.servers, verdicts);
+    const { message } = unreachableError(options.servers, verdicts);
     if (now - startedAt > timeoutMs / 2 && message !== reported && !isOver()) options.onOutage?.((reported = message));
     if (isTried) tryMs = Math.min(tryMs * 2, longestMs);
     await pause(pauseMs(now - startedAt, timeoutMs), over);

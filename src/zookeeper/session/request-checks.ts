@@ -1,14 +1,14 @@
 /** Refuses requests that the client library or the server would misinterpret. Pure. */
 import { ZkdError } from '../../errors.js';
 import type { AclEntry, CreateOptions, TransactionStep, ZooKeeperSession } from '../port.js';
-import { sessionError, type Asked } from '../errors.js';
+import { sessionError, type ZnodeOperation } from '../errors.js';
 import { checkPath } from '../paths.js';
 
 /**
  * The default of `jute.maxbuffer`. After a larger request the server closes the connection, so other pending requests
  * fail, too.
  */
-export const MAX_REQUEST = 1_048_575;
+export const MAX_REQUEST_BYTES = 1_048_575;
 /** Space for everything in a request except its path and data. */
 const MARGIN = 100;
 /** Versions are signed 32-bit numbers in the client library; a larger one would overflow. */
@@ -19,7 +19,7 @@ export const requestSize = (wholePath: string, data: Uint8Array): number =>
   MARGIN + Buffer.byteLength(wholePath) + data.byteLength;
 
 /** The error for a request of this size that the servers do not take. */
-export const tooLarge = (asked: Asked, size: number): ZkdError =>
+export const requestTooLargeError = (asked: ZnodeOperation, size: number): ZkdError =>
   sessionError('too-large', asked, {
     why: `a request of ${size} bytes is more than the servers take`,
     suggestion: 'Write less, or raise jute.maxbuffer on all servers and clients',
@@ -42,7 +42,7 @@ export function stepSize(step: TransactionStep, chroot = ''): number {
 }
 
 /** The maximum total of {@link stepSize} in one transaction, by the servers' default limit. */
-export const LARGEST_TRANSACTION = MAX_REQUEST - MARGIN;
+export const MAX_TRANSACTION_BYTES = MAX_REQUEST_BYTES - MARGIN;
 
 /** What a step really has in place of {@link STEP_MARGIN}. */
 const STEP_BYTES = { create: 25, set: 21, delete: 17, check: 17 } as const;
@@ -59,7 +59,7 @@ export function checkSteps(steps: readonly TransactionStep[], identity: Identity
   for (const step of steps) {
     checkPath(step.path);
     if (step.kind === 'create') checkAcl({ verb: step.kind, path: step.path }, step.acl, identity);
-    else versionNumber(step.version);
+    else toVersionNumber(step.version);
   }
 }
 
@@ -78,14 +78,14 @@ export function checkTtl({ mode = 'persistent', ttlMs }: CreateOptions): void {
 }
 
 /** Returns the number to send, which is -1 for any version. Throws `usage` for an invalid version. */
-export function versionNumber(version: number | undefined): number {
+export function toVersionNumber(version: number | undefined): number {
   if (version === undefined) return -1;
   if (Number.isInteger(version) && version >= 0 && version <= MAX_INT32) return version;
   throw new ZkdError('usage', `A version is a number from 0 to ${MAX_INT32}, not ${version}`);
 }
 
 /** Throws `usage` with reason `invalid-acl` if the list is empty, or if the client library would truncate it. */
-export function checkAcl(asked: Asked, acl: readonly AclEntry[], identity: Identity): void {
+export function checkAcl(asked: ZnodeOperation, acl: readonly AclEntry[], identity: Identity): void {
   const why = complaintAbout(acl, identity);
   if (why !== undefined) throw sessionError('invalid-acl', asked, { why, outcome: 'not-applied' });
 }

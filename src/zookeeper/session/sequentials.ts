@@ -4,7 +4,7 @@
  */
 import type { OwnSequentials } from './look-up.js';
 
-export class Sequentials {
+export class SequentialTracker {
   readonly #answered = new Set<string>();
   readonly #underWay = new Map<string, number>();
 

@@ -5,14 +5,14 @@
 import { backoffMs } from '../../runtime/async/backoff.js';
 import { elapsedMs, currentTimestamp, type Timestamp } from '../../runtime/timestamp.js';
 import { pause } from '../../runtime/async/pause.js';
-import type { Client, ClientRequests, Done, EndReason, SaslProblem, SessionPass } from '../client.js';
+import type { Client, ClientRequests, Callback, EndReason, SaslProblem, ResumeToken } from '../client.js';
 import { sessionError } from '../errors.js';
 import { PendingRequests } from './pending-requests.js';
 import type { SessionState } from '../port.js';
 import { Watches } from '../watches.js';
 
 export interface ReopenRequest {
-  readonly pass: SessionPass;
+  readonly pass: ResumeToken;
   /** The session timeout to request again. */
   readonly timeoutMs: number;
   readonly over: AbortSignal;
@@ -33,7 +33,7 @@ export interface Reply<Answer> {
 }
 
 /** Passes one request to a client, which calls `done` with the answer. */
-export type Send<Answer> = (requests: ClientRequests, done: Done<Answer>) => void;
+export type Send<Answer> = (requests: ClientRequests, done: Callback<Answer>) => void;
 
 const SHORT_MS = 1000;
 const CONNECTION_LOST = -4;

@@ -9,15 +9,15 @@ import { backoffMs } from '../../runtime/async/backoff.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
 import { debugLog } from '../../runtime/debug.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import { codeError, sessionError, timeoutError, type Asked, type Outcome } from '../errors.js';
+import { codeError, sessionError, timeoutError, type ZnodeOperation, type Outcome } from '../errors.js';
 import { SASL_PROBLEMS } from '../sasl-problems.js';
 import { NOT_EXECUTED, type Reply, type Send, type SessionConnection } from './session-connection.js';
 import type { RawStat } from '../stat.js';
 
 /** The result of a write whose reply was lost: applied, with this answer; not applied; or unknown. */
-export type Found<Answer> = { readonly answer: Answer } | 'not-applied' | 'unknown';
+export type LookupResult<Answer> = { readonly answer: Answer } | 'not-applied' | 'unknown';
 
-export interface Request<Answer> extends Asked {
+export interface Request<Answer> extends ZnodeOperation {
   readonly deadline: number;
   readonly send: Send<Answer>;
   readonly isWrite?: boolean;
@@ -27,11 +27,11 @@ export interface Request<Answer> extends Asked {
    * Finds out whether a write was applied, after the session has reconnected and caught up with the leader. Without
    * this function the request is simply sent again.
    */
-  readonly lookUp?: (() => Promise<Found<Answer>>) | undefined;
+  readonly lookUp?: (() => Promise<LookupResult<Answer>>) | undefined;
 }
 
 /** The server's final reply. `wasRepeated`: an earlier attempt may have been applied. */
-export interface SentRequest<Answer> {
+export interface FinalReply<Answer> {
   readonly code: number;
   readonly answer: Answer | undefined;
   readonly wasRepeated: boolean;
@@ -75,7 +75,7 @@ export class SessionRequests {
   }
 
   /** The deadline of a read that has waited for others. Throws if the server has been silent for too long. */
-  extend(asked: Asked, deadline: number, answeredAt: number): number {
+  extend(asked: ZnodeOperation, deadline: number, answeredAt: number): number {
     const later = Math.max(deadline, answeredAt + this.#timeoutMs);
     if (later <= performance.now() && this.#connection.state === 'connected')
       throw timeoutError(asked, this.#timeoutMs);
@@ -116,7 +116,7 @@ export class SessionRequests {
   }
 
   /** Returns any reply of the server, including errors. Rejects if there is no reply. */
-  async send<Answer>(request: Request<Answer>, first?: FirstAttempt<Answer>): Promise<SentRequest<Answer>> {
+  async send<Answer>(request: Request<Answer>, first?: FirstAttempt<Answer>): Promise<FinalReply<Answer>> {
     const { deadline, send, isWrite, lookUp, checkSize } = request;
     let known = first;
     let mayBeDone = false;
@@ -150,16 +150,16 @@ export class SessionRequests {
   }
 
   /** Waits until the server has caught up with the leader, and ignores the reply otherwise. */
-  async catchUp(asked: Asked, deadline: number): Promise<void> {
+  async catchUp(asked: ZnodeOperation, deadline: number): Promise<void> {
     const { verb, path } = asked;
     await this.send({ verb, path, deadline, send: (client, done) => client.sync(path, done) });
   }
 
   async #lookUp<Answer>(
     request: Request<Answer>,
-    lookUp: () => Promise<Found<Answer>>,
+    lookUp: () => Promise<LookupResult<Answer>>,
   ): Promise<{ answer: Answer } | 'not-applied'> {
-    let found: Found<Answer>;
+    let found: LookupResult<Answer>;
     try {
       await this.catchUp(request, request.deadline);
       found = await lookUp();

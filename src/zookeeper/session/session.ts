@@ -2,7 +2,7 @@
 import { hasReason } from '../../errors.js';
 import type { Timestamp } from '../../runtime/timestamp.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
-import { sessionError, type Asked } from '../errors.js';
+import { sessionError, type ZnodeOperation } from '../errors.js';
 import { checkPath } from '../paths.js';
 import type {
   AclEntry,
@@ -28,7 +28,7 @@ import { isSequential, Writes, type WriteOptions } from './writes.js';
 /** How long `close` waits for pending requests. */
 const DRAIN_MS = 2000;
 
-export interface SessionParts extends WriteOptions {
+export interface SessionSettings extends WriteOptions {
   readonly timeoutMs: number;
 }
 
@@ -48,7 +48,7 @@ export class Session implements ZooKeeperSession {
   #onIdle = (): void => undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(connection: SessionConnection, options: SessionParts) {
+  constructor(connection: SessionConnection, options: SessionSettings) {
     this.#connection = connection;
     this.chroot = options.chroot;
     this.#limit = options.limit;
@@ -155,8 +155,8 @@ export class Session implements ZooKeeperSession {
     await this.#operate('write', first.path, (_asked, deadline) => this.#writes.transact(first, steps, deadline));
   }
 
-  takes(bytes: number): Promise<boolean> {
-    return this.#limit.takes(bytes);
+  acceptsRequestSize(bytes: number): Promise<boolean> {
+    return this.#limit.acceptsRequestSize(bytes);
   }
 
   setAcl(path: string, acl: readonly AclEntry[], { version }: Version = {}): Promise<Stat> {
@@ -180,7 +180,7 @@ export class Session implements ZooKeeperSession {
     verb: string,
     path: string,
     bytesOf: (answer: NoInfer<T>) => number,
-    work: (asked: Asked, deadline: number) => Promise<T>,
+    work: (asked: ZnodeOperation, deadline: number) => Promise<T>,
   ): Promise<T> {
     return this.#operate(verb, path, async (asked, deadline) => {
       const turn = this.#window.enter();
@@ -206,7 +206,7 @@ export class Session implements ZooKeeperSession {
   async #operate<T>(
     verb: string,
     where: string | { readonly sequential: string },
-    work: (asked: Asked, deadline: number) => Promise<T>,
+    work: (asked: ZnodeOperation, deadline: number) => Promise<T>,
   ): Promise<T> {
     this.#underWay += 1;
     try {

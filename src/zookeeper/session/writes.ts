@@ -2,14 +2,14 @@
 import { hasReason } from '../../errors.js';
 import { isOpenAcl } from '../acl.js';
 import type { WithStat } from '../client.js';
-import { codeError, sessionError, type Asked } from '../errors.js';
+import { codeError, sessionError, type ZnodeOperation } from '../errors.js';
 import {
   lookUpCreate,
   lookUpDelete,
   lookUpSequential,
   lookUpSet,
   lookUpSetAcl,
-  type LookForCreation,
+  type CreateLookupContext,
 } from './look-up.js';
 import type { AclEntry, CreateMode, CreateOptions, Stat, TransactionStep } from '../port.js';
 import type { Reads } from './reads.js';
@@ -18,12 +18,12 @@ import {
   checkSteps,
   checkTtl,
   requestSize,
-  tooLarge,
+  requestTooLargeError,
   transactionSize,
-  versionNumber,
+  toVersionNumber,
 } from './request-checks.js';
 import type { RequestLimit } from './request-limit.js';
-import { Sequentials } from './sequentials.js';
+import { SequentialTracker } from './sequentials.js';
 import type { SessionConnection } from './session-connection.js';
 import type { SessionRequests } from './session-requests.js';
 import { toStat } from '../stat.js';
@@ -69,7 +69,7 @@ export class Writes {
   readonly #requests: SessionRequests;
   readonly #reads: Reads;
   readonly #options: WriteOptions;
-  readonly #sequentials = new Sequentials();
+  readonly #sequentials = new SequentialTracker();
 
   constructor(connection: SessionConnection, requests: SessionRequests, reads: Reads, options: WriteOptions) {
     this.#connection = connection;
@@ -80,7 +80,7 @@ export class Writes {
     this.isSuperUser = options.isSuperUser;
   }
 
-  async authenticate(asked: Asked, deadline: number, scheme: string, credential: string): Promise<void> {
+  async authenticate(asked: ZnodeOperation, deadline: number, scheme: string, credential: string): Promise<void> {
     this.#connection.remember(scheme, credential);
     const { code } = await this.#requests.send({
       ...asked,
@@ -90,7 +90,7 @@ export class Writes {
     if (code !== 0) throw codeError(code, asked);
   }
 
-  async create(asked: Asked, deadline: number, data: Uint8Array, options: CreateOptions): Promise<string> {
+  async create(asked: ZnodeOperation, deadline: number, data: Uint8Array, options: CreateOptions): Promise<string> {
     checkTtl(options);
     const trial = this.#checkUnusual(asked, this.#sizeOf(asked, data));
     if (trial) await trial;
@@ -101,7 +101,7 @@ export class Writes {
       return await this.#create(asked, deadline, data, options).catch((error: unknown) => {
         throw withSchemes(error, asked, acl);
       });
-    const on = (made: string): Asked => ({ verb: asked.verb, path: made });
+    const on = (made: string): ZnodeOperation => ({ verb: asked.verb, path: made });
     // Null data is empty, too, and is not written again.
     const empty = data.byteLength === 0 ? data : new Uint8Array();
     const steps: CreationSteps = {
@@ -114,7 +114,7 @@ export class Writes {
     return await createInSteps(steps, acl, data.byteLength === 0);
   }
 
-  async createWithStat(asked: Asked, deadline: number, data: Uint8Array): Promise<Stat> {
+  async createWithStat(asked: ZnodeOperation, deadline: number, data: Uint8Array): Promise<Stat> {
     const trial = this.#checkUnusual(asked, this.#sizeOf(asked, data));
     if (trial) await trial;
     const bytes = asBuffer(data);
@@ -138,14 +138,14 @@ export class Writes {
       });
   }
 
-  async set(asked: Asked, deadline: number, data: Uint8Array, version: number | undefined): Promise<Stat> {
+  async set(asked: ZnodeOperation, deadline: number, data: Uint8Array, version: number | undefined): Promise<Stat> {
     const trial = this.#checkUnusual(asked, this.#sizeOf(asked, data));
     if (trial) await trial;
     return await this.#set(asked, deadline, data, version);
   }
 
-  async delete(asked: Asked, deadline: number, version: number | undefined): Promise<void> {
-    const number = versionNumber(version);
+  async delete(asked: ZnodeOperation, deadline: number, version: number | undefined): Promise<void> {
+    const number = toVersionNumber(version);
     const { knownZxid } = this.#requests;
     const { code, wasRepeated } = await this.#requests.send({
       ...asked,
@@ -182,20 +182,25 @@ export class Writes {
     throw codeError(code, { verb, path }, 'not-applied');
   }
 
-  async setAcl(asked: Asked, deadline: number, acl: readonly AclEntry[], version: number | undefined): Promise<Stat> {
+  async setAcl(
+    asked: ZnodeOperation,
+    deadline: number,
+    acl: readonly AclEntry[],
+    version: number | undefined,
+  ): Promise<Stat> {
     checkAcl(asked, acl, this);
     return await this.#setAcl(asked, deadline, acl, version).catch((error: unknown) => {
       throw withSchemes(error, asked, acl);
     });
   }
 
-  #look(asked: Asked, deadline: number): LookForCreation {
+  #look(asked: ZnodeOperation, deadline: number): CreateLookupContext {
     const { knownZxid } = this.#requests;
     return { asked, deadline, reads: this.#reads, knownZxid, sessionId: `0x${this.#connection.id}` };
   }
 
   async #create(
-    asked: Asked,
+    asked: ZnodeOperation,
     deadline: number,
     data: Uint8Array,
     options: CreateOptions,
@@ -227,8 +232,8 @@ export class Writes {
     return await (mode === 'ephemeral-sequential' ? this.#sequentials.track(path, send) : send());
   }
 
-  async #set(asked: Asked, deadline: number, data: Uint8Array, version: number | undefined): Promise<Stat> {
-    const number = versionNumber(version);
+  async #set(asked: ZnodeOperation, deadline: number, data: Uint8Array, version: number | undefined): Promise<Stat> {
+    const number = toVersionNumber(version);
     const bytes = asBuffer(data);
     const look = { asked, deadline, reads: this.#reads };
     return await this.#requests.requireAnswer<StatAnswer, Stat>(
@@ -244,8 +249,13 @@ export class Writes {
     );
   }
 
-  async #setAcl(asked: Asked, deadline: number, acl: readonly AclEntry[], version: number | undefined): Promise<Stat> {
-    const number = versionNumber(version);
+  async #setAcl(
+    asked: ZnodeOperation,
+    deadline: number,
+    acl: readonly AclEntry[],
+    version: number | undefined,
+  ): Promise<Stat> {
+    const number = toVersionNumber(version);
     const look = { asked, deadline, reads: this.#reads };
     return await this.#requests.requireAnswer<StatAnswer, Stat>(
       {
@@ -259,22 +269,22 @@ export class Writes {
     );
   }
 
-  #sizeOf({ path }: Asked, data: Uint8Array): number {
+  #sizeOf({ path }: ZnodeOperation, data: Uint8Array): number {
     return requestSize(`${this.#options.chroot ?? ''}${path}`, data);
   }
 
   /** Returns undefined for a size that servers usually take, so that requests are sent in the order of the calls. */
-  #checkUnusual(asked: Asked, size: number): Promise<void> | undefined {
+  #checkUnusual(asked: ZnodeOperation, size: number): Promise<void> | undefined {
     return this.#options.limit.isLikely(size) ? undefined : this.#checkSize(asked, size);
   }
 
-  async #checkSize(asked: Asked, size: number): Promise<void> {
-    if (!(await this.#options.limit.takes(size))) throw tooLarge(asked, size);
+  async #checkSize(asked: ZnodeOperation, size: number): Promise<void> {
+    if (!(await this.#options.limit.acceptsRequestSize(size))) throw requestTooLargeError(asked, size);
   }
 }
 
 /** Names the schemes of an ACL that the servers refuse, because they may not know them. */
-function withSchemes(error: unknown, asked: Asked, acl: readonly AclEntry[] = []): unknown {
+function withSchemes(error: unknown, asked: ZnodeOperation, acl: readonly AclEntry[] = []): unknown {
   const schemes = [...new Set(acl.map(({ scheme }) => scheme))].filter((scheme) => !['world', 'auth'].includes(scheme));
   if (!hasReason(error, 'invalid-acl') || schemes.length === 0) return error;
   const why = `ZooKeeper refuses the access control list; check whether the servers support ${schemes.join(' and ')}`;

@@ -41,7 +41,7 @@ function fakeGround(world: World): DrillGround {
       const container = engine.container(name);
       if (fault === 'partition') {
         cut.push(name);
-        zooKeeper.tell(name, { isCutOff: true });
+        zooKeeper.setMisbehaviour(name, { isCutOff: true });
       }
       if (fault === 'pause' && container.state === 'running') await engine.pauseContainer(name);
       if (fault === 'partition' || fault === 'pause') return;
@@ -61,7 +61,7 @@ function fakeGround(world: World): DrillGround {
       else await engine.startContainer(name);
     },
     async heal() {
-      for (const name of cut.splice(0)) zooKeeper.tell(name, {});
+      for (const name of cut.splice(0)) zooKeeper.setMisbehaviour(name, {});
     },
     async pass() {
       write();

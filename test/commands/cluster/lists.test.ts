@@ -67,7 +67,7 @@ describe('cluster ps', () => {
   });
 
   it('prints the document of the contract, and asks no server', async () => {
-    world.zooKeeper.questions.length = 0;
+    world.zooKeeper.queries.length = 0;
     const { document } = await runJson('cluster:ps', ['zk'], world);
     expect(document).toMatchObject({
       members: [
@@ -75,7 +75,7 @@ describe('cluster ps', () => {
         { id: 2, role: 'observer' },
       ],
     });
-    expect(world.zooKeeper.questions).toEqual([]);
+    expect(world.zooKeeper.queries).toEqual([]);
     expect(parse((await runCommand('cluster:ps', ['-o', 'yaml'], world)).stdout)).toEqual(document);
   });
 

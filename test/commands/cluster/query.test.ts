@@ -8,11 +8,11 @@ useFakeHostPorts();
 let world: LockWorld;
 beforeEach(async () => {
   world = await createLockWorld();
-  world.members.questions.length = 0;
+  world.members.queries.length = 0;
 });
 
 const query = (line: string, options?: RunOptions) => world.run('cluster:query', line.split(' '), options);
-const sent = (word: string): string[] => world.members.questions.filter((question) => question.startsWith(word));
+const sent = (word: string): string[] => world.members.queries.filter((question) => question.startsWith(word));
 
 describe('cluster query', () => {
   it.each(['srvr zk', 'srvr'])('"%s" starts each line with its member', async (line) => {
@@ -40,13 +40,13 @@ describe('cluster query', () => {
   });
 
   it('exits with 6 if no member answers', async () => {
-    world.members.tell('zkd-zk-1', { probeFailure: 'silent' });
+    world.members.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     expect(await query('srvr zk --member 1')).toMatchObject({ exitCode: 6, stdout: '' });
   });
 
   it('exits with 11 for a word that is not allowed, and suggests a whitelist that keeps the present words', async () => {
     await world.run('cluster:up', ['zk', '--set', '4lw.commands.whitelist=isro']);
-    world.members.tell('zkd-zk-1', { forbids: ['dirs'] });
+    world.members.setMisbehaviour('zkd-zk-1', { forbids: ['dirs'] });
     const { exitCode, stderr } = await query('dirs zk --member 1');
     expect(exitCode).toBe(11);
     expect(stderr).toContain('zkd cluster up zk --set 4lw.commands.whitelist=isro,dirs');
@@ -62,7 +62,7 @@ describe('cluster query', () => {
     ['crst zk --dry-run', 0, 'nothing was changed'],
   ])('"%s" exits with %i and sends nothing', async (line, code, message) => {
     const { exitCode, stderr } = await query(line);
-    expect([exitCode, world.members.questions]).toEqual([code, []]);
+    expect([exitCode, world.members.queries]).toEqual([code, []]);
     expect(stderr).toContain(message);
   });
 
@@ -92,7 +92,7 @@ describe('cluster query', () => {
   ])('sends %s to %i members at a time', async (word, expected) => {
     let running = 0;
     let peak = 0;
-    const queryServer = world.members.askWith(async () => {
+    const queryServer = world.members.probeWith(async () => {
       running += 1;
       peak = Math.max(peak, running);
       await new Promise((resolve) => setImmediate(resolve));

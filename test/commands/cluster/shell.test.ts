@@ -45,7 +45,7 @@ describe('cluster shell', () => {
   });
 
   it('takes the member that is named, serving or not', async () => {
-    world.zooKeeper.tell('zkd-zk-3', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-3', { probeFailure: 'not-serving' });
     await runCommand('cluster:shell', ['zk', '--member', '3'], world);
     expect(ran()).toMatchObject({ container: 'zkd-zk-3' });
   });

@@ -112,7 +112,7 @@ describe('cluster start', () => {
 
   it('is exit 7 with the causes where it does not become ready, by flag or variable; --no-wait is not', async () => {
     await world.stop();
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     expect(await runJson('cluster:start', ['--timeout', '200ms'], world)).toMatchObject({
       exitCode: 7,
       document: {

@@ -86,7 +86,7 @@ const ask: FourLetterProbe = async ({ port }, word, { timeoutMs, signal }) => {
 };
 
 const top = (line: string, options: RunOptions = {}) =>
-  world.run('cluster:top', line.split(' '), { queryServer: world.members.askWith(ask), ...options });
+  world.run('cluster:top', line.split(' '), { queryServer: world.members.probeWith(ask), ...options });
 
 async function measure(line: string, options?: RunOptions): Promise<Load[]> {
   const { stdout, stderr, exitCode } = await top(`${line} --json`, options);
@@ -154,7 +154,7 @@ describe('cluster top', () => {
 
   it('does not measure an address that leads to several servers', async () => {
     let turn = 0;
-    const queryServer = world.members.askWith((address, ...rest) => {
+    const queryServer = world.members.probeWith((address, ...rest) => {
       turn += 1;
       return ask({ ...address, port: 2181 + (turn % 3) }, ...rest);
     });
@@ -205,7 +205,7 @@ describe('cluster top', () => {
 
   it('shows why a server cannot be asked, as cluster query does', async () => {
     servers[0].failure = new ZkdError('zookeeper-unavailable', 'requires TLS', { details: { reason: 'tls-failed' } });
-    const queryServer = world.members.askWith(ask);
+    const queryServer = world.members.probeWith(ask);
     for (const flags of [[], ['--member', '1']]) {
       const query = await world.run('cluster:query', ['ruok', '--connect', '127.0.0.1:2181', ...flags], {
         queryServer,
@@ -218,7 +218,7 @@ describe('cluster top', () => {
   it('lets cluster query select a slow server by its id', async () => {
     servers[0].delayMs = 3000;
     const argv = ['srvr', '--connect', '127.0.0.1:2181,127.0.0.1:2183', '--member', '1'];
-    const { stdout } = await world.run('cluster:query', argv, { queryServer: world.members.askWith(ask) });
+    const { stdout } = await world.run('cluster:query', argv, { queryServer: world.members.probeWith(ask) });
     expect(stdout).toContain('Mode: follower');
   });
 

@@ -166,7 +166,7 @@ describe('cluster up', () => {
   });
 
   it('tells why an ensemble does not become ready, and that what was made is gone: exit 7', async () => {
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'port-closed' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'port-closed' });
     const { stderr, exitCode, stdout } = await runCommand('cluster:up', ['--timeout', '200ms'], world);
     expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: '' });
     expect(stderr).toContain('Failed while waiting until the ensemble is ready');
@@ -184,7 +184,7 @@ describe('cluster up', () => {
   });
 
   it('does not wait with --no-wait', async () => {
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     expect((await runCommand('cluster:up', ['--no-wait', '--size', '1'], world)).exitCode).toBe(0);
   });
 
@@ -218,7 +218,7 @@ describe('cluster up', () => {
     ['SIGINT', 130, 'interrupted'],
     ['SIGTERM', 143, 'terminated'],
   ] as const)('cleans up at %s and ends with %i', async (name, exitCode, code) => {
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     // A listener stays a turn longer than it listens.
     await setImmediate();
     const before = process.listeners(name);

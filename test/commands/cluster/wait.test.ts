@@ -69,7 +69,7 @@ describe.each([
     ['cluster:wait', ['zk', '--for', 'ready']],
     ['cluster:start', ['zk']],
   ])(`ends %s %j with exit ${exitCode}`, async (id, argv) => {
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     const before = new Set<unknown>(process.listeners(signal));
     const deliver = (): void => {
       for (const listener of process.listeners(signal)) if (!before.has(listener)) listener(signal);

@@ -338,7 +338,7 @@ describe('lb sync --watch', () => {
     const address = await server('web-1');
     const restart = (): void => {
       swapAddresses('web-1', 'other-1');
-      world.engine.tell('other-1', 'start');
+      world.engine.emitEvent('other-1', 'start');
     };
     const { stdout } = await watch([
       [/Watching/, () => setTimeout(restart, 100)],
@@ -366,7 +366,7 @@ describe('lb sync --watch', () => {
   it('lets what is held go as soon as the engine tells that it is to end', async () => {
     const { stdout } = await watch([
       [/Watching/, () => setTimeout(() => world.forget('web'), 100)],
-      [/held/, () => setTimeout(() => world.engine.tell('web-1', 'kill', { signal: '15' }), 100)],
+      [/held/, () => setTimeout(() => world.engine.emitEvent('web-1', 'kill', { signal: '15' }), 100)],
       [/removed/, stop],
     ]);
     expect(stdout).toContain(`zkd-lb-web: removed ${await server('web-1')}`);

@@ -71,7 +71,7 @@ Warning: "${say('lost')}; exit 4" has ended with exit code 4
   });
 
   it('ends the command when it is asked to resign', async () => {
-    const started = world.watchdog.hears('started');
+    const started = world.watchdog.waitForMessage('started');
     const running = run(['--once', '--result', result, '--', 'sleep', '60']);
     await started;
     const [leading = ''] = world.znodes.tree.paths.filter((path) => path.startsWith(`${PATH}/`));
@@ -85,7 +85,7 @@ Warning: "${say('lost')}; exit 4" has ended with exit code 4
   });
 
   it('is 8 with --once where leadership is lost', async () => {
-    const started = world.watchdog.hears('started');
+    const started = world.watchdog.waitForMessage('started');
     const running = run(['--once', '--result', result, '--own-exit-base', '50', '--', 'sleep', '60']);
     await started;
     world.znodes.remove(PATH);
@@ -103,7 +103,7 @@ Warning: "${say('lost')}; exit 4" has ended with exit code 4
   });
 
   it('suggests leader inspect if another candidate leads for too long', async () => {
-    const started = world.watchdog.hears('started');
+    const started = world.watchdog.waitForMessage('started');
     const leading = run(['--once', '--', 'sleep', '60']);
     await started;
     const { exitCode, stderr } = await run(['--no-wait', '--', 'true']);
@@ -114,7 +114,7 @@ Warning: "${say('lost')}; exit 4" has ended with exit code 4
   });
 
   it('explains a lost leadership in words, and suggests leader inspect', async () => {
-    const started = world.watchdog.hears('started');
+    const started = world.watchdog.waitForMessage('started');
     const running = run(['--once', '--session-timeout', '3s', '--', 'sleep', '60']);
     await started;
     world.watchdog.end();

@@ -35,7 +35,7 @@ describe('a lock that is held at least so long', () => {
   });
 
   it('stays held where the session of the holder ends', async () => {
-    const started = world.watchdog.hears('started');
+    const started = world.watchdog.waitForMessage('started');
     const running = run('--at-least', '1m', '--', 'sleep', '60');
     await started;
     world.znodes.expire({ id: world.znodes.requests.at(-1)?.sessionId ?? '' });

@@ -215,7 +215,7 @@ describe('lock inspect', () => {
         cause: expect.stringMatching(/^disconnected, expires within /) as string,
       },
     });
-    world.members.tell('zkd-zk-2', { probeFailure: 'silent' });
+    world.members.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     expect(await owner()).toMatchObject({
       owner: { cause: expect.stringContaining('did not list its connections') as string },
     });

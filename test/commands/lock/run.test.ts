@@ -280,7 +280,7 @@ describe('a lock that is lost', () => {
     ['unproven', 'no quorum has answered in time', () => world.watchdog.end()],
     ['unguarded', 'the watchdog process that stops the command in time has ended', () => world.watchdog.die()],
   ])('because it is %s ends the command, and is 8', async (reason, why, lose) => {
-    const started = world.watchdog.hears('started');
+    const started = world.watchdog.waitForMessage('started');
     const running = run(['--session-timeout', '3s', '--result', result, '--', 'sleep', '60']);
     await started;
     lose();

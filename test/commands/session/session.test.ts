@@ -53,8 +53,8 @@ const entry = () => ({
 
 describe('session ls', () => {
   it('sends no word during its session if a server has room for only one more connection', async () => {
-    const { probe, askWith } = world.members;
-    const queryServer = askWith(async (server, word, options) => {
+    const { probe, probeWith } = world.members;
+    const queryServer = probeWith(async (server, word, options) => {
       const answer = await probe(server, word, options);
       return word === 'conf' ? `${answer}\nmaxClientCnxns=2\n` : answer;
     });
@@ -126,7 +126,7 @@ describe('session ls', () => {
   });
 
   it('ends with 9 where a member does not tell, and says which', async () => {
-    world.members.tell('zkd-zk-2', { probeFailure: 'silent' });
+    world.members.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const { exitCode, stderr, stdout } = await world.run('session:ls', []);
     expect([exitCode, stderr]).toEqual([
       9,
@@ -152,7 +152,7 @@ describe('session ls', () => {
   });
 
   it('does without watches where a member does not allow the word', async () => {
-    world.members.tell('zkd-zk-1', { forbids: ['wchc'] });
+    world.members.setMisbehaviour('zkd-zk-1', { forbids: ['wchc'] });
     const { exitCode, stderr, document } = await world.json('session:ls', [], { env: { ZKD_WATCHES: 'true' } });
     expect([exitCode, document['sessions']]).toMatchObject([0, [{ watches: null }, { watches: null }]]);
     expect(stderr).toBe('Warning: watches are unknown: not every member allows the four-letter word wchc\n');
@@ -162,7 +162,7 @@ describe('session ls', () => {
 describe('child watches', () => {
   /** The second member has one data watch. It reports these totals, one after the other. */
   function withTotals(...totals: number[]): RunOptions {
-    const queryServer = world.members.askWith(async (server, word, options) => {
+    const queryServer = world.members.probeWith(async (server, word, options) => {
       if (word !== 'mntr' || server.port !== 2182) return world.members.probe(server, word, options);
       return `zk_watch_count\t${totals.shift()}\n`;
     });

@@ -241,7 +241,7 @@ describe('znode export and import', () => {
 
   it('tell what the servers had reached before and after, where they say', async () => {
     let zxid = 0x100000005;
-    const queryServer = new FakeMembers(new FakeEngine()).askWith(async (address) => {
+    const queryServer = new FakeMembers(new FakeEngine()).probeWith(async (address) => {
       if (address.host === 'zoo-1') throw new Error('refused');
       return `Zookeeper version: 3.9.3\nZxid: 0x${(zxid++).toString(16)}\nMode: follower\n`;
     });

@@ -1,7 +1,7 @@
 /** Servers other than a default ZooKeeper 3.9. A real 3.4: test/soak/zookeeper-3.4.test.ts. */
 import { expect, it, onTestFinished } from 'vitest';
 import { formatServer, openSession, parseConnectString } from '../../../src/zookeeper/index.js';
-import { openPacketProxy, type Disguise, type PacketProxy } from '../../integration/zookeeper/packet-proxy.js';
+import { openPacketProxy, type Impersonation, type PacketProxy } from '../../integration/zookeeper/packet-proxy.js';
 import { expectEverydayWork } from '../../support/stories/any-server-story.js';
 import { at } from '../../support/stories/balanced-services.js';
 import { IMAGE, up, useEnsembles } from '../../support/story.js';
@@ -10,20 +10,20 @@ const ensembles = useEnsembles();
 
 /** create2, createContainer, createTTL, multiRead, setWatches2, addWatch */
 const unknown = [15, 19, 21, 22, 105, 106];
-const OLD: Disguise = {
+const OLD: Impersonation = {
   unknown,
   answersUnknown: true,
   resumesSessions: true,
   srvr: 'srvr is not executed because it is not in the whitelist.\n',
 };
-const KEEPER: Disguise = {
+const KEEPER: Impersonation = {
   unknown,
   answersUnknown: false,
   resumesSessions: false,
   srvr: 'ClickHouse Keeper version: v24.8.1.1-stable\nMode: standalone\n',
 };
 
-async function relay(disguise: Disguise): Promise<PacketProxy> {
+async function relay(disguise: Impersonation): Promise<PacketProxy> {
   const { cluster } = await ensembles.share();
   const proxy = await openPacketProxy(at(parseConnectString(cluster.connect).servers, 0), disguise);
   onTestFinished(() => proxy.close());

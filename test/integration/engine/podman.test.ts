@@ -88,7 +88,7 @@ describe('podman', () => {
 
   it('gets the volumes of a container with their labels and owner before the container', async () => {
     const { engine, asked } = await openPodman('5.8.2');
-    expect(await engine.createsContainersLast()).toBe(true);
+    expect(await engine.createsDependenciesFirst()).toBe(true);
     const mounts = [{ target: '/data', volume: 'v1', labels: { a: 'b' } }, { target: '/logs' }];
     await engine.createContainer({ name: 'c1', image: 'i', user: '1000:1000', mounts });
     expect(asked.map(([what]) => what)).toEqual(['POST /volumes/create', 'POST /containers/create']);
@@ -112,7 +112,7 @@ describe('podman', () => {
         name: 'c1',
         image: 'i',
         restart: 'no',
-        laterRestart: 'unless-stopped',
+        deferredRestart: 'unless-stopped',
       });
       expect(asked.at(-1)).toEqual([
         'POST /containers/create',

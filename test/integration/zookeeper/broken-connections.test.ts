@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
-  askFourLetterWord,
+  sendFourLetterWord,
   digestId,
   OPEN_ACL,
   openSession,
@@ -85,7 +85,7 @@ describe('a session whose connection breaks', () => {
     expect(session.state).toBe('disconnected');
     await docker('start', container);
     const mode = async (): Promise<string | null> =>
-      parseServerStatus(await askFourLetterWord(server, 'srvr', { timeoutMs: 500 }).catch(() => '')).mode;
+      parseServerStatus(await sendFourLetterWord(server, 'srvr', { timeoutMs: 500 }).catch(() => '')).mode;
     await expect.poll(mode, { timeout: 60_000, interval: 20 }).toBe('standalone');
     // By itself the library takes six seconds more, in which a shorter session ends.
     await expect.poll(() => session.state, { timeout: 3000, interval: 20 }).toBe('connected');

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createConnection, createServer, type AddressInfo, type Socket } from 'node:net';
 import type { ServerAddress } from '../../../src/zookeeper/index.js';
-import { PacketCutter } from '../../../src/zookeeper/protocol/packet-reader.js';
+import { PacketSplitter } from '../../../src/zookeeper/protocol/packet-reader.js';
 
 export interface Request {
   readonly xid: number;
@@ -29,7 +29,7 @@ export interface PacketProxy {
 }
 
 /** A header of an answer, with its length. */
-export function answerHeader(xid: number, code: number, length = 16): Buffer {
+export function replyHeader(xid: number, code: number, length = 16): Buffer {
   const bytes = Buffer.alloc(20);
   bytes.writeInt32BE(length);
   bytes.writeInt32BE(xid, 4);
@@ -38,7 +38,7 @@ export function answerHeader(xid: number, code: number, length = 16): Buffer {
 }
 
 /** Makes the server look like another one. */
-export interface Disguise {
+export interface Impersonation {
   /** The answer to `srvr`. */
   readonly srvr: string;
   /** Types of requests that end the connection: after the answer "unimplemented", or without any. */
@@ -49,16 +49,16 @@ export interface Disguise {
 }
 
 /** A packet with its length. */
-export const framed = (packet: Buffer): Buffer =>
-  Buffer.concat([answerHeader(0, 0, packet.length).subarray(0, 4), packet]);
+export const withLengthPrefix = (packet: Buffer): Buffer =>
+  Buffer.concat([replyHeader(0, 0, packet.length).subarray(0, 4), packet]);
 
-export async function openPacketProxy(target: ServerAddress, disguise?: Disguise): Promise<PacketProxy> {
+export async function openPacketProxy(target: ServerAddress, disguise?: Impersonation): Promise<PacketProxy> {
   const sockets = new Set<Socket>();
   const server = createServer((client) => {
     const upstream = createConnection(target);
     const requests = new Map([[EVENT.xid, EVENT]]);
-    const asked = new PacketCutter();
-    const answered = new PacketCutter();
+    const asked = new PacketSplitter();
+    const answered = new PacketSplitter();
     let isFirst = true;
     // Somebody may ask for a four-letter word, or for TLS.
     let isSession: boolean | undefined;
@@ -70,8 +70,8 @@ export async function openPacketProxy(target: ServerAddress, disguise?: Disguise
         // The id of the session in the request for it.
         if (isFirst && disguise?.resumesSessions === false) packet.fill(0, 16, 24);
         if (!client.writable) return;
-        if (isFirst || !disguise?.unknown.includes(request.type)) upstream.write(framed(packet));
-        else client.end(disguise.answersUnknown ? answerHeader(request.xid, -6) : '');
+        if (isFirst || !disguise?.unknown.includes(request.type)) upstream.write(withLengthPrefix(packet));
+        else client.end(disguise.answersUnknown ? replyHeader(request.xid, -6) : '');
       }
       if (disguise && chunk.toString() === 'srvr') client.end(disguise.srvr);
       else if (!isSession) upstream.write(chunk);
@@ -82,7 +82,7 @@ export async function openPacketProxy(target: ServerAddress, disguise?: Disguise
       for (const packet of answered.cut(chunk)) {
         const request = isFirst ? undefined : requests.get(packet.readInt32BE());
         isFirst = false;
-        const { bytes, end } = (request && proxy.replace(request, packet)) ?? { bytes: framed(packet) };
+        const { bytes, end } = (request && proxy.replace(request, packet)) ?? { bytes: withLengthPrefix(packet) };
         if (client.writable) client.write(bytes);
         if (end) client.end();
       }

@@ -4,7 +4,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { openSession, type Address } from '../../../src/zookeeper/index.js';
 import { connectPacket } from '../../../src/zookeeper/protocol/jute.js';
-import { PacketCutter } from '../../../src/zookeeper/protocol/packet-reader.js';
+import { PacketSplitter } from '../../../src/zookeeper/protocol/packet-reader.js';
 import { roundTrip } from '../../../src/zookeeper/round-trip.js';
 
 const CLOSE_SESSION = -11;
@@ -30,7 +30,7 @@ function reply(xid: number, zxid: number): Buffer {
 async function startSlowServer(grantMs = DELAY_MS) {
   const load = { writes: 0, pending: 0, mostPending: 0, connections: 0, mostConnections: 0 };
   const server = createServer({ allowHalfOpen: true }, (socket) => {
-    const cutter = new PacketCutter();
+    const cutter = new PacketSplitter();
     let isGranted = false;
     load.connections += 1;
     load.mostConnections = Math.max(load.mostConnections, load.connections);

@@ -9,7 +9,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { compareVersions } from '../../../src/cluster/model/image-version.js';
 import {
-  askFourLetterWord,
+  sendFourLetterWord,
   openSession,
   parseConnectString,
   type AclEntry,
@@ -146,7 +146,7 @@ describe('a server that knows names by SASL', () => {
   });
 
   it('names FIPS mode from 3.9.6 on, where it rejects the right password; older releases accept it', async () => {
-    const status = await askFourLetterWord(fipsServer.plain, 'srvr', PATIENCE);
+    const status = await sendFourLetterWord(fipsServer.plain, 'srvr', PATIENCE);
     const opening = open({ servers: [fipsServer.plain], auth: alice });
     if (compareVersions(status, '3.9.6') < 0) {
       await expect(opening).resolves.toBeDefined();

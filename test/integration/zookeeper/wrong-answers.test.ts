@@ -9,7 +9,14 @@ import {
 } from '../../../src/zookeeper/index.js';
 import { failureOf } from '../../support/failure-of.js';
 import { useEnsembles } from '../../support/story.js';
-import { answerHeader, EVENT, framed, openPacketProxy, type PacketProxy, type Replace } from './packet-proxy.js';
+import {
+  replyHeader,
+  EVENT,
+  withLengthPrefix,
+  openPacketProxy,
+  type PacketProxy,
+  type Replace,
+} from './packet-proxy.js';
 
 const GET = 4;
 const MULTI_READ = 22;
@@ -38,10 +45,10 @@ const replaceReads = (count: number, bytes: (xid: number, answer: Buffer) => Buf
 };
 
 describe.each<readonly [what: string, bytes: (xid: number, answer: Buffer) => Buffer]>([
-  ['is cut off in its middle', (xid, answer) => Buffer.concat([answerHeader(xid, 0, 36), answer.subarray(16, 36)])],
+  ['is cut off in its middle', (xid, answer) => Buffer.concat([replyHeader(xid, 0, 36), answer.subarray(16, 36)])],
   ['has a length that no answer has', () => Buffer.from('7fffffff', 'hex')],
   ['has a negative length', () => Buffer.from('ffffffff', 'hex')],
-  ['belongs to no request', (xid) => answerHeader(xid + 100, 0)],
+  ['belongs to no request', (xid) => replyHeader(xid + 100, 0)],
   ['is not of this protocol', () => Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n')],
 ])('an answer that %s', (_, bytes) => {
   it('costs the connection: the session asks again on the next one', async () => {
@@ -59,7 +66,7 @@ describe.each<readonly [what: string, bytes: (xid: number, answer: Buffer) => Bu
 });
 
 it('an error code that nobody knows is in the message', async () => {
-  proxy.replace = replaceReads(1, (xid) => answerHeader(xid, -4711));
+  proxy.replace = replaceReads(1, (xid) => replyHeader(xid, -4711));
   expect(await failureOf(session.get('/'))).toMatchObject({
     code: 'failure',
     message: expect.stringContaining('-4711') as string,
@@ -67,7 +74,7 @@ it('an error code that nobody knows is in the message', async () => {
 });
 
 it('a server that watches no trees says so and ends the connection, and the session goes on', async () => {
-  proxy.replace = ({ xid, type }) => (type === ADD_WATCH ? { bytes: answerHeader(xid, -6), end: true } : undefined);
+  proxy.replace = ({ xid, type }) => (type === ADD_WATCH ? { bytes: replyHeader(xid, -6), end: true } : undefined);
   expect(await session.watchTree('/', () => undefined)).toBeNull();
   expect((await session.get('/')).stat.version).toBe(0);
 });
@@ -89,7 +96,7 @@ it('a connection that ends between two events of one transaction loses neither',
   proxy.replace = (request, event) => {
     if (request !== EVENT) return undefined;
     proxy.replace = () => undefined;
-    return { bytes: framed(event), end: true };
+    return { bytes: withLengthPrefix(event), end: true };
   };
   await writer.transact(paths.map((path) => ({ kind: 'set', path, data })));
   await writer.close();
@@ -142,7 +149,7 @@ describe('many reads at once', () => {
 
   it('are repeated one by one if the server does not know such requests after all', async () => {
     const refuse: Replace = ({ xid, type }) =>
-      type === MULTI_READ ? { bytes: answerHeader(xid, -6), end: true } : undefined;
+      type === MULTI_READ ? { bytes: replyHeader(xid, -6), end: true } : undefined;
     await readMuch('/', refuse);
     expect((await session.get('/')).stat.version).toBe(0);
     expect(session.state).toBe('connected');

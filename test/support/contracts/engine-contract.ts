@@ -334,7 +334,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         const hostPort = await subject.freePort();
         const ports = [{ containerPort: 2181, hostAddress: '127.0.0.1', hostPort }];
         const id = await create({ ports: ports });
-        expect(await found(id)).toMatchObject({ ports: [], wantedPorts: ports });
+        expect(await found(id)).toMatchObject({ ports: [], configuredPorts: ports });
         await engine.startContainer(id);
         await engine.startContainer(id);
         const running = await found(id);
@@ -343,7 +343,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
           state: 'running',
           exitCode: null,
           ports: ports,
-          wantedPorts: ports,
+          configuredPorts: ports,
           stopSignal: 'SIGTERM',
         });
         expect(running.exposedPorts).toContainEqual(at2181);
@@ -361,7 +361,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         await engine.stopContainer(id, { timeoutMs: 10_000 });
         await engine.stopContainer(id, { timeoutMs: 10_000 });
         const stopped = await found(id);
-        expect(stopped).toMatchObject({ state: 'exited', exitCode: 0, ports: [], wantedPorts: ports });
+        expect(stopped).toMatchObject({ state: 'exited', exitCode: 0, ports: [], configuredPorts: ports });
         expect(stopped.networks).toEqual([{ name: stopped.networks[0]?.name, id: '', address: '' }]);
         expect(Date.parse(stopped.finishedAt ?? '')).toBeGreaterThanOrEqual(Date.parse(running.startedAt ?? ''));
         expect(await engine.listAttachments(network)).toEqual([]);
@@ -413,7 +413,7 @@ export function describeEngineContract(name: string, makeSubject: () => Promise<
         for (let time = 0; time < 2; time += 1) {
           await engine.restartContainer(id, { timeoutMs: 10_000 });
           const now = await found(id);
-          expect(now).toMatchObject({ state: 'running', restarts: 0, lastHealthCheck: null, hasOwnProcesses: true });
+          expect(now).toMatchObject({ state: 'running', restarts: 0, lastHealthCheck: null, hasOwnPidNamespace: true });
           expect(now.startedAt).not.toBe(before);
           before = now.startedAt;
         }

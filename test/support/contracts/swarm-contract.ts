@@ -34,8 +34,8 @@ export function describeSwarmContract(name: string, makeSubject: () => Promise<S
         networkAliases: [host?.name ?? ''],
         ports: [{ containerPort: 2181, hostAddress: '0.0.0.0', hostPort: 12_181 }],
         mounts: [{ volume: 'contract-1-data', target: '/data', labels: LABELS }],
-        laterRestart: 'unless-stopped',
-        place: {
+        deferredRestart: 'unless-stopped',
+        placement: {
           host: host?.id ?? '',
           labels: {},
           entrypoint: ['/usr/bin/env'],
@@ -54,7 +54,7 @@ export function describeSwarmContract(name: string, makeSubject: () => Promise<S
     const idOf = async (): Promise<string> => (await engine.findContainer('contract-1'))?.id ?? '';
 
     it('name their hosts, which can take them', () => {
-      expect(host).toMatchObject({ obstacle: null, isManager: true, isHere: true });
+      expect(host).toMatchObject({ unavailableReason: null, isManager: true, isLocal: true });
       expect(host?.address).toMatch(/^10\./);
     });
 
@@ -79,7 +79,7 @@ export function describeSwarmContract(name: string, makeSubject: () => Promise<S
     });
 
     it('let a command run beside them', async () => {
-      const { exitCode, stdout, stderr } = await engine.swarm.execBeside(await idOf(), { command: COMMANDS.talks });
+      const { exitCode, stdout, stderr } = await engine.swarm.execInSidecar(await idOf(), { command: COMMANDS.talks });
       expect([exitCode, String(stdout).trim(), String(stderr).trim()]).toEqual([4, 'out', 'err']);
     });
 

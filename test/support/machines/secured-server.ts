@@ -7,7 +7,7 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { retryUntil } from '../../../src/runtime/async/retry-until.js';
-import { askFourLetterWord, type ServerAddress, type TlsOptions } from '../../../src/zookeeper/index.js';
+import { sendFourLetterWord, type ServerAddress, type TlsOptions } from '../../../src/zookeeper/index.js';
 import { makeCertificates } from '../certificates.js';
 import { docker, IMAGE, type Ensembles } from '../story.js';
 
@@ -73,7 +73,7 @@ export async function startSecuredServer(
     return { host: '127.0.0.1', port: Number(published.split(':').at(-1)) };
   };
   const [plain, secure] = await Promise.all([addressOf(PLAIN), addressOf(SECURE)]);
-  const isUp = () => askFourLetterWord(plain, 'srvr', { timeoutMs: 1000 }).catch(() => undefined);
+  const isUp = () => sendFourLetterWord(plain, 'srvr', { timeoutMs: 1000 }).catch(() => undefined);
   if (!(await retryUntil(isUp, { timeoutMs: 60_000, intervalMs: 100 }))) throw new Error('the server does not come up');
   const [ca, cert, key] = [files.ca, files.cert, files.key].map((file) => readFileSync(file));
   return { plain, secure, files, tls: { ca, cert, key } };

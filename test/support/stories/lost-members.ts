@@ -30,7 +30,7 @@ export async function makeUnloadable({ engine, zooKeeper }: World, ids: readonly
     '\tat org.apache.zookeeper.server.ZKDatabase.loadDataBase(ZKDatabase.java:287)',
   ];
   for (const container of ids.map((id) => `zkd-zk-${id}`)) {
-    zooKeeper.tell(container, { crash: { exitCode: 1, words } });
+    zooKeeper.setMisbehaviour(container, { crash: { exitCode: 1, words } });
     await engine.restartContainer(container, { timeoutMs: 1 });
   }
 }

@@ -43,7 +43,7 @@ export async function createBackupWorld(through?: (engine: Engine) => Engine): P
   const context = {
     engine: seen.engine ?? engine,
     // Their logs never grow, so the members stay in the first epoch after an election.
-    probe: zooKeeper.askWith(async (...question) =>
+    probe: zooKeeper.probeWith(async (...question) =>
       (await zooKeeper.probe(...question)).replace(
         /^Zxid: 0x\w+(\w{8})$/m,
         (_, counter: string) => `Zxid: 0x1${counter}`,

@@ -7,7 +7,7 @@ import type { ContainerSpec, ExecOptions } from '../../../src/engine/index.js';
 import type { FakeEngine } from '../../fakes/fake-engine.js';
 import { FakeHaproxy } from '../../fakes/fake-haproxy.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
-import { interceptEngine, isListing, isLook } from '../../fakes/intercepted-engine.js';
+import { interceptEngine, isListing, isReadOnlyCall } from '../../fakes/intercepted-engine.js';
 import { logOf, snapshotOf, stepsOf, writeFolder } from '../data-files.js';
 import { runCommand, type RunOptions, type RunResult } from '../run-command.js';
 import { createBackupWorld, type BackupWorld } from './backup-world.js';
@@ -67,7 +67,7 @@ export async function createChangeWorld(): Promise<ChangeWorld> {
 
 /** A temporary server that only loads a backup, and is removed again, is no change. */
 function isMutation(engine: FakeEngine, method: string, [subject, options]: readonly unknown[]): boolean {
-  if (isLook(method) || method === 'hasFile' || isListing(method, [subject, options])) return false;
+  if (isReadOnlyCall(method) || method === 'hasFile' || isListing(method, [subject, options])) return false;
   if (method === 'exec' && READING_PROGRAMS.test((options as ExecOptions).command.join(' '))) return false;
   if (method === 'createContainer') return !(subject as ContainerSpec).name.includes('-backup-');
   const isOnContainer = typeof subject === 'string' && /^[0-9a-f]{64}$/.test(subject) && !method.includes('Network');

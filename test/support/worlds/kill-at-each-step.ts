@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { UpContext } from '../../../src/cluster/index.js';
-import { interceptEngine, isLook } from '../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall } from '../../fakes/intercepted-engine.js';
 import { isSoak } from '../run/long-forms.js';
 import type { World } from './ensemble-world.js';
 
@@ -29,7 +29,7 @@ export async function killAtEachStep(
     let changes = 0;
     const isKilled = await new Promise((resolve, reject) => {
       const engine = interceptEngine(world.engine, ({ method }) => {
-        if (!isLook(method)) changes += 1;
+        if (!isReadOnlyCall(method)) changes += 1;
         return changes < change ? undefined : new Promise<void>(() => resolve(true));
       });
       work({ ...contextOf(world), engine }).then(() => resolve(false), reject);

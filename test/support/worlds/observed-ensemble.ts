@@ -56,7 +56,7 @@ export function observedMember(
     declaredPorts: [],
     stopSignal: 'SIGTERM',
     lastHealthCheck: null,
-    hasOwnProcesses: true,
+    hasOwnPidNamespace: true,
     networkAliases: {},
     networks: [
       {
@@ -80,7 +80,7 @@ export function observedMember(
     memoryBytes: 0,
     tty: false,
     command: [],
-    wantedPorts: [],
+    configuredPorts: [],
     ...overrides,
   };
   return { id, role: member.role, container, details: container };

@@ -1,7 +1,7 @@
 /** Commands about registered containers, on a registry and an engine in memory. */
 import { formatRecord, type ZkdRecord } from '../../../src/registry/records/records.js';
 import type { FakeEngine } from '../../fakes/fake-engine.js';
-import { isLook } from '../../fakes/intercepted-engine.js';
+import { isReadOnlyCall } from '../../fakes/intercepted-engine.js';
 import { FakeZooKeeper } from '../../fakes/fake-session.js';
 import { createWorld } from './ensemble-world.js';
 import { runCommand, runJson, type RunOptions, type RunResult } from '../run-command.js';
@@ -72,7 +72,7 @@ export function recordMutations({ engine, znodes }: RegistryWorld): () => string
     const calls = engine.calls.slice(firstCall).map(({ method }) => method);
     const requests = znodes.requests.slice(firstRequest).map(({ method }) => method);
     return [
-      ...calls.filter((method) => !isLook(method) && !['exec', 'close'].includes(method)),
+      ...calls.filter((method) => !isReadOnlyCall(method) && !['exec', 'close'].includes(method)),
       ...requests.filter((method) => /^(create|set|delete|transact)/.test(method)),
     ];
   };

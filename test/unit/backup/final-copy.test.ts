@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { readBackup } from '../../../src/backup/index.js';
 import { restartMembers } from '../../../src/cluster/index.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { interceptEngine, isLook, type Interceptor } from '../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../fakes/intercepted-engine.js';
 import { logOf } from '../../support/data-files.js';
 import { failureOf } from '../../support/failure-of.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
@@ -106,7 +106,7 @@ describe('a restore that replaces data', () => {
       const world = await createBusy(({ method, args }) => {
         if (method === 'createVolume' && String(args[0]).includes('-restore-')) left ??= point;
         if (!isArmed || left === undefined) return;
-        if (!isLook(method)) left -= 1;
+        if (!isReadOnlyCall(method)) left -= 1;
         if (left < 0) throw new Error('killed');
         calls.push(method);
       });

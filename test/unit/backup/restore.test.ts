@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { parseLogPoint, type BackupManifest } from '../../../src/backup/index.js';
 import { findRestoreTarget, readStatus } from '../../../src/cluster/index.js';
 import { ZkdError } from '../../../src/errors.js';
-import { isLook, interceptEngine } from '../../fakes/intercepted-engine.js';
+import { isReadOnlyCall, interceptEngine } from '../../fakes/intercepted-engine.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { flipped, logOf, snapshotOf, START_MS, stepsOf, writeFolder, type Files } from '../../support/data-files.js';
 import { createBackupWorld, MEMBER_LOG, useFolder, ZXID, type BackupWorld } from '../../support/worlds/backup-world.js';
@@ -521,7 +521,7 @@ describe('a restore that was killed', () => {
     let isKilled = false;
     const world = await createBackupWorld((engine) =>
       interceptEngine(engine, ({ method }) => {
-        if (!isLook(method)) left -= 1;
+        if (!isReadOnlyCall(method)) left -= 1;
         isKilled ||= left < 0;
         if (left < 0) throw new Error('killed');
       }),

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { deliverIntoContainer, type ContainerDelivery } from '../../../src/configuration/delivery/into-container.js';
 import type { AttachedExecOptions, Engine } from '../../../src/engine/index.js';
-import { EngineRefusal } from '../../../src/engine/docker/errors.js';
+import { EngineApiError } from '../../../src/engine/docker/errors.js';
 import { ZkdError } from '../../../src/errors.js';
 import { FakeEngine } from '../../fakes/fake-engine.js';
 import { interceptEngine } from '../../fakes/intercepted-engine.js';
@@ -154,7 +154,7 @@ describe('a file for a container', () => {
     engine.onStart = (container) => {
       if (container.files.get(PATH)?.content?.toString() !== 'new') return;
       container.state = 'exited';
-      throw new EngineRefusal(400, 'exec format error');
+      throw new EngineApiError(400, 'exec format error');
     };
     expect((await failureOf(deliver({ after: { kind: 'restart' } }))).message).toMatch(
       /exec format error.*; the old file is restored$/,

@@ -13,9 +13,9 @@ const container = (facts: Facts): ContainerDetails =>
     outOfMemory: false,
     ...facts,
   }) as ContainerDetails;
-const check = (second: number, isGood = true): ContainerDetails['lastHealthCheck'] => ({
+const check = (second: number, hasPassed = true): ContainerDetails['lastHealthCheck'] => ({
   startedAt: `2026-12-17T10:00:0${second}.000000000Z`,
-  isGood,
+  hasPassed,
 });
 /** Notified of the file between the first second's check and the second one's. */
 const notifiedAt = Date.parse('2026-12-17T10:00:01.500Z');

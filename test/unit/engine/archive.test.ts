@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { pack } from 'tar-stream';
 import { describe, expect, it } from 'vitest';
-import { byExistingDirectory, packArchive, unpackArchive } from '../../../src/engine/docker/archive.js';
+import { groupByExistingDirectory, packArchive, unpackArchive } from '../../../src/engine/docker/archive.js';
 import type { FileEntry } from '../../../src/engine/engine.js';
 
 const unpack = (bytes: Buffer) => unpackArchive(Readable.from([bytes]));
@@ -67,7 +67,7 @@ describe('an archive', () => {
 describe('files to write', () => {
   const grouped = (...files: FileEntry[]): Record<string, string[]> =>
     Object.fromEntries(
-      [...byExistingDirectory(files)].map(([root, entries]) => [root, entries.map(({ path }) => path)]),
+      [...groupByExistingDirectory(files)].map(([root, entries]) => [root, entries.map(({ path }) => path)]),
     );
 
   it('go below the directory that must exist', () => {
@@ -87,7 +87,7 @@ describe('files to write', () => {
 
   it('go into the deepest mount, and a mounted file beside it', () => {
     const entries = [directory('/conf'), file('/conf/x'), directory('/conf/d'), file('/conf/d/y'), file('/etc/f')];
-    const groups = byExistingDirectory(entries, ['/conf', '/conf/d', '/etc/f']);
+    const groups = groupByExistingDirectory(entries, ['/conf', '/conf/d', '/etc/f']);
     expect([...groups].map(([root, found]) => [root, found.map(({ path }) => path)])).toEqual([
       ['/conf', ['/conf', '/conf/x']],
       ['/conf/d', ['/conf/d', '/conf/d/y']],

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { dockerConnection } from '../../../src/engine/docker/connection.js';
+import { createDockerConnection } from '../../../src/engine/docker/connection.js';
 
 describe('a connection to an engine', () => {
   it.each([
@@ -7,9 +7,9 @@ describe('a connection to an engine', () => {
     { kind: 'tcp', host: 'engine.invalid', port: 2375 },
     { kind: 'ssh', host: 'engine.invalid' },
   ] as const)('over $kind waits a minute at most for the first answer', (transport) => {
-    const { agent, greetingTimeoutMs } = dockerConnection(transport);
+    const { agent, pingTimeoutMs } = createDockerConnection(transport);
     agent.destroy();
-    expect(greetingTimeoutMs).toBeGreaterThanOrEqual(15_000);
-    expect(greetingTimeoutMs).toBeLessThanOrEqual(60_000);
+    expect(pingTimeoutMs).toBeGreaterThanOrEqual(15_000);
+    expect(pingTimeoutMs).toBeLessThanOrEqual(60_000);
   });
 });

@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { createBody, details, engineEvent, summary, utc } from '../../../src/engine/docker/containers.js';
+import {
+  toCreateBody,
+  toContainerDetails,
+  toEngineEvent,
+  toContainerSummary,
+  toUtc,
+} from '../../../src/engine/docker/containers.js';
 import type { InspectedContainer, ListedContainer } from '../../../src/engine/docker/containers.js';
-import { filters, imageSummary, networkBody, pullQuery } from '../../../src/engine/docker/resources.js';
+import { formatFilters, toImageSummary, toNetworkBody, toPullQuery } from '../../../src/engine/docker/resources.js';
 
 const NETWORK_ID = '3fd3bbd242e58f2969c3b2dfac89876efd9532282ef65c955f580b24faad0769';
 
@@ -37,7 +43,7 @@ const INSPECTED: InspectedContainer = {
 
 describe('a listed container', () => {
   it('tells what is published, once, and its own name', () => {
-    expect(summary(LISTED)).toEqual({
+    expect(toContainerSummary(LISTED)).toEqual({
       id: 'c1',
       name: 'zkd-dev-1',
       image: 'zookeeper:3.9',
@@ -66,19 +72,19 @@ describe('a listed container', () => {
       'Up 2 hours',
       'Up 2 hours (Paused)',
     ];
-    expect(status.map((Status) => summary({ ...LISTED, Status }).health)).toEqual([
+    expect(status.map((Status) => toContainerSummary({ ...LISTED, Status }).health)).toEqual([
       'healthy',
       'starting',
       'unhealthy',
       null,
       null,
     ]);
-    expect(summary(LISTED).health).toBeNull();
+    expect(toContainerSummary(LISTED).health).toBeNull();
   });
 
   it('may lack what engines leave out', () => {
     expect(
-      summary({ ...LISTED, Names: null, Labels: null, Ports: null, Mounts: null, NetworkSettings: null }),
+      toContainerSummary({ ...LISTED, Names: null, Labels: null, Ports: null, Mounts: null, NetworkSettings: null }),
     ).toMatchObject({
       name: '',
       labels: {},
@@ -93,16 +99,16 @@ describe('an inspected container', () => {
       zk: { NetworkID: 'n', IPAddress: '172.20.0.2', Gateway: '172.20.0.1' },
       inner: { NetworkID: 'm', IPAddress: '172.21.0.2', Gateway: '' },
     };
-    const seen = details({ ...INSPECTED, NetworkSettings: { Networks } });
+    const seen = toContainerDetails({ ...INSPECTED, NetworkSettings: { Networks } });
     expect(seen.networks).toEqual([
       { name: 'zk', id: 'n', address: '172.20.0.2', gateway: '172.20.0.1' },
       { name: 'inner', id: 'm', address: '172.21.0.2' },
     ]);
-    expect(summary({ ...LISTED, NetworkSettings: { Networks } }).networks).toEqual(seen.networks);
+    expect(toContainerSummary({ ...LISTED, NetworkSettings: { Networks } }).networks).toEqual(seen.networks);
   });
 
   it('that never ran has no exit code and no times', () => {
-    expect(details(INSPECTED)).toMatchObject({
+    expect(toContainerDetails(INSPECTED)).toMatchObject({
       exitCode: null,
       startedAt: null,
       finishedAt: null,
@@ -111,23 +117,23 @@ describe('an inspected container', () => {
       health: null,
       env: { A: 'b=c', EMPTY: '', BARE: '' },
       ports: [],
-      wantedPorts: [{ containerPort: 2181, hostAddress: '0.0.0.0', hostPort: 2181 }],
+      configuredPorts: [{ containerPort: 2181, hostAddress: '0.0.0.0', hostPort: 2181 }],
     });
   });
 
   it('tells its last health check, and whose processes it sees', () => {
     const Log = [0, 1].map((ExitCode) => ({ Start: `2026-11-22T15:48:3${ExitCode}.5+01:00`, ExitCode }));
     const State = { ...INSPECTED.State, Status: 'running', Health: { Status: 'healthy', Log } };
-    expect(details({ ...INSPECTED, State, HostConfig: { PidMode: 'host' } })).toMatchObject({
+    expect(toContainerDetails({ ...INSPECTED, State, HostConfig: { PidMode: 'host' } })).toMatchObject({
       health: 'healthy',
-      lastHealthCheck: { startedAt: '2026-11-22T14:48:31.5Z', isGood: false },
-      hasOwnProcesses: false,
+      lastHealthCheck: { startedAt: '2026-11-22T14:48:31.5Z', hasPassed: false },
+      hasOwnPidNamespace: false,
     });
-    expect(details(INSPECTED)).toMatchObject({ lastHealthCheck: null, hasOwnProcesses: true });
+    expect(toContainerDetails(INSPECTED)).toMatchObject({ lastHealthCheck: null, hasOwnPidNamespace: true });
   });
 
   it('tells the ports of its image and those that are published, and how it is stopped', () => {
-    const seen = details({
+    const seen = toContainerDetails({
       ...INSPECTED,
       Config: {
         ...INSPECTED.Config,
@@ -146,7 +152,7 @@ describe('an inspected container', () => {
       networkMode: 'host',
       stopSignal: 'SIGQUIT',
     });
-    expect(details(INSPECTED).stopSignal).toBe('SIGTERM');
+    expect(toContainerDetails(INSPECTED).stopSignal).toBe('SIGTERM');
   });
 
   it('keeps the exit code of the last run while it waits to be restarted', () => {
@@ -155,19 +161,21 @@ describe('an inspected container', () => {
       State: { ...INSPECTED.State, Status, ExitCode: 3 },
     });
     expect(
-      ['created', 'running', 'paused', 'restarting', 'exited', 'dead'].map((status) => details(state(status)).exitCode),
+      ['created', 'running', 'paused', 'restarting', 'exited', 'dead'].map(
+        (status) => toContainerDetails(state(status)).exitCode,
+      ),
     ).toEqual([null, null, null, 3, 3, 3]);
   });
 
   it('that has run is not "created", which podman 4 calls it after a power cut', () => {
     const StartedAt = '2026-12-23T17:50:24.411023884Z';
-    expect(details({ ...INSPECTED, State: { ...INSPECTED.State, StartedAt } }).state).toBe('exited');
-    expect(details(INSPECTED).state).toBe('created');
+    expect(toContainerDetails({ ...INSPECTED, State: { ...INSPECTED.State, StartedAt } }).state).toBe('exited');
+    expect(toContainerDetails(INSPECTED).state).toBe('created');
   });
 
   it('has the health its check says, if there is a check and it runs', () => {
     const health = (Status: string, state = 'running'): unknown =>
-      details({ ...INSPECTED, State: { ...INSPECTED.State, Status: state, Health: { Status } } }).health;
+      toContainerDetails({ ...INSPECTED, State: { ...INSPECTED.State, Status: state, Health: { Status } } }).health;
     expect(['healthy', 'unhealthy', 'starting', 'none'].map((word) => health(word))).toEqual([
       'healthy',
       'unhealthy',
@@ -180,7 +188,7 @@ describe('an inspected container', () => {
 
 describe('the body that creates a container', () => {
   it('says nothing that was not specified', () => {
-    expect(createBody({ name: 'n', image: 'i' })).toEqual({
+    expect(toCreateBody({ name: 'n', image: 'i' })).toEqual({
       Image: 'i',
       ExposedPorts: {},
       HostConfig: { RestartPolicy: { Name: 'no' }, PortBindings: {} },
@@ -189,7 +197,7 @@ describe('the body that creates a container', () => {
 
   it('names a network that was given by id twice, so that its name cannot be ambiguous', () => {
     const endpoint = (network: string): unknown =>
-      createBody({ name: 'n', image: 'i', network, networkAliases: ['a'] })['NetworkingConfig'];
+      toCreateBody({ name: 'n', image: 'i', network, networkAliases: ['a'] })['NetworkingConfig'];
     expect(endpoint(NETWORK_ID)).toEqual({
       EndpointsConfig: { [NETWORK_ID]: { Aliases: ['a'], NetworkID: NETWORK_ID } },
     });
@@ -199,16 +207,16 @@ describe('the body that creates a container', () => {
 
 describe('times of an engine', () => {
   it('are UTC with all their digits', () => {
-    expect(utc('2026-11-22T15:48:29.938519327Z')).toBe('2026-11-22T15:48:29.938519327Z');
-    expect(utc('2026-11-22T01:48:29.938519327+02:00')).toBe('2026-11-21T23:48:29.938519327Z');
-    expect(utc('2026-11-22T15:48:29-01:30')).toBe('2026-11-22T17:18:29Z');
-    expect(utc('')).toBe('');
+    expect(toUtc('2026-11-22T15:48:29.938519327Z')).toBe('2026-11-22T15:48:29.938519327Z');
+    expect(toUtc('2026-11-22T01:48:29.938519327+02:00')).toBe('2026-11-21T23:48:29.938519327Z');
+    expect(toUtc('2026-11-22T15:48:29-01:30')).toBe('2026-11-22T17:18:29Z');
+    expect(toUtc('')).toBe('');
   });
 
   it('keep their nanoseconds in events, where a JSON number loses them', () => {
     const line =
       '{"Type":"container","Action":"die","Actor":{"ID":"c1","Attributes":{"x":"\\"timeNano\\":1}"}},"time":1700000000,"timeNano":1700000000123456789}';
-    expect(engineEvent(JSON.parse(line) as Parameters<typeof engineEvent>[0], line)).toEqual({
+    expect(toEngineEvent(JSON.parse(line) as Parameters<typeof toEngineEvent>[0], line)).toEqual({
       time: '2023-11-14T22:13:20.123456789Z',
       type: 'container',
       action: 'die',
@@ -222,7 +230,7 @@ describe('times of an engine', () => {
     [{ Type: 'container', Action: 'remove' }, 'destroy'],
     [{ Type: 'volume', Action: 'remove' }, 'remove'],
   ])('%o of podman is %s', (event, action) => {
-    expect(engineEvent({ ...event, Actor: { ID: 'c1' }, time: 1 }, '').action).toBe(action);
+    expect(toEngineEvent({ ...event, Actor: { ID: 'c1' }, time: 1 }, '').action).toBe(action);
   });
 });
 
@@ -235,26 +243,26 @@ describe('other resources', () => {
     ['a/b@sha256:abc', 'a/b', 'sha256:abc'],
     ['a/b:1@sha256:abc', 'a/b', 'sha256:abc'],
   ])('a pull of %s asks for one image', (reference, fromImage, tag) => {
-    expect(pullQuery(reference)).toEqual({ fromImage, tag });
+    expect(toPullQuery(reference)).toEqual({ fromImage, tag });
   });
 
   it('filters say labels by key or by value, or nothing', () => {
-    expect(filters({ a: true, b: 'c' }, { name: ['n'] })).toBe('{"name":["n"],"label":["a","b=c"]}');
-    expect([filters({}), filters(undefined)]).toEqual(['{}', '{}']);
+    expect(formatFilters({ a: true, b: 'c' }, { name: ['n'] })).toBe('{"name":["n"],"label":["a","b=c"]}');
+    expect([formatFilters({}), formatFilters(undefined)]).toEqual(['{}', '{}']);
   });
 
   it('an image without a name has no references', () => {
-    expect(imageSummary({ Id: 'i', RepoTags: ['<none>:<none>'], RepoDigests: null, Created: 0 })).toMatchObject({
+    expect(toImageSummary({ Id: 'i', RepoTags: ['<none>:<none>'], RepoDigests: null, Created: 0 })).toMatchObject({
       references: [],
       labels: {},
     });
   });
 
   it('a network has the subnet it was given', () => {
-    expect(networkBody({ name: 'n', subnet: '10.0.0.0/24' })).toMatchObject({
+    expect(toNetworkBody({ name: 'n', subnet: '10.0.0.0/24' })).toMatchObject({
       Driver: 'bridge',
       IPAM: { Config: [{ Subnet: '10.0.0.0/24' }] },
     });
-    expect(networkBody({ name: 'n' })).not.toHaveProperty('IPAM');
+    expect(toNetworkBody({ name: 'n' })).not.toHaveProperty('IPAM');
   });
 });

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { EngineRefusal, reasonOf, takenPort, toZkdError } from '../../../src/engine/docker/errors.js';
+import { EngineApiError, reasonOf, parsePortConflict, toZkdError } from '../../../src/engine/docker/errors.js';
 import type { EngineEndpoint } from '../../../src/engine/engine.js';
 
 const endpoint: EngineEndpoint = { kind: 'unix', url: 'unix:///run/d.sock', remoteHost: null, source: 'DOCKER_HOST' };
@@ -103,13 +103,13 @@ describe('the words of an engine', () => {
     ],
     ['Address already in use', {}],
   ])('name the port: %s', (words, taken) => {
-    expect(takenPort(words)).toEqual(taken);
+    expect(parsePortConflict(words)).toEqual(taken);
   });
 });
 
 describe('an error of the engine', () => {
   it('says what could not be done, keeps the words and the cause, and shortens ids', () => {
-    const refusal = new EngineRefusal(404, `network ${ID} not found`);
+    const refusal = new EngineApiError(404, `network ${ID} not found`);
     const error = toZkdError(refusal, attempt);
     expect(error).toMatchObject({
       code: 'not-found',
@@ -121,7 +121,7 @@ describe('an error of the engine', () => {
 
   it('names the port and how to find its holder', () => {
     const error = toZkdError(
-      new EngineRefusal(500, 'Bind for 127.0.0.1:2181 failed: port is already allocated'),
+      new EngineApiError(500, 'Bind for 127.0.0.1:2181 failed: port is already allocated'),
       attempt,
     );
     expect(error).toMatchObject({
@@ -134,7 +134,7 @@ describe('an error of the engine', () => {
 
   it('means what the attempt means, unless the disk is full or what answers is no engine', () => {
     const pull = { what: 'pull image "x"', endpoint, reason: 'image-unavailable' } as const;
-    const reason = (words: string): unknown => toZkdError(new EngineRefusal(500, words), pull).details['reason'];
+    const reason = (words: string): unknown => toZkdError(new EngineApiError(500, words), pull).details['reason'];
     expect(reason('manifest for x not found: manifest unknown')).toBe('image-unavailable');
     expect(reason('write /x: no space left on device')).toBe('disk-full');
     expect(reason('Client sent an HTTP request to an HTTPS server.')).toBe('unreachable');
@@ -220,7 +220,7 @@ describe('a connection that fails', () => {
     const denied = toZkdError(Object.assign(new Error('x'), { code: 'EACCES' }), onMac);
     expect(denied.suggestions[0]).toBe('Run zkd as the user who started the container engine');
     const taken = toZkdError(
-      new EngineRefusal(500, 'Bind for 127.0.0.1:2181 failed: port is already allocated'),
+      new EngineApiError(500, 'Bind for 127.0.0.1:2181 failed: port is already allocated'),
       onMac,
     );
     expect(taken.suggestions).toContain('lsof -nP -iTCP:2181 -sTCP:LISTEN');

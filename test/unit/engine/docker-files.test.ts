@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
 import { packArchive } from '../../../src/engine/docker/archive.js';
 import { DockerClient } from '../../../src/engine/docker/client.js';
-import { EngineRefusal } from '../../../src/engine/docker/errors.js';
+import { EngineApiError } from '../../../src/engine/docker/errors.js';
 import { readFile, writeFiles } from '../../../src/engine/docker/files.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 
@@ -17,7 +17,7 @@ async function engineWithoutRoot(times: number, why = 'Error after fallback to c
   let calls = 0;
   const answer = async (): Promise<unknown> => {
     calls += 1;
-    if (calls <= times) throw new EngineRefusal(500, `error processing tar file: ${why}: exit status 1`);
+    if (calls <= times) throw new EngineApiError(500, `error processing tar file: ${why}: exit status 1`);
     return Object.assign(Readable.from([archive]), { headers: { 'x-docker-container-path-stat': stat } });
   };
   const docker = new DockerClient(answer);

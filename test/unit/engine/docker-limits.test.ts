@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limitsBody, readLimits } from '../../../src/engine/docker/limits.js';
+import { toHostLimits, readLimits } from '../../../src/engine/docker/limits.js';
 
 describe('the limits of a container', () => {
   it.each([
@@ -8,12 +8,12 @@ describe('the limits of a container', () => {
     { Memory: 64, MemorySwap: -1, CpuShares: 512, CpuPeriod: 50_000, CpuQuota: 25_000, CpusetCpus: '0' },
     { MemoryReservation: 32 },
   ])('are written as they were read: %j', (host) => {
-    expect(limitsBody(readLimits({ CpusetMems: '', KernelMemory: 0, PidsLimit: null, ...host }))).toEqual(host);
+    expect(toHostLimits(readLimits({ CpusetMems: '', KernelMemory: 0, PidsLimit: null, ...host }))).toEqual(host);
   });
 
   it('give way to a new memory limit and a new number of CPUs, which the engine would reject beside them', () => {
     const old = readLimits({ Memory: 64, MemorySwap: 96, MemoryReservation: 48, CpuPeriod: 50_000, CpuQuota: 25_000 });
-    expect(limitsBody({ ...old, memoryBytes: 40, cpus: 1 })).toEqual({
+    expect(toHostLimits({ ...old, memoryBytes: 40, cpus: 1 })).toEqual({
       Memory: 40,
       MemorySwap: 72,
       MemoryReservation: 40,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { frames, lines, logLines, sinceQuery } from '../../../src/engine/docker/streams.js';
+import { readFrames, readLines, readLogLines, formatTimeQuery } from '../../../src/engine/docker/streams.js';
 import type { Frame } from '../../../src/engine/docker/streams.js';
 
 const TIME = '2026-11-22T15:48:30.571546446Z';
@@ -49,8 +49,8 @@ describe('a multiplexed stream', () => {
     await fc.assert(
       fc.asyncProperty(fc.array(frame, { maxLength: 20 }), cuts, async (sent, places) => {
         const bytes = Buffer.concat(sent.map(({ stream, data }) => encode(stream, data)));
-        expect(await collect(frames(source(bytes, places)))).toEqual(sent);
-        const parts = await collect(frames(source(bytes, places), 10));
+        expect(await collect(readFrames(source(bytes, places)))).toEqual(sent);
+        const parts = await collect(readFrames(source(bytes, places), 10));
         for (const stream of ['stdout', 'stderr'] as const) {
           const of = (all: readonly Frame[]) =>
             Buffer.concat(all.filter((f) => f.stream === stream).map((f) => f.data));
@@ -64,8 +64,10 @@ describe('a multiplexed stream', () => {
     const whole = encode('stdout', 'abc');
     for (const size of [1, 7, 8, 10])
       for (const wholeBytes of [Infinity, 1])
-        await expect(collect(frames(source(whole.subarray(0, size)), wholeBytes))).rejects.toThrow('middle of a frame');
-    await expect(collect(frames(source(encode('error', 'Error grabbing logs: broken\n'))))).rejects.toMatchObject({
+        await expect(collect(readFrames(source(whole.subarray(0, size)), wholeBytes))).rejects.toThrow(
+          'middle of a frame',
+        );
+    await expect(collect(readFrames(source(encode('error', 'Error grabbing logs: broken\n'))))).rejects.toMatchObject({
       words: 'Error grabbing logs: broken',
     });
   });
@@ -77,7 +79,9 @@ describe('a log', () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.record({ stream, line: text }), { maxLength: 20 }), cuts, async (sent, places) => {
         const bytes = Buffer.concat(sent.map(({ stream, line }) => encode(stream, `${TIME} ${line}\n`)));
-        expect(await collect(logLines(source(bytes, places)))).toEqual(sent.map((line) => ({ time: TIME, ...line })));
+        expect(await collect(readLogLines(source(bytes, places)))).toEqual(
+          sent.map((line) => ({ time: TIME, ...line })),
+        );
       }),
     );
   });
@@ -87,7 +91,7 @@ describe('a log', () => {
     await fc.assert(
       fc.asyncProperty(fc.array(text, { maxLength: 20 }), cuts, async (sent, places) => {
         const bytes = Buffer.from(sent.map((line) => `${TIME} ${line}\r\n`).join(''));
-        expect(await collect(logLines(source(bytes, places)))).toEqual(
+        expect(await collect(readLogLines(source(bytes, places)))).toEqual(
           sent.map((line) => ({ time: TIME, stream: 'stdout', line })),
         );
       }),
@@ -101,7 +105,7 @@ describe('a log', () => {
       encode('stderr', `${LATER} between\n`),
       encode('stdout', Buffer.concat([Buffer.from(`${LATER} `), line.subarray(11), Buffer.from('\n')])),
     ]);
-    expect(await collect(logLines(source(bytes)))).toEqual([
+    expect(await collect(readLogLines(source(bytes)))).toEqual([
       { time: LATER, stream: 'stderr', line: 'between' },
       { time: TIME, stream: 'stdout', line: line.toString() },
     ]);
@@ -109,13 +113,13 @@ describe('a log', () => {
 
   it('gives a last line without an end, empty lines, and nothing for nothing', async () => {
     const bytes = Buffer.concat([encode('stdout', `${TIME} \n`), encode('stdout', `${TIME} rest`)]);
-    expect((await collect(logLines(source(bytes)))).map(({ line }) => line)).toEqual(['', 'rest']);
-    expect(await collect(logLines(source(Buffer.alloc(0))))).toEqual([]);
+    expect((await collect(readLogLines(source(bytes)))).map(({ line }) => line)).toEqual(['', 'rest']);
+    expect(await collect(readLogLines(source(Buffer.alloc(0))))).toEqual([]);
   });
 
   it('cuts a line that never ends, so that following it does not fill the memory', async () => {
     const part = encode('stdout', `${TIME} ${'x'.repeat(16_384)}`);
-    const cut = await collect(logLines(source(Buffer.concat(Array.from({ length: 200 }, () => part)))));
+    const cut = await collect(readLogLines(source(Buffer.concat(Array.from({ length: 200 }, () => part)))));
     expect(cut.length).toBeGreaterThan(2);
     expect(cut.map(({ line }) => line.length).reduce((one, other) => one + other)).toBe(200 * 16_384);
   });
@@ -126,7 +130,7 @@ describe('a log', () => {
         Buffer.concat(Array.from({ length: 50 }, () => bytes)),
         Array.from({ length: 100 }, (_, index) => index * 20),
       );
-      for await (const { line } of logLines(many)) if (line === 'a') break;
+      for await (const { line } of readLogLines(many)) if (line === 'a') break;
       expect(many.ended).toBe(true);
     }
   });
@@ -138,22 +142,22 @@ describe('lines', () => {
     await fc.assert(
       fc.asyncProperty(documents, cuts, fc.constantFrom('\n', '\r\n', '\n\n'), async (sent, places, end) => {
         const bytes = Buffer.from(sent.map((line) => line + end).join(''));
-        expect(await collect(lines(source(bytes, places)))).toEqual(sent);
+        expect(await collect(readLines(source(bytes, places)))).toEqual(sent);
       }),
     );
   });
 
   it('include a last one without an end', async () => {
-    expect(await collect(lines(source(Buffer.from('{"a":1}\n{"b":2}'))))).toEqual(['{"a":1}', '{"b":2}']);
+    expect(await collect(readLines(source(Buffer.from('{"a":1}\n{"b":2}'))))).toEqual(['{"a":1}', '{"b":2}']);
   });
 });
 
 describe('a time to read a log from', () => {
   it('keeps its nanoseconds', () => {
-    expect(sinceQuery(LATER)).toBe(`${Date.parse(LATER.slice(0, 19) + 'Z') / 1000}.571546446`);
-    expect(sinceQuery('2026-11-22T15:48:30.5Z')).toMatch(/^\d+\.500000000$/);
-    expect(sinceQuery('2026-11-22T15:48:30Z')).toMatch(/^\d+\.000000000$/);
-    expect(sinceQuery(1_700_000_000)).toBe('1700000000');
-    expect(sinceQuery(undefined)).toBeUndefined();
+    expect(formatTimeQuery(LATER)).toBe(`${Date.parse(LATER.slice(0, 19) + 'Z') / 1000}.571546446`);
+    expect(formatTimeQuery('2026-11-22T15:48:30.5Z')).toMatch(/^\d+\.500000000$/);
+    expect(formatTimeQuery('2026-11-22T15:48:30Z')).toMatch(/^\d+\.000000000$/);
+    expect(formatTimeQuery(1_700_000_000)).toBe('1700000000');
+    expect(formatTimeQuery(undefined)).toBeUndefined();
   });
 });

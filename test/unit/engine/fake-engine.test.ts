@@ -66,8 +66,8 @@ const measure: FakeCommand = async ({ input, write, size }) => {
 
 describeSwarmContract('FakeEngine', () => {
   const engine = contractEngine();
-  const host = { id: 'one', name: 'host1', address: '10.0.0.1', obstacle: null, labels: {} };
-  engine.hosts = [{ ...host, isManager: true, isHere: true }];
+  const host = { id: 'one', name: 'host1', address: '10.0.0.1', unavailableReason: null, labels: {} };
+  engine.hosts = [{ ...host, isManager: true, isLocal: true }];
   return Promise.resolve({ engine, image: IMAGE });
 });
 

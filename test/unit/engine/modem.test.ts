@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { afterEach, expect, it, vi } from 'vitest';
 import { DockerClient, NO_CREDENTIALS } from '../../../src/engine/docker/client.js';
-import { sendThrough, type Modem } from '../../../src/engine/docker/modem.js';
+import { createSender, type Modem } from '../../../src/engine/docker/modem.js';
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -17,7 +17,7 @@ function recorded() {
       callback(null, Object.assign(Readable.from(['{"Id":"c1"}']), { statusCode: 201, headers: {} }));
     },
   };
-  return { sent, docker: new DockerClient(sendThrough(modem, '1.41')) };
+  return { sent, docker: new DockerClient(createSender(modem, '1.41')) };
 }
 
 it('the body of a request is neither in its URL nor in its headers, which proxies write to logs', async () => {

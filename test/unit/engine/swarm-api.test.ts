@@ -10,10 +10,10 @@ const silent = new DockerClient(
 );
 
 it.each([
-  { answerMs: 1200, words: 'do not answer within 1.2 s' },
-  { answerMs: 1, words: 'do not answer within 1 s' },
-])('managers that do not answer in time end the command: $answerMs ms', async ({ answerMs, words }) => {
-  const api = new SwarmApi((_, work) => work(silent), answerMs);
+  { managerTimeoutMs: 1200, words: 'do not answer within 1.2 s' },
+  { managerTimeoutMs: 1, words: 'do not answer within 1 s' },
+])('managers that do not answer in time end the command: $managerTimeoutMs ms', async ({ managerTimeoutMs, words }) => {
+  const api = new SwarmApi((_, work) => work(silent), managerTimeoutMs);
   const failure = await failureOf(api.services({}));
   expect(failure).toMatchObject({ code: 'engine-unavailable', message: expect.stringContaining(words) as string });
 });

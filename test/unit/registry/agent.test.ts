@@ -113,7 +113,7 @@ describe('an agent', () => {
     await settled();
     expect(registered()).toEqual(['web/odd-1 IP:80', 'web/web-1 IP:80']);
     // It is asked to end, and takes its time.
-    engine.tell(id, 'kill', { signal: '15' });
+    engine.emitEvent(id, 'kill', { signal: '15' });
     await shows('web/odd-1 IP:80');
     expect(engine.container(id).state).toBe('running');
     await engine.stopContainer(id, { timeoutMs: 10 });

@@ -279,7 +279,7 @@ describe('import', () => {
     const paths = Array.from({ length: 6000 }, (_, index) => `/app/d${index % 7}/n${index}`);
     const { server, session } = await serverWith(paths);
     const text = await exported(session, '/app');
-    server.mostUnderWay = 0;
+    server.maxInFlight = 0;
     const doomed = await openFakeSession(server);
     let transactions = 0;
     server.onRequest = ({ method }) => {
@@ -294,7 +294,7 @@ describe('import', () => {
       unchanged: half + 1,
       kept: 0,
     });
-    expect(server.mostUnderWay).toBe(64);
+    expect(server.maxInFlight).toBe(64);
     expect(await differences(readTree(session, '/app'), readTree(session, '/to'))).toEqual([]);
   });
 

@@ -52,5 +52,5 @@ test('counts what is under way, and lets a test change something before a reques
   const [one, two] = await Promise.allSettled([session.get('/one'), session.get('/two')]);
   expect([one.status, two.status]).toEqual(['fulfilled', 'rejected']);
   expect(two).toMatchObject({ reason: { details: { reason: 'no-node', path: '/two' } } });
-  expect([server.underWay, server.mostUnderWay]).toEqual([0, 2]);
+  expect([server.inFlight, server.maxInFlight]).toEqual([0, 2]);
 });

@@ -27,7 +27,7 @@ test('removes a tree from the leaves up, with at most 64 requests under way and 
     removed: 5006,
   });
   expect(left(server)).toEqual(['/u']);
-  expect(server.mostUnderWay).toBe(64);
+  expect(server.maxInFlight).toBe(64);
   expect(server.requests.length).toBeLessThan(5000 / 20 + 6 * 4);
   expect([progress[0], progress.at(-1), progress.length]).toEqual([1, 5006, 5006]);
 });
@@ -112,7 +112,7 @@ test('stops when told to or when the session ends, and finishes when run again',
     }),
   ).rejects.toThrow('enough');
   // What was asked before is still answered.
-  await expect.poll(() => server.underWay).toBe(0);
+  await expect.poll(() => server.inFlight).toBe(0);
   expect(left(server).length).toBeGreaterThan(3500);
   const progress = (removed: number): void => {
     if (removed === 100) server.expire(session);

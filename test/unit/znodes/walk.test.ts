@@ -120,11 +120,11 @@ describe('reading ahead', () => {
     server.putAll(all);
     let busy = 0;
     server.onRequest = () => {
-      if (server.underWay > 16) busy += 1;
+      if (server.inFlight > 16) busy += 1;
     };
     const nodes = await walked(server, '/t');
     expect(nodes).toHaveLength(server.tree.paths.filter((path) => path.startsWith('/t')).length);
-    expect(server.mostUnderWay).toBe(64);
+    expect(server.maxInFlight).toBe(64);
     expect(busy).toBeGreaterThan(nodes.length / 2);
   });
 

@@ -295,7 +295,7 @@ describe('a large tree', () => {
       `changed ${replaced} again`,
     );
     expect(requests).toBe(2);
-    expect(server.mostUnderWay).toBeLessThanOrEqual(64);
+    expect(server.maxInFlight).toBeLessThanOrEqual(64);
     server.put(last, { data: 'end' });
     await watch.told(`changed ${last} end`);
     watch.stop();
@@ -310,7 +310,7 @@ describe('a large tree', () => {
       onStart: () => (watched = new Set(server.requests.map(({ method, path }) => `${method} ${path}`)).size),
     });
     await expect.poll(() => watched, { timeout: 5000 }).toBe(1 + 2 * 4201);
-    expect(server.mostUnderWay).toBeLessThanOrEqual(64);
+    expect(server.maxInFlight).toBeLessThanOrEqual(64);
     server.put(last, { data: 'end' });
     await watch.told(`changed ${last} end`);
     watch.stop();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
 import { digestId, formatAclEntry, parseAcl } from '../../../src/zookeeper/index.js';
-import { makeCreation } from '../../../src/zookeeper/npm-client/create-with-acl.js';
+import { makeStepwiseCreate } from '../../../src/zookeeper/npm-client/create-with-acl.js';
 import type { CreationSteps } from '../../../src/zookeeper/session/writes.js';
 import { failureOf } from '../../support/failure-of.js';
 
@@ -43,41 +43,41 @@ const WHOLE = ['create', 'acl closed 0', 'set 0', 'acl world:anyone:r 1'];
 describe('a node with an ACL, by the client of the npm package', () => {
   it('closes the node before there is anything to read, and opens it last', async () => {
     const { steps, log } = recorded();
-    expect(await makeCreation()(steps, ACL, false)).toBe('/a');
+    expect(await makeStepwiseCreate()(steps, ACL, false)).toBe('/a');
     expect(log).toEqual(WHOLE);
   });
 
   it('needs no closing where there is nothing to read', async () => {
     const { steps, log } = recorded();
-    await makeCreation()(steps, ACL, true);
+    await makeStepwiseCreate()(steps, ACL, true);
     expect(log).toEqual(['create', 'acl world:anyone:r 0']);
   });
 
   it.each(WHOLE.slice(1))('removes the node where "%s" fails', async (failing) => {
     const { steps, log } = recorded(failing);
-    expect((await failureOf(makeCreation()(steps, ACL, false))).message).toBe(`no ${failing}`);
+    expect((await failureOf(makeStepwiseCreate()(steps, ACL, false))).message).toBe(`no ${failing}`);
     expect(log).toEqual([...WHOLE.slice(0, WHOLE.indexOf(failing) + 1), 'remove']);
   });
 
   it('removes nothing it has not made', async () => {
     const { steps, log } = recorded('create');
-    await failureOf(makeCreation()(steps, ACL, false));
+    await failureOf(makeStepwiseCreate()(steps, ACL, false));
     expect(log).toEqual(['create']);
   });
 
   it('says what is left where it cannot be removed', async () => {
     const { steps } = recorded('set 0', 'remove');
-    const failure = await failureOf(makeCreation()(steps, ACL, false));
+    const failure = await failureOf(makeStepwiseCreate()(steps, ACL, false));
     expect(failure).toMatchObject({ code: 'denied', details: { left: '/a', reason: 'no-auth' } });
     expect(failure.suggestions).toContain('zkd znode rm /a');
   });
 
   it('closes with an identity nobody else has, one for a session', async () => {
     const { steps, own } = recorded();
-    const create = makeCreation();
+    const create = makeStepwiseCreate();
     await create(steps, ACL, false);
     await create(steps, ACL, false);
-    await makeCreation()(steps, ACL, false);
+    await makeStepwiseCreate()(steps, ACL, false);
     expect(own).toEqual([expect.stringMatching(/^digest:zkd-[0-9a-f]{16}:.{28}:cdrwa$/), expect.any(String)]);
     expect(new Set(own).size).toBe(2);
   });

@@ -9,7 +9,7 @@ import {
   readPacket,
   transactionPacket,
 } from '../../../src/zookeeper/protocol/jute.js';
-import { PacketCutter, PacketReader } from '../../../src/zookeeper/protocol/packet-reader.js';
+import { PacketSplitter, PacketReader } from '../../../src/zookeeper/protocol/packet-reader.js';
 
 describe('packets', () => {
   it('are what the protocol wants', () => {
@@ -104,7 +104,7 @@ describe('packets', () => {
               return [length, Buffer.from(body)];
             }),
           );
-          const cutter = new PacketCutter();
+          const cutter = new PacketSplitter();
           const found: Buffer[] = [];
           for (let at = 0; at < stream.length; at += size) found.push(...cutter.cut(stream.subarray(at, at + size)));
           expect(found.map((one) => one.toString('hex'))).toEqual(

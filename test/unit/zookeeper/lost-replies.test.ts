@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import {
-  judgeCreate,
-  judgeDelete,
-  judgeSet,
+  evaluateCreate,
+  evaluateDelete,
+  evaluateSet,
   sequentialCandidates,
 } from '../../../src/zookeeper/session/lost-replies.js';
 import type { Stat } from '../../../src/zookeeper/index.js';
@@ -38,7 +38,7 @@ describe('a set on condition whose reply was lost', () => {
     ['unknown', seen('x', { version: 0 })],
     ['unknown', seen(null, { version: 4 })],
     ['unknown', null],
-  ] as const)('is %s', (judgement, now) => expect(judgeSet(asked, now)).toBe(judgement));
+  ] as const)('is %s', (judgement, now) => expect(evaluateSet(asked, now)).toBe(judgement));
 });
 
 describe('a delete on condition whose reply was lost', () => {
@@ -48,7 +48,7 @@ describe('a delete on condition whose reply was lost', () => {
     ['not-applied', stat({ version: 3 })],
     ['not-applied', stat({ version: 4, czxid: '0x10' })],
     ['unknown', stat({ version: 4, czxid: '0x11' })],
-  ] as const)('is %s', (judgement, now) => expect(judgeDelete(asked, now)).toBe(judgement));
+  ] as const)('is %s', (judgement, now) => expect(evaluateDelete(asked, now)).toBe(judgement));
 });
 
 describe('a create whose reply was lost', () => {
@@ -62,10 +62,10 @@ describe('a create whose reply was lost', () => {
     ['not-applied', seen('x', { ephemeralOwner: '0xa' })],
     ['not-applied', seen(null)],
     ['unknown', seen(null, { aversion: 1 })],
-  ] as const)('is %s', (judgement, now) => expect(judgeCreate(asked, now)).toBe(judgement));
+  ] as const)('is %s', (judgement, now) => expect(evaluateCreate(asked, now)).toBe(judgement));
 
   it('is unknown where its own access control list may keep us from reading it', () => {
-    expect(judgeCreate({ ...asked, hasAcl: true }, seen(null))).toBe('unknown');
+    expect(evaluateCreate({ ...asked, hasAcl: true }, seen(null))).toBe('unknown');
   });
 
   it.each([
@@ -74,7 +74,7 @@ describe('a create whose reply was lost', () => {
     ['not-applied', seen('x')],
     ['not-applied', seen('x', { ephemeralOwner: '0xa', czxid: '0x9' })],
   ] as const)('of an ephemeral node is %s', (judgement, now) =>
-    expect(judgeCreate({ ...asked, isEphemeral: true }, now)).toBe(judgement),
+    expect(evaluateCreate({ ...asked, isEphemeral: true }, now)).toBe(judgement),
   );
 });
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { PacketCutter } from '../../../src/zookeeper/protocol/packet-reader.js';
+import { PacketSplitter } from '../../../src/zookeeper/protocol/packet-reader.js';
 import { ProtocolClient } from '../../../src/zookeeper/protocol/protocol-client.js';
 import { RequestLimit } from '../../../src/zookeeper/session/request-limit.js';
 import { SessionConnection } from '../../../src/zookeeper/session/session-connection.js';
@@ -153,7 +153,7 @@ describe('reads that are made together', () => {
   const MULTI_READ = 22;
   /** The types and numbers of the requests that were sent since the last call. */
   const sent = (written: Buffer[]): readonly (readonly [type: number, xid: number])[] =>
-    [...new PacketCutter().cut(Buffer.concat(written.splice(0)))].map((packet) => [
+    [...new PacketSplitter().cut(Buffer.concat(written.splice(0)))].map((packet) => [
       packet.readInt32BE(4),
       packet.readInt32BE(),
     ]);
@@ -265,9 +265,9 @@ describe('a stream of bytes', () => {
     const before = process.memoryUsage().arrayBuffers;
     const length = Buffer.alloc(4);
     length.writeInt32BE(200 * 1024 ** 2);
-    expect([...new PacketCutter().cut(Buffer.concat([length, Buffer.alloc(10)]))]).toEqual([]);
+    expect([...new PacketSplitter().cut(Buffer.concat([length, Buffer.alloc(10)]))]).toEqual([]);
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1024 ** 2);
     for (const text of ['HTTP/1.1 400 Bad Request', 'SSH-2.0', '\x15\x03\x03\0', '\xff\xff\xff\xff'])
-      expect(() => [...new PacketCutter().cut(Buffer.from(text.padEnd(8), 'latin1'))]).toThrow(RangeError);
+      expect(() => [...new PacketSplitter().cut(Buffer.from(text.padEnd(8), 'latin1'))]).toThrow(RangeError);
   });
 });

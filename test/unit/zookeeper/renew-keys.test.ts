@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { withRenewedKeys, type Access } from '../../../src/connection/index.js';
-import { refreshed } from '../../../src/zookeeper/session/refresh.js';
+import { refreshOptions } from '../../../src/zookeeper/session/refresh.js';
 
 const accessOf = (port: number, key: string): Access => ({
   servers: [{ host: '127.0.0.1', port }],
@@ -11,9 +11,9 @@ const accessOf = (port: number, key: string): Access => ({
 /** Returns the keys of two attempts to reconnect. */
 async function keysOfAttempts(read: () => Promise<Access>): Promise<string[]> {
   const access = withRenewedKeys(accessOf(2181, 'old'), read);
-  const first = await refreshed(access);
+  const first = await refreshOptions(access);
   await nextTurn();
-  return [first, await refreshed(access)].map(({ tls }) => String(tls?.key));
+  return [first, await refreshOptions(access)].map(({ tls }) => String(tls?.key));
 }
 
 describe("a session with zkd's own keys", () => {

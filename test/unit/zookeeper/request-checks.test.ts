@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { transactionPacket } from '../../../src/zookeeper/protocol/jute.js';
-import { checkAcl, checkTtl, transactionSize, versionNumber } from '../../../src/zookeeper/session/request-checks.js';
+import { checkAcl, checkTtl, transactionSize, toVersionNumber } from '../../../src/zookeeper/session/request-checks.js';
 import { OPEN_ACL, parseAcl } from '../../../src/zookeeper/index.js';
 import { failureOf } from '../../support/failure-of.js';
 
@@ -22,9 +22,9 @@ describe('what is refused before it is sent', () => {
   });
 
   it('is an invalid version; without one, any version matches', async () => {
-    expect([versionNumber(undefined), versionNumber(0), versionNumber(7)]).toEqual([-1, 0, 7]);
+    expect([toVersionNumber(undefined), toVersionNumber(0), toVersionNumber(7)]).toEqual([-1, 0, 7]);
     for (const version of [-1, 1.5, NaN, 2 ** 31])
-      expect((await failureOf(() => versionNumber(version))).code).toBe('usage');
+      expect((await failureOf(() => toVersionNumber(version))).code).toBe('usage');
   });
 
   it('is an access control list that would mean something else', async () => {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { answerChallenge } from '../../../src/zookeeper/protocol/sasl.js';
+import { respondToChallenge } from '../../../src/zookeeper/protocol/sasl.js';
 
 const CHALLENGE = 'realm="elwood.innosoft.com",nonce="OA6MG9tEQGm2hh",qop="auth",algorithm=md5-sess,charset=utf-8';
 
 describe('an answer by DIGEST-MD5', () => {
   it('is that of the example in RFC 2831', () => {
-    const answer = answerChallenge(CHALLENGE, 'chris:secret', {
+    const answer = respondToChallenge(CHALLENGE, 'chris:secret', {
       nonce: 'OA6MHXh6VqTrRk',
       uri: 'imap/elwood.innosoft.com',
     });
@@ -14,15 +14,15 @@ describe('an answer by DIGEST-MD5', () => {
   });
 
   it('keeps what a name has in it, and is another one each time', () => {
-    const one = answerChallenge(CHALLENGE, 'a"b\\c:x');
-    const two = answerChallenge(CHALLENGE, 'a"b\\c:x');
+    const one = respondToChallenge(CHALLENGE, 'a"b\\c:x');
+    const two = respondToChallenge(CHALLENGE, 'a"b\\c:x');
     expect(one?.response).toContain('username="a\\"b\\\\c",');
     expect(one?.response).not.toBe(two?.response);
     expect(`${one?.response}`).not.toContain(':x');
   });
 
   it('is none to a challenge of something else', () => {
-    expect(answerChallenge('', 'a:b')).toBeUndefined();
-    expect(answerChallenge('n,,n=user,r=abc', 'a:b')).toBeUndefined();
+    expect(respondToChallenge('', 'a:b')).toBeUndefined();
+    expect(respondToChallenge('n,,n=user,r=abc', 'a:b')).toBeUndefined();
   });
 });

@@ -108,7 +108,7 @@ export async function refreshProgress(engine: Engine, check: ProgressCheck = EMP
 
 async function listMemberFiles(engine: Engine, view: MemberView): Promise<RunningMember[]> {
   const container = view.observed?.container;
-  if (container?.state !== 'running' || container.trouble !== undefined || view.change) return [];
+  if (container?.state !== 'running' || container.swarmError !== undefined || view.change) return [];
   const files = await attempt(listRunningFiles(engine, container.id));
   return files ? [{ view, container: container.id, files }] : [];
 }

@@ -19,7 +19,7 @@ export function findSyncProblem(member: MemberView, all: readonly MemberView[]):
   const runningVoters = voters.filter(
     ({ observed, health }) =>
       observed?.container.state === 'running' &&
-      (health.probeFailure === null || observed.container.trouble === undefined),
+      (health.probeFailure === null || observed.container.swarmError === undefined),
   ).length;
   const members = all.filter(({ change }) => !change);
   return findProblem(member, {
@@ -46,7 +46,7 @@ const EXTERNAL_PROBE_CAUSES: Partial<Record<NonNullable<MemberHealth['probeFailu
 
 function findServerProblem(member: MemberView, context: Context): Problem | undefined {
   const { health, observed } = member;
-  const trouble = observed?.container.trouble;
+  const trouble = observed?.container.swarmError;
   if (health.probeFailure !== null && trouble !== undefined) return createProblem(trouble, 'nothing');
   if (member.external && health.tlsProblem) {
     const found = createProblem(`it ${health.tlsProblem}`, 'nothing');

@@ -67,9 +67,9 @@ interface DescribeContext extends ClientLocation {
 /** The managers of a swarm may have lost a host whose server still answers. */
 function stateOf(observed: ObservedMember | undefined, health: MemberHealth | undefined): string {
   if (!observed) return 'gone';
-  const { state, trouble } = observed.container;
+  const { state, swarmError } = observed.container;
   const isResponding = health !== undefined && health.probeFailure === null;
-  return state === 'running' && trouble !== undefined && !isResponding ? 'unavailable' : state;
+  return state === 'running' && swarmError !== undefined && !isResponding ? 'unavailable' : state;
 }
 
 function describeMember(

@@ -11,7 +11,7 @@ import {
 import { readRecord } from '../../../../src/cluster/model/record.js';
 import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
-import { interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { isSoak } from '../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
@@ -51,7 +51,7 @@ async function killBefore(change: number, world: World): Promise<boolean> {
   let die: (isKilled: boolean) => void = () => undefined;
   const dead = new Promise<boolean>((resolve) => (die = resolve));
   const finished = addAliasThrough(world, ({ method }) => {
-    if (!isLook(method)) changes += 1;
+    if (!isReadOnlyCall(method)) changes += 1;
     if (changes < change) return undefined;
     die(true);
     return new Promise<void>(() => undefined);

@@ -9,7 +9,7 @@ import type { ExplicitSettings } from '../../../../src/cluster/model/settings.js
 import type { ContainerSpec } from '../../../../src/engine/index.js';
 import { ZkdError } from '../../../../src/errors.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
-import { interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 
@@ -77,7 +77,7 @@ async function killBefore(change: number, world: World): Promise<void> {
   let die = (): void => undefined;
   const dead = new Promise<void>((resolve) => (die = resolve));
   const killed = upThrough(world, ({ method }) => {
-    if (!isLook(method)) changes += 1;
+    if (!isReadOnlyCall(method)) changes += 1;
     if (changes < change) return undefined;
     die();
     return new Promise<void>(() => undefined);
@@ -107,7 +107,7 @@ async function callsOfAnUp(): Promise<string[]> {
   return calls;
 }
 
-const changesOfAnUp = async (): Promise<string[]> => (await callsOfAnUp()).filter((method) => !isLook(method));
+const changesOfAnUp = async (): Promise<string[]> => (await callsOfAnUp()).filter((method) => !isReadOnlyCall(method));
 const pointsOf = (calls: number): number[] => Array.from({ length: calls }, (_, index) => index + 1);
 
 it.each(['up', 'run'] as const)(

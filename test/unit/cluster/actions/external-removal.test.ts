@@ -15,7 +15,7 @@ const never = new AbortController().signal;
 describe('up beside somebody who takes the containers away', () => {
   it('ends the wait at once, as a conflict', async () => {
     const world = createWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     const failing = failureOf(world.up({ explicitSettings: { size: 1 }, timeoutMs: 60_000 }));
     await expect.poll(() => world.progressLines.join('\n')).toContain('wait until the ensemble is ready');
     await world.engine.removeContainer('zkd-zk-1', { force: true });

@@ -11,7 +11,7 @@ import type { EnsembleRecord } from '../../../../src/cluster/model/record.js';
 import { observe } from '../../../../src/cluster/observe/observe.js';
 import { withVolumeAccess } from '../../../../src/cluster/observe/files/volume-access.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
-import { interceptEngine, isLook } from '../../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
@@ -230,7 +230,7 @@ describe('a change that was killed while its record was saved', () => {
       let isSaving = false;
       const engine = interceptEngine(world.engine, ({ method }) => {
         isSaving ||= method === 'createVolume';
-        if (isSaving && !isLook(method)) changes += 1;
+        if (isSaving && !isReadOnlyCall(method)) changes += 1;
         return changes < point ? undefined : new Promise<void>(() => resolve());
       });
       void bringUp(

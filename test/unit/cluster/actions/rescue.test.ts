@@ -6,9 +6,9 @@ import { LogReader } from '../../../../src/backup/formats/transaction-log.js';
 import { rescue } from '../../../../src/backup/index.js';
 import { readStatus, type RescueRequest, type RescueResult } from '../../../../src/cluster/index.js';
 import { OP } from '../../../../src/zookeeper/jute/index.js';
-import { OPEN_SESSION } from '../../../fakes/fake-epoch.js';
+import { OPEN_SESSION_ID } from '../../../fakes/fake-epoch.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
-import { interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
 import {
@@ -130,7 +130,7 @@ describe('a rescue', () => {
     const log = files.get(`/datalog/version-2/log.${first.toString(16)}`)?.content ?? Buffer.alloc(0);
     expect(new LogReader('log').push(log)).toMatchObject([
       { zxid: first, session: 0n, type: OP.set },
-      { zxid: first + 1n, session: OPEN_SESSION, type: OP.close },
+      { zxid: first + 1n, session: OPEN_SESSION_ID, type: OP.close },
     ]);
   });
 
@@ -240,7 +240,7 @@ describe('a rescue', () => {
     let changes = 0;
     let saved = 0;
     await rescueIn(await createDamaged(), {}, (call) => {
-      if (isLook(call.method)) return;
+      if (isReadOnlyCall(call.method)) return;
       changes += 1;
       if (call.method === 'createVolume') saved = changes;
     });
@@ -252,7 +252,7 @@ describe('a rescue', () => {
       let die = (): void => undefined;
       const dead = new Promise<void>((resolve) => (die = resolve));
       const killed = rescueIn(world, {}, ({ method }) => {
-        if (!isLook(method)) seen += 1;
+        if (!isReadOnlyCall(method)) seen += 1;
         if (seen < point) return undefined;
         die();
         return new Promise<void>(() => undefined);

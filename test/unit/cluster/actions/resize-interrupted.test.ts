@@ -1,7 +1,7 @@
 /** Changes of size that are killed at any engine call, that fail, and that meet another one. */
 import { describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
-import { copiesRecord, interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
+import { copiesRecord, interceptEngine, isReadOnlyCall, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { sampleSteps } from '../../../support/run/long-forms.js';
@@ -45,7 +45,7 @@ async function createEnsemble(size: number): Promise<World> {
 async function countChanges(from: number, to: number, isIgnored: typeof copiesRecord = () => false): Promise<number> {
   let changes = 0;
   await resizeThrough(await createEnsemble(from), to, (call) => {
-    if (!isLook(call.method) && !isIgnored(call)) changes += 1;
+    if (!isReadOnlyCall(call.method) && !isIgnored(call)) changes += 1;
   });
   return changes;
 }
@@ -55,7 +55,7 @@ async function killBefore(change: number, world: World, size: number): Promise<v
   let die = (): void => undefined;
   const dead = new Promise<void>((resolve) => (die = resolve));
   const killed = resizeThrough(world, size, ({ method }) => {
-    if (!isLook(method)) changes += 1;
+    if (!isReadOnlyCall(method)) changes += 1;
     if (changes < change) return undefined;
     die();
     return new Promise<void>(() => undefined);
@@ -125,7 +125,7 @@ function holdUpBefore(
   const isHeld = new Promise<void>((resolve) => (hold = resolve));
   const isReleased = new Promise<void>((resolve) => (goOn = resolve));
   const end = resizeThrough(world, size, (call) => {
-    if (isLook(call.method) || copiesRecord(call) || (changes += 1) !== change) return undefined;
+    if (isReadOnlyCall(call.method) || copiesRecord(call) || (changes += 1) !== change) return undefined;
     hold();
     return isReleased;
   });
@@ -176,7 +176,7 @@ it.each([
     let seen = 0;
     const failure = await failureOf(
       resizeThrough(world, to, async ({ method }) => {
-        if (!isLook(method)) seen += 1;
+        if (!isReadOnlyCall(method)) seen += 1;
         if (seen < point) return;
         throw new ZkdError('engine-unavailable', 'The engine does not answer', { details: { reason: 'unreachable' } });
       }),
@@ -200,7 +200,7 @@ describe('a new member that does not get the data', () => {
   ])('is removed, and the ensemble is as it was: from %i members to %i', async (from, to) => {
     const world = await createEnsemble(from);
     const before = await world.inventory();
-    world.zooKeeper.tell(`zkd-zk-${to}`, { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour(`zkd-zk-${to}`, { probeFailure: 'not-serving' });
     const failure = await failureOf(world.up({ ...TIMEOUT, timeoutMs: 3000, explicitSettings: { size: to } }));
     expect(failure).toMatchObject({ code: 'timeout', details: { causes: [{ member: to }] } });
     expect(failure.message).toContain('Everything that was created has been removed');

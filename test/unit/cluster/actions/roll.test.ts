@@ -6,7 +6,7 @@ import { SETTINGS } from '../../../../src/cluster/model/settings.js';
 import { restartMembers } from '../../../../src/cluster/actions/restart.js';
 import type { UpRequest } from '../../../../src/cluster/plan/up-request.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
-import { interceptEngine, isLook, type Interceptor } from '../../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall, type Interceptor } from '../../../fakes/intercepted-engine.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { sampleSteps } from '../../../support/run/long-forms.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
@@ -123,7 +123,7 @@ describe('a changed heap', () => {
 
   it('goes on where a roll was killed, with or without saying it again', { timeout: 60_000 }, async () => {
     let total = 0;
-    const counted = await livingWorld({}, ({ method }) => void (total += isLook(method) ? 0 : 1));
+    const counted = await livingWorld({}, ({ method }) => void (total += isReadOnlyCall(method) ? 0 : 1));
     await counted.up({ explicitSettings: HEAP_512 });
     expect(total).toBeGreaterThan(12);
     const kills = [HEAP_512, {}].flatMap((again, round) =>
@@ -135,7 +135,7 @@ describe('a changed heap', () => {
         let arrive = (): void => undefined;
         const arrived = new Promise<void>((resolve) => (arrive = resolve));
         const killed = await livingWorld({}, ({ method }) => {
-          if (!isLook(method)) now += 1;
+          if (!isReadOnlyCall(method)) now += 1;
           if (now <= index) return undefined;
           arrive();
           return new Promise<void>(() => undefined);
@@ -216,9 +216,9 @@ describe('what was asked', () => {
     const world = await livingWorld();
     await world.up({ explicitSettings: HEAP_512 });
     await world.engine.stopContainer('zkd-zk-1', { timeoutMs: 1 });
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     expect((await failureOf(world.up())).code).toBe('timeout');
-    world.zooKeeper.tell('zkd-zk-1', undefined);
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', undefined);
     await world.down();
     await world.up();
     expect(await heapsOf(world)).toEqual(['512', '512', '512']);
@@ -247,11 +247,11 @@ describe('a member that comes to itself', () => {
   it('is waited for although it was sick when the plan was made', async () => {
     let running = 3;
     const world = await livingWorld({}, async ({ method }) => {
-      if (method === 'createContainer') world.zooKeeper.tell('zkd-zk-1', undefined);
+      if (method === 'createContainer') world.zooKeeper.setMisbehaviour('zkd-zk-1', undefined);
       const containers = await world.engine.listContainers({});
       running = Math.min(running, containers.filter(({ state }) => state === 'running').length);
     });
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     const { plan, outages } = await world.up({ explicitSettings: HEAP_512, timeoutMs: 3000 });
     expect(plan[1]).toContain('replace member 1 (unhealthy)');
     expect(outages.map(({ member }) => member)).toContain(1);
@@ -263,7 +263,7 @@ describe('a roll that cannot go on', () => {
   it('takes away nothing that the same up has made before', async () => {
     const world = await livingWorld();
     await world.engine.removeContainer('zkd-zk-3', { force: true });
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: HEAP_512 }));
     expect(failure.code).toBe('timeout');
     expect(failure.message).not.toMatch(/another zkd|has been removed/);
@@ -286,7 +286,7 @@ describe('a roll that cannot go on', () => {
 
   it('touches no member that is well while another one is not in sync', async () => {
     const world = await livingWorld();
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const failure = await failureOf(world.up({ explicitSettings: { restart: 'no' } }));
     expect(failure).toMatchObject({ code: 'timeout', details: { replaced: [2], failed: null, remaining: [1, 3] } });
     expect(failure.message).toMatch(/^Member 1 was not replaced: the command stopped there/);
@@ -499,7 +499,7 @@ describe('restart', () => {
   it('says so where a member that was down does not get in sync', async () => {
     const world = await livingWorld();
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 1 });
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     expect((await failureOf(restart(world, { members: [2] }))).code).toBe('timeout');
   });
 

@@ -247,7 +247,7 @@ describe('start', () => {
 describe('the wait of start', () => {
   it('ends with the time, the causes of those that are not well, and all left running', async () => {
     const world = await stoppedWorld();
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'not-serving' });
     expect(await failureOf(world.start())).toMatchObject({
       code: 'timeout',
       details: { causes: [expect.objectContaining({ member: 2 })] },
@@ -258,13 +258,13 @@ describe('the wait of start', () => {
 
   it('is not waited where nobody wants it', async () => {
     const world = await stoppedWorld();
-    for (const id of [1, 2, 3]) world.zooKeeper.tell(`zkd-zk-${id}`, { probeFailure: 'not-serving' });
+    for (const id of [1, 2, 3]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { probeFailure: 'not-serving' });
     expect(await world.start({ wait: false })).toMatchObject({ changed: true });
   });
 
   it('ends at once where a member ends again', async () => {
     const world = await stoppedWorld();
-    world.zooKeeper.tell('zkd-zk-1', { crash: { exitCode: 1 } });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { crash: { exitCode: 1 } });
     await world.engine.setRestartPolicy('zkd-zk-1', 'no');
     const startedAt = performance.now();
     expect((await failureOf(world.start({ timeoutMs: 30_000 }))).code).toBe('timeout');
@@ -279,7 +279,7 @@ describe('the wait of start', () => {
     const other = createWorld();
     await other.up({ explicitSettings: { size: 5 } });
     await other.stop({ members: [1] });
-    other.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
+    other.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     expect(await other.start({ members: [1] })).toMatchObject({ changed: true });
   });
 
@@ -287,8 +287,8 @@ describe('the wait of start', () => {
     const world = createWorld();
     await world.up();
     await world.stop({ members: [1] });
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
-    world.zooKeeper.tell('zkd-zk-2', { lag: 0, serverId: 9 });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { lag: 0, serverId: 9 });
     const failure = await failureOf(world.start({ members: [1] }));
     expect(failure).toMatchObject({
       code: 'timeout',
@@ -306,7 +306,7 @@ describe('the wait of start', () => {
 
   it('is a conflict where somebody takes the containers away meanwhile', async () => {
     const world = await stoppedWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     const failing = failureOf(world.start({ timeoutMs: 60_000 }));
     await expect.poll(() => world.progressLines.join('\n')).toContain('start: wait until the ensemble is ready');
     await world.engine.removeContainer('zkd-zk-1', { force: true });

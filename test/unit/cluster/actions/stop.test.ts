@@ -66,7 +66,7 @@ describe('stop', () => {
 
   it('stops the whole ensemble although no server answers', async () => {
     const world = await upWorld();
-    for (const id of [1, 2, 3]) world.zooKeeper.tell(`zkd-zk-${id}`, { probeFailure: 'silent' });
+    for (const id of [1, 2, 3]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { probeFailure: 'silent' });
     expect(await world.stop()).toMatchObject({ changed: true });
   });
 

@@ -7,7 +7,7 @@ import { rescue } from '../../../../src/backup/index.js';
 import { listClusters, listMembers, readStatus } from '../../../../src/cluster/index.js';
 import type { SwarmHost } from '../../../../src/engine/index.js';
 import { messageOf } from '../../../../src/errors.js';
-import { interceptEngine, isLook } from '../../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall } from '../../../fakes/intercepted-engine.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { isSoak } from '../../../support/run/long-forms.js';
 import { restore } from '../../../../src/backup/index.js';
@@ -27,9 +27,9 @@ const hostOf = (name: string, further: Partial<SwarmHost> = {}): SwarmHost => ({
   id: `node-${name}`,
   name,
   address: `10.0.0.${name.charCodeAt(0) - 96}`,
-  obstacle: null,
+  unavailableReason: null,
   isManager: true,
-  isHere: name === 'a',
+  isLocal: name === 'a',
   labels: {},
   ...further,
 });
@@ -60,7 +60,7 @@ const placesOf = (world: World): Promise<string[]> =>
     .listContainers({ 'zkd.cluster': 'zk' })
     .then((containers) =>
       containers
-        .map(({ id, name }) => `${name} ${world.engine.container(id).spec.place?.host.replace('node-', '')}`)
+        .map(({ id, name }) => `${name} ${world.engine.container(id).spec.placement?.host.replace('node-', '')}`)
         .sort(),
     );
 
@@ -93,17 +93,22 @@ describe('an ensemble on a swarm', () => {
   it('never has a secret where others can read it', async () => {
     const world = await createEnsemble({}, 'a', 'b', 'c');
     const { spec } = world.engine.container('zkd-zk-1');
-    const [credential = ''] = spec.place?.secret.content.split('\n') ?? [];
+    const [credential = ''] = spec.placement?.secret.content.split('\n') ?? [];
     expect(credential).toMatch(/^super:.{32}$/);
-    const { secret: _, ...open } = spec.place ?? { secret: undefined };
-    expect(JSON.stringify({ ...spec, place: open })).not.toContain(credential);
+    const { secret: _, ...open } = spec.placement ?? { secret: undefined };
+    expect(JSON.stringify({ ...spec, placement: open })).not.toContain(credential);
     await up(world, { heapBytes: 512 * 1024 ** 2 });
     for (const { method, args } of world.engine.calls)
-      if (method === 'execBeside') expect(JSON.stringify(args)).not.toContain(credential);
+      if (method === 'execInSidecar') expect(JSON.stringify(args)).not.toContain(credential);
   });
 
   it.each([
-    ['too few hosts', { size: 3 }, ['a', 'b', hostOf('c', { obstacle: 'down' })], /a \(free\), b \(free\), c \(down\)/],
+    [
+      'too few hosts',
+      { size: 3 },
+      ['a', 'b', hostOf('c', { unavailableReason: 'down' })],
+      /a \(free\), b \(free\), c \(down\)/,
+    ],
     [
       'two hosts of one name',
       { size: 1 },
@@ -224,7 +229,9 @@ describe('an ensemble on a swarm', () => {
 
 /** The host is lost, with its member. */
 function lose(world: World, name: string): void {
-  world.engine.hosts = world.engine.hosts?.map((host) => (host.name === name ? { ...host, obstacle: 'down' } : host));
+  world.engine.hosts = world.engine.hosts?.map((host) =>
+    host.name === name ? { ...host, unavailableReason: 'down' } : host,
+  );
 }
 
 function remove(world: World, ...names: string[]): void {
@@ -294,13 +301,13 @@ describe.each([
 });
 
 it('a restore begins on the host of the engine, and opens ports only with consent', async () => {
-  const world = worldOf('b', 'c', 'd', hostOf('e', { isHere: true }));
+  const world = worldOf('b', 'c', 'd', hostOf('e', { isLocal: true }));
   const settings = () => ({ swarm: true });
   expect(await failureOf(restoreWith(contextOf(world), { settings, yes: false }))).toMatchObject({ code: 'usage' });
   expect(await world.inventory()).toEqual([]);
   await restoreWith(contextOf(world), { settings });
   expect(await placesOf(world)).toEqual(['zkd-zk-1 e', 'zkd-zk-2 c', 'zkd-zk-3 d']);
-  world.engine.hosts = world.engine.hosts?.map((host) => ({ ...host, isHere: host.name === 'b' }));
+  world.engine.hosts = world.engine.hosts?.map((host) => ({ ...host, isLocal: host.name === 'b' }));
   expect((await failureOf(restoreWith(contextOf(world)))).details).toMatchObject({ hosts: ['e', 'c', 'd'] });
 });
 
@@ -344,7 +351,7 @@ describe('a lost host', () => {
     const world = await createEnsemble({}, 'a', 'b', 'c');
     lose(world, 'b');
     const times: Record<string, number> = {};
-    const ask = world.zooKeeper.askWith((address, word, options) => {
+    const ask = world.zooKeeper.probeWith((address, word, options) => {
       times[address.host] = options.timeoutMs;
       return world.zooKeeper.probe(address, word, options);
     });
@@ -403,7 +410,7 @@ describe('zkd is killed', () => {
     let die = (): void => undefined;
     const dead = new Promise<'killed'>((resolve) => (die = () => resolve('killed')));
     const engine = interceptEngine(world.engine, ({ method }) => {
-      if (!isLook(method)) left -= 1;
+      if (!isReadOnlyCall(method)) left -= 1;
       if (left >= 0) return undefined;
       die();
       return new Promise<void>(() => undefined);

@@ -70,7 +70,7 @@ const restartsIn = (plan: readonly string[]): string[] => plan.filter((line) => 
 
 async function breakMember(world: World, id: number): Promise<void> {
   await world.engine.stopContainer(`zkd-zk-${id}`);
-  world.zooKeeper.tell(`zkd-zk-${id}`, CRASH);
+  world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, CRASH);
 }
 
 describe.each([false, true])('a new user (ephemeral ensemble: %s)', { timeout: 60_000 }, (ephemeral) => {
@@ -84,7 +84,7 @@ describe.each([false, true])('a new user (ephemeral ensemble: %s)', { timeout: 6
 
   it('restarts only the member that ignores its new trust store', async () => {
     const world = await secureWorld({ ephemeral });
-    world.zooKeeper.tell('zkd-zk-2', { ignoresReload: true });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { ignoresReload: true });
     expect(restartsIn((await add(world, 'alice')).plan)).toEqual([expect.stringContaining('member 2')]);
     expect(await listUsers(world.engine, 'zk')).toMatchObject([{ state: 'active' }]);
   });
@@ -221,9 +221,9 @@ describe('the removal of a user on a swarm', { timeout: 60_000 }, () => {
       id: `node-${name}`,
       name,
       address: `10.0.0.${index + 1}`,
-      obstacle: name === lost ? 'down' : null,
+      unavailableReason: name === lost ? 'down' : null,
       isManager: true,
-      isHere: index === 0,
+      isLocal: index === 0,
       labels: {},
     }));
   const swarmWithAlice = (): Promise<World> => {

@@ -4,7 +4,7 @@ import { partitionLabels } from '../../../../src/cluster/model/fault.js';
 import type { UpRequest } from '../../../../src/cluster/plan/up-request.js';
 import { LOG, SNAPSHOT } from '../../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
-import { interceptEngine, isLook } from '../../../fakes/intercepted-engine.js';
+import { interceptEngine, isReadOnlyCall } from '../../../fakes/intercepted-engine.js';
 import { failureOf } from '../../../support/failure-of.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
 import { createWorld, TEST_IMAGE, type World } from '../../../support/worlds/ensemble-world.js';
@@ -23,7 +23,7 @@ async function createEnsemble(size = 3): Promise<Recorded> {
   const changes: string[] = [];
   const world = createWorld((engine) =>
     interceptEngine(engine, ({ method }) => {
-      if (!isLook(method) && method !== 'hasFile') changes.push(method);
+      if (!isReadOnlyCall(method) && method !== 'hasFile') changes.push(method);
     }),
   );
   await world.up({ explicitSettings: { size } });

@@ -132,7 +132,7 @@ describe('an interruption at any engine call of a fresh up', () => {
   it('ends the wait for readiness at once', async () => {
     const stop = new AbortController();
     const world = createWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     setTimeout(() => stop.abort(new ZkdError('terminated', 'Ended by SIGTERM')), 50);
     const startedAt = performance.now();
     expect((await failureOf(world.up({ explicitSettings: { size: 1 }, timeoutMs: 60_000 }, stop.signal))).code).toBe(
@@ -146,8 +146,8 @@ describe('an interruption at any engine call of a fresh up', () => {
 describe('an ensemble that does not become ready', () => {
   it('is a timeout with each member’s cause and last words, and is removed again', async () => {
     const world = createWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'port-closed' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'port-closed' });
     const waiting = failureOf(world.up({ timeoutMs: 200 }));
     setTimeout(() => world.engine.log('zkd-zk-2', 'My last words'), 100);
     const failure = await waiting;
@@ -164,7 +164,7 @@ describe('an ensemble that does not become ready', () => {
 
   it('is given up at once where a member crashes again and again', async () => {
     const world = createWorld();
-    world.zooKeeper.tell('zkd-zk-1', {
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', {
       crash: { exitCode: 1, words: ['java.lang.IllegalArgumentException: myid file is missing'] },
     });
     const startedAt = performance.now();
@@ -179,7 +179,7 @@ describe('an ensemble that does not become ready', () => {
     const world = createWorld();
     await world.up();
     const before = await world.inventory();
-    world.zooKeeper.tell('zkd-zk-3', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-3', { probeFailure: 'silent' });
     expect((await failureOf(world.up())).code).toBe('timeout');
     expect(await world.inventory()).toEqual(before);
   });

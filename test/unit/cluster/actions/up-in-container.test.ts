@@ -12,7 +12,7 @@ import { failureOf } from '../../../support/failure-of.js';
 const taken = useFakeHostPorts();
 
 const asked = ({ zooKeeper }: World): string[] =>
-  [...new Set(zooKeeper.questions.map((question) => question.replace(/^\w+ /, '')))].sort();
+  [...new Set(zooKeeper.queries.map((question) => question.replace(/^\w+ /, '')))].sort();
 
 describe('on the network of the ensemble', () => {
   it('up asks the members by their names and ports, and shows these', async () => {
@@ -92,9 +92,9 @@ describe('off the network of the ensemble', () => {
     await world.up({ explicitSettings: { size: 3 } });
     await world.runInContainer('bridge');
     await world.engine.stopContainer('zkd-zk-2', { timeoutMs: 0 });
-    const before = world.zooKeeper.questions.length;
+    const before = world.zooKeeper.queries.length;
     const { healthy, causes, cluster } = await readStatus(world.engine, 'zk', world.zooKeeper.probe);
-    expect(world.zooKeeper.questions.slice(before)).toEqual([]);
+    expect(world.zooKeeper.queries.slice(before)).toEqual([]);
     expect(healthy).toBe(false);
     const why =
       'cannot be reached from here: zkd runs in container "ci", which is not on network "zkd-zk" (docker network connect zkd-zk ci)';

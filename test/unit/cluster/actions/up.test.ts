@@ -69,7 +69,7 @@ describe('up, where nothing is there', () => {
     expect({ cluster, changed, steps: plan.length }).toEqual({ cluster: null, changed: true, steps: 4 });
     expect(await world.inventory()).toEqual([]);
     expect(world.engine.calls.map(({ method }) => method)).not.toContain('pullImage');
-    expect(world.zooKeeper.questions).toEqual([]);
+    expect(world.zooKeeper.queries).toEqual([]);
   });
 
   it('moves away from 2181 where that is taken, and says so', async () => {
@@ -93,7 +93,7 @@ describe('up, where nothing is there', () => {
 
   it('does not ask the servers to be ready where nobody wants to wait', async () => {
     const world = createWorld();
-    for (const id of [1, 2, 3]) world.zooKeeper.tell(`zkd-zk-${id}`, { probeFailure: 'not-serving' });
+    for (const id of [1, 2, 3]) world.zooKeeper.setMisbehaviour(`zkd-zk-${id}`, { probeFailure: 'not-serving' });
     const { cluster, changed } = await world.up({ wait: false });
     expect(changed).toBe(true);
     expect(cluster).toMatchObject({ leader: null, members: [{ mode: null }, { mode: null }, { mode: null }] });
@@ -188,11 +188,11 @@ describe('up, where it is there already', () => {
     await world.up();
     await world.engine.removeContainer('zkd-zk-1', { force: true });
     await world.engine.removeVolume('zkd-zk-1-data');
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'not-serving' });
     const failure = await failureOf(world.up());
     expect(failure).toMatchObject({ code: 'refused', details: { override: '--accept-data-loss' } });
     expect(await world.inventory()).not.toContain('container zkd-zk-1 running');
-    world.zooKeeper.tell('zkd-zk-2', undefined);
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', undefined);
     const { plan, cluster } = await world.up();
     expect(plan[0]).toBe('wait until members 2, 3 are in sync, before member 1 is recreated without data');
     expect(cluster?.members.map(({ error }) => error)).toEqual([null, null, null]);

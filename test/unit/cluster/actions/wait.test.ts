@@ -48,7 +48,7 @@ describe('waiting for ready', () => {
     ['down', (world) => world.down(), 'its container is gone', 'zkd cluster up zk'],
     [
       'silent',
-      async ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' }),
+      async ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' }),
       'it does not answer on its client port (timeout)',
       'zkd cluster restart zk --member 1',
     ],
@@ -69,7 +69,7 @@ describe('waiting for ready', () => {
   it('ends at once at a crash loop', async () => {
     const world = await upWorld();
     world.engine.restartDelayMs = 1;
-    world.zooKeeper.tell('zkd-zk-1', { crash: { exitCode: 1 } });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { crash: { exitCode: 1 } });
     world.engine.exit('zkd-zk-1', 1);
     const startedAt = performance.now();
     const failure = await failureOf(world.wait({ timeoutMs: 60_000 }));
@@ -81,7 +81,7 @@ describe('waiting for ready', () => {
   it('does not find what is not there, nor what goes away for good meanwhile', async () => {
     expect((await failureOf(createWorld().wait())).code).toBe('not-found');
     const world = await upWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     const failing = failureOf(world.wait({ timeoutMs: 60_000 }));
     await underWay(world);
     await world.down({ volumes: true });
@@ -156,7 +156,7 @@ it.each(['ready', 'stopped', 'gone'] as const)(
   'waiting for %s ends with an interruption, and is not told as failed',
   async (state) => {
     const world = await upWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     const stop = new AbortController();
     const failing = failureOf(world.wait({ for: state, timeoutMs: 60_000 }, stop.signal));
     await underWay(world);

@@ -33,8 +33,8 @@ describe('waiting for an ensemble', () => {
 
   it('ends when it becomes ready, having told now and then what it waits for', async () => {
     const world = await upWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
-    setTimeout(() => world.zooKeeper.tell('zkd-zk-1', undefined), 1300);
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
+    setTimeout(() => world.zooKeeper.setMisbehaviour('zkd-zk-1', undefined), 1300);
     const told: string[] = [];
     const { outcome } = await wait(world, {
       timeoutMs: 5000,
@@ -49,7 +49,7 @@ describe('waiting for an ensemble', () => {
     const world = await upWorld();
     world.engine.log('zkd-zk-2', 'No space left on device');
     world.engine.log('zkd-zk-1', 'all is well');
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'port-closed' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'port-closed' });
     const { outcome, readiness, ensemble } = await wait(world);
     expect(outcome).toBe('timeout');
     expect(readiness.causes).toContainEqual({ member: 2, cause: 'there is no space left on its data volume' });
@@ -67,7 +67,7 @@ describe('waiting for an ensemble', () => {
         world.engine.container('zkd-zk-1').state === 'running' && void world.engine.killContainer('zkd-zk-1', 'KILL'),
       50,
     );
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'not-serving' });
     const startedAt = performance.now();
     expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('hopeless');
     expect(performance.now() - startedAt).toBeLessThan(5000);
@@ -79,13 +79,13 @@ describe('waiting for an ensemble', () => {
     const hasCrashed = (times: number): void =>
       void Object.assign(member, { restarts: times, startedAt: new Date().toISOString() });
     hasCrashed(7);
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'port-closed' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'port-closed' });
     expect((await wait(world, { timeoutMs: 1200 })).outcome).toBe('timeout');
     setTimeout(() => hasCrashed(8), 300);
     const startedAt = performance.now();
     expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('hopeless');
     expect(performance.now() - startedAt).toBeLessThan(5000);
-    setTimeout(() => world.zooKeeper.tell('zkd-zk-1', undefined), 300);
+    setTimeout(() => world.zooKeeper.setMisbehaviour('zkd-zk-1', undefined), 300);
     expect((await wait(world, { timeoutMs: 30_000 })).outcome).toBe('ready');
   });
 
@@ -117,15 +117,15 @@ describe('waiting for an ensemble', () => {
 
   it('rejects with an interruption', async () => {
     const world = await upWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' });
     await expect(wait(world, { signal: AbortSignal.abort(new Error('interrupted')) })).rejects.toThrow('interrupted');
   });
 
   it('does not ask the engine at every look', async () => {
     const world = await upWorld();
-    world.zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
     await wait(world, { timeoutMs: 400 });
-    const looks = world.zooKeeper.questions.filter((question) => question.startsWith('srvr')).length / 3;
+    const looks = world.zooKeeper.queries.filter((question) => question.startsWith('srvr')).length / 3;
     const listings = world.engine.calls.filter(({ method }) => method === 'listContainers').length;
     expect(looks).toBeGreaterThan(listings);
   });

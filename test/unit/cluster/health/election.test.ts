@@ -12,8 +12,8 @@ async function electingWorld(electionMs: number): Promise<World> {
   await world.up();
   await world.stop({ members: [3] });
   for (const member of ['zkd-zk-1', 'zkd-zk-2']) {
-    world.zooKeeper.tell(member, { probeFailure: 'not-serving' });
-    setTimeout(() => world.zooKeeper.tell(member, undefined), electionMs);
+    world.zooKeeper.setMisbehaviour(member, { probeFailure: 'not-serving' });
+    setTimeout(() => world.zooKeeper.setMisbehaviour(member, undefined), electionMs);
   }
   return world;
 }

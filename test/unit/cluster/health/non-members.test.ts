@@ -42,7 +42,7 @@ async function upWorld(explicitSettings: ExplicitSettings = {}): Promise<World> 
 
 /** Lets the leader count non-voting followers. */
 const withNonVoting = ({ zooKeeper }: World, count: () => number): ServerProbe =>
-  zooKeeper.askWith(async (address, word, options) => {
+  zooKeeper.probeWith(async (address, word, options) => {
     const answer = await zooKeeper.probe(address, word, options);
     return answer.includes('zk_synced_followers') ? `${answer}zk_synced_non_voting_followers\t${count()}\n` : answer;
   });

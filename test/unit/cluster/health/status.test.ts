@@ -29,10 +29,10 @@ describe('the status of an ensemble', () => {
 
   it('asks every member over its client port, and only lists the files inside its container', async () => {
     const world = await upWorld();
-    world.zooKeeper.questions.length = 0;
+    world.zooKeeper.queries.length = 0;
     world.engine.calls.length = 0;
     await statusOf(world);
-    expect([...new Set(world.zooKeeper.questions)].sort()).toEqual(
+    expect([...new Set(world.zooKeeper.queries)].sort()).toEqual(
       ['conf', 'mntr', 'srvr'].flatMap((word) => [1, 2, 3].map((id) => `${word} 127.0.0.1:${2180 + id}`)),
     );
     expect(world.engine.calls.filter(({ method, args }) => method === 'exec' && !isListing(method, args))).toEqual([]);
@@ -41,14 +41,14 @@ describe('the status of an ensemble', () => {
   it('tells the lag of a member that is behind', async () => {
     const world = await upWorld();
     world.zooKeeper.commit('zk', 20);
-    world.zooKeeper.tell('zkd-zk-1', { lag: 12 });
+    world.zooKeeper.setMisbehaviour('zkd-zk-1', { lag: 12 });
     expect((await statusOf(world)).cluster.members.map(({ lag }) => lag)).toEqual([12, 0, 0]);
   });
 
   it('is healthy where the first transaction of an epoch comes between two answers', async () => {
     const { engine, zooKeeper } = await upWorld();
     let isFirst = true;
-    const ask = zooKeeper.askWith(async (address, word, options) => {
+    const ask = zooKeeper.probeWith(async (address, word, options) => {
       const isFollower = address.port === 2181 && word === 'srvr';
       const answer = isFollower && isFirst ? await zooKeeper.probe(address, word, options) : undefined;
       if (isFollower && isFirst) {
@@ -98,43 +98,51 @@ describe('the status of an ensemble', () => {
     ['gone', ({ engine }) => engine.removeContainer('zkd-zk-1', { force: true }), 'its container is gone'],
     [
       'port closed',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'port-closed' }),
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'port-closed' }),
       'its client port is closed',
     ],
     [
       'port closed behind a proxy',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'closed' }),
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'closed' }),
       'its client port is closed',
     ],
     [
       'silent',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'silent' }),
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'silent' }),
       'it does not answer on its client port (timeout)',
     ],
     [
       'not whitelisted',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-whitelisted' }),
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-whitelisted' }),
       /4lw\.commands\.whitelist/,
     ],
     [
       'electing',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' }),
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' }),
       'looking for the leader (member 3 leads)',
     ],
     [
       'another member’s id',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { serverId: 7 }),
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { serverId: 7 }),
       'wrong myid: it identifies itself as member 7',
     ],
     ['another member’s data', silentWithMyid, 'wrong myid: its data says it is member 2'],
     [
       'a missing peer',
-      ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { without: 3 }),
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { without: 3 }),
       'its configuration does not list member 3',
     ],
-    ['itself missing', ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { without: 1 }), /not in the peer list/],
+    [
+      'itself missing',
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { without: 1 }),
+      /not in the peer list/,
+    ],
     ['missing in its words', wordsOfMissing, /^it is not in the peer list/],
-    ['standalone', ({ zooKeeper }) => zooKeeper.tell('zkd-zk-1', { mode: 'standalone' }), /^it runs standalone/],
+    [
+      'standalone',
+      ({ zooKeeper }) => zooKeeper.setMisbehaviour('zkd-zk-1', { mode: 'standalone' }),
+      /^it runs standalone/,
+    ],
     ['in an earlier epoch', staleEpoch, 'in epoch 0, the leader is in epoch 1'],
     ['cut off', cutOff, /^its container is cut off/],
     [
@@ -180,17 +188,17 @@ describe('the status of an ensemble', () => {
 
 function silentWithMyid({ engine, zooKeeper }: World): void {
   engine.container('zkd-zk-1').files.put({ path: '/data/myid', content: '2\n', mode: 0o644, uid: 1000, gid: 1000 });
-  zooKeeper.tell('zkd-zk-1', { probeFailure: 'port-closed' });
+  zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'port-closed' });
 }
 
 function wordsOfMissing({ engine, zooKeeper }: World): void {
   engine.log('zkd-zk-1', 'java.lang.RuntimeException: My id 1 not in the peer list');
-  zooKeeper.tell('zkd-zk-1', { probeFailure: 'not-serving' });
+  zooKeeper.setMisbehaviour('zkd-zk-1', { probeFailure: 'not-serving' });
 }
 
 function staleEpoch({ zooKeeper }: World): void {
   zooKeeper.commit('zk', 3);
-  zooKeeper.tell('zkd-zk-1', { epoch: 0 });
+  zooKeeper.setMisbehaviour('zkd-zk-1', { epoch: 0 });
 }
 
 async function cutOff({ engine }: World): Promise<void> {
@@ -200,7 +208,9 @@ async function cutOff({ engine }: World): Promise<void> {
 
 async function crashLoop({ engine, zooKeeper }: World): Promise<void> {
   engine.restartDelayMs = 1;
-  zooKeeper.tell('zkd-zk-1', { crash: { exitCode: 1, words: ['ERROR Invalid config, exiting abnormally'] } });
+  zooKeeper.setMisbehaviour('zkd-zk-1', {
+    crash: { exitCode: 1, words: ['ERROR Invalid config, exiting abnormally'] },
+  });
   engine.exit('zkd-zk-1', 1);
   await new Promise((resolve) => setTimeout(resolve, 40));
 }

@@ -93,7 +93,7 @@ describe('a watched status', () => {
     world.zooKeeper.commit('zk', 5);
     const { seen } = await watched(world, [
       () => world.zooKeeper.commit('zk', 5),
-      () => world.zooKeeper.tell('zkd-zk-1', { lag: 1 }),
+      () => world.zooKeeper.setMisbehaviour('zkd-zk-1', { lag: 1 }),
     ]);
     expect(seen).toEqual(['new healthy', 'same healthy', 'same healthy']);
   });
@@ -165,7 +165,7 @@ describe('a watched status', () => {
     const slow = new AbortController();
     const looking = failureOf(
       (async () => {
-        const ask = world.zooKeeper.askWith(
+        const ask = world.zooKeeper.probeWith(
           () => new Promise(() => slow.abort(new ZkdError('terminated', 'Ended by SIGTERM'))),
         );
         const sightings = watchStatus((after) => checkStatus(world.engine, 'zk', ask, after), {

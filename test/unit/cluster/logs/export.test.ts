@@ -135,7 +135,7 @@ describe('an export of what is half dead', () => {
     world.engine.failNext('readFiles', trouble('no configuration'));
     for (let time = 0; time < 3; time++) world.engine.failNext('logs', trouble('no log'));
     world.engine.failNext('info', trouble('no version'));
-    world.zooKeeper.tell('zkd-zk-2', { probeFailure: 'silent' });
+    world.zooKeeper.setMisbehaviour('zkd-zk-2', { probeFailure: 'silent' });
     const { missing } = await exported();
     expect(missing.map(({ error }) => error)).toEqual(
       expect.arrayContaining(['no configuration', 'no log', 'no version']),
@@ -194,7 +194,7 @@ describe('the folder of an export', () => {
   it('is emptied again, and the failure told, where a file cannot be written', async () => {
     // In the middle of the work the folder of a member turns into a file.
     const { probe } = world.zooKeeper;
-    const sabotage = world.zooKeeper.askWith(async (address, word, options) => {
+    const sabotage = world.zooKeeper.probeWith(async (address, word, options) => {
       if (word === 'dump') {
         // A file that is written at the same time may make the folder again, or keep it from being removed.
         for (let isFile = false; !isFile;) {
@@ -221,7 +221,7 @@ describe('the folder of an export', () => {
     const stop = new AbortController();
     const reason = new ZkdError('interrupted', 'Interrupted by SIGINT');
     const { probe } = world.zooKeeper;
-    const interrupting = world.zooKeeper.askWith(async (address, word, options) => {
+    const interrupting = world.zooKeeper.probeWith(async (address, word, options) => {
       if (word === 'dump') stop.abort(reason);
       return probe(address, word, options);
     });

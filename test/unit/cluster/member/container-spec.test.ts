@@ -51,7 +51,7 @@ describe('the container of a member', () => {
       ],
       tmpfs: { '/logs': 'mode=1777,size=64m' },
       restart: 'no',
-      laterRestart: 'unless-stopped',
+      deferredRestart: 'unless-stopped',
       memoryBytes: 512 * MEBIBYTE,
       pidsLimit: 1024,
       dropAllCapabilities: true,

@@ -19,8 +19,8 @@ it('shows the credential neither in the arguments of programs nor in the output'
   await Promise.all([program('zkCli.sh', 'exec cat'), program('grep', 'exec /bin/grep "$@"')]);
   await writeFile(join(folder, 'secret'), 'super:hidden\nsha1 digest\n');
   let output = '';
-  const swarm: Pick<SwarmCalls, 'execBeside'> = {
-    async execBeside(_id, { command }) {
+  const swarm: Pick<SwarmCalls, 'execInSidecar'> = {
+    async execInSidecar(_id, { command }) {
       const [bash = '', ...rest] = command.map((word) => word.replaceAll(SECRET_PATH, join(folder, 'secret')));
       const env = { PATH: `${folder}:${process.env['PATH']}` };
       ({ stdout: output } = await promisify(execFile)(bash, rest, { env }));

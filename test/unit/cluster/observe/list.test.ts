@@ -61,7 +61,7 @@ describe('the members of an ensemble', () => {
     const world = createWorld();
     await world.up({ explicitSettings: { size: 2, observers: 1 } });
     await world.engine.killContainer('zkd-zk-2', 'KILL');
-    world.zooKeeper.questions.length = 0;
+    world.zooKeeper.queries.length = 0;
     const members = await listMembers(world.engine, 'zk');
     expect(
       members.map(({ id, role, state, address, internalAddress }) => [id, role, state, address, internalAddress]),
@@ -78,7 +78,7 @@ describe('the members of an ensemble', () => {
       error: null,
       restarts: 0,
     });
-    expect(world.zooKeeper.questions).toEqual([]);
+    expect(world.zooKeeper.queries).toEqual([]);
   });
 
   it('are none after down, and not found where there is no ensemble', async () => {
