@@ -90,7 +90,7 @@ export {
   STOP_NON_MEMBER_ADVICE,
   type NonMembers,
 } from './health/checks/non-members.js';
-export { checkExternalServers } from './health/external/foreign-status.js';
+export { checkExternalServers } from './health/external/external-status.js';
 export { heal, type HealResult } from './actions/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';
 export { hitMembers, type FaultResult } from './faults/inject-fault.js';

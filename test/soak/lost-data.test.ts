@@ -1,5 +1,5 @@
 /**
- * The short forms: test/e2e/cluster/cures.test.ts, and on a fake engine
+ * The short forms: test/e2e/cluster/suggested-fixes.test.ts, and on a fake engine
  * test/unit/cluster/actions/convergence.test.ts.
  */
 import { expect, it } from 'vitest';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { IMAGE_3_8 } from '../support/images.js';
 import { giveCertificate } from '../support/member-certificate.js';
-import { testSecuring } from '../support/stories/secure-story.js';
+import { testSecuring } from '../support/stories/secure-scenario.js';
 import { docker, IMAGE, status, succeed, up, useEnsembles } from '../support/story.js';
 import { zkd } from '../support/zkd.js';
 

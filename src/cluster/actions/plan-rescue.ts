@@ -3,7 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { membershipOf, formatMemberIds, quorumOf, desiredMembers, type DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
-import { diagnoseMembers, isUnloadable, findLostMembers, findLostVoters } from '../health/checks/examine.js';
+import { diagnoseMembers, isUnloadable, findLostMembers, findLostVoters } from '../health/checks/diagnose.js';
 import { suggestRestore } from '../health/fixes/last-resort.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from '../observe/observe.js';
 import { isRotationUnfinished } from '../observe/security/rotation.js';

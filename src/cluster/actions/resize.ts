@@ -16,7 +16,7 @@ import type { MemberView } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import { isServing } from '../observe/servers/probe-member.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { correctMembership } from '../health/served-members.js';
+import { correctMembership } from '../health/correct-membership.js';
 import { PROBE_TIMEOUT_MS, viewMembers, type EnsembleView } from '../health/view.js';
 import { addressOf } from '../observe/addresses.js';
 import { formatPlan } from '../plan/plan.js';

@@ -12,7 +12,7 @@ import { setAsideUnusableData } from '../apply/unusable-data.js';
 import { refreshProgress, saveProgress } from '../health/checks/check-progress.js';
 import { type Cluster } from '../health/status/describe.js';
 import { observe, type ObservedEnsemble } from '../observe/observe.js';
-import { correctMembership } from '../health/served-members.js';
+import { correctMembership } from '../health/correct-membership.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { planPreparation } from '../gather/preparation.js';
 import { refuseUnfinishedRestore } from '../plan/plan-guards.js';

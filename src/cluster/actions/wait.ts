@@ -6,7 +6,7 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatServer } from '../../zookeeper/index.js';
 import { awaitReady } from '../health/await-ready.js';
-import { checkExternalServers } from '../health/external/foreign-status.js';
+import { checkExternalServers } from '../health/external/external-status.js';
 import type { MemberCause } from '../health/readiness.js';
 import type { StatusResult } from '../health/status/status.js';
 import { recordProgress } from './record-progress.js';

@@ -5,7 +5,7 @@ import { uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestio
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { quorumOf } from '../model/members.js';
 import { isVoter } from '../health/member-view.js';
-import { verifyMembers } from '../health/checks/prove.js';
+import { verifyMembers } from '../health/checks/verify.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import { CHOOSE_FREE_PORTS } from '../placement/port-owner.js';
 import { mayCopyDisputedData } from '../plan/dispute-guard.js';

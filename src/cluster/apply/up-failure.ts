@@ -4,7 +4,7 @@ import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { advice, cmd, suggestsCommand, uniqueSuggestions, type Suggestion } from '../../runtime/text/suggestion.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { selectRelevantLog } from '../health/problems/container-problems.js';
-import { suggestFixes } from '../health/fixes/cures.js';
+import { suggestFixes } from '../health/fixes/suggest-fixes.js';
 import type { AwaitResult } from '../health/await-ready.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
 import type { OperationPlan } from '../plan/operations.js';

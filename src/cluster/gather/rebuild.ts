@@ -1,7 +1,7 @@
 /** Reads the state of the members that pass their data on to those that the user wants to rebuild. */
 import type { Engine } from '../../engine/index.js';
 import { viewAfterElection } from '../health/await-election.js';
-import { diagnoseMembers } from '../health/checks/examine.js';
+import { diagnoseMembers } from '../health/checks/diagnose.js';
 import { isVoter } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import { PROBE_TIMEOUT_MS, type EnsembleView } from '../health/view.js';

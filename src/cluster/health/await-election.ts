@@ -4,7 +4,7 @@ import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { quorumOf } from '../model/members.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { verifyMembers } from './checks/prove.js';
+import { verifyMembers } from './checks/verify.js';
 import type { MemberView } from './member-view.js';
 import { viewMembers, type EnsembleView, type ViewOptions } from './view.js';
 

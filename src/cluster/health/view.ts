@@ -7,7 +7,7 @@ import type { ServerProbe } from '../../zookeeper/index.js';
 import { unprobedHealth, probeMember } from '../observe/servers/probe-member.js';
 import { networkName } from '../model/names.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { describeUnreachable } from '../observe/reach.js';
+import { describeUnreachable } from '../observe/reachability.js';
 import type { MemberView } from './member-view.js';
 import { membershipOf, desiredMember, desiredMembers, type MemberEntry, type DesiredMember } from '../model/members.js';
 import { ensembleReachability, addressOf } from '../observe/addresses.js';

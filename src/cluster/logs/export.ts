@@ -16,7 +16,7 @@ import { observe, type ObservedEnsemble, type ObservedMember } from '../observe/
 import { EVENTS_FILE, formatEngineLine } from './read-export.js';
 import { Redactor } from '../model/redact.js';
 import { readStatus } from '../health/status/status.js';
-import { describeUnreachable } from '../observe/reach.js';
+import { describeUnreachable } from '../observe/reachability.js';
 import { PROBE_TIMEOUT_MS } from '../health/view.js';
 import { addressOf, membersOf, ensembleReachability } from '../observe/addresses.js';
 import { parseProperties, BASIC_FOUR_LETTER_WORDS } from '../member/zoo-cfg.js';

@@ -1,7 +1,7 @@
 /** Describes the container of a member (for the reasons see docs/adr/0002 and 0003). Pure. */
 import type { ContainerSpec } from '../../engine/index.js';
 import { omitsClientParts } from '../model/alias.js';
-import { javaProperties } from '../model/further-settings.js';
+import { javaProperties } from '../model/custom-settings.js';
 import { networkNames, serverLines, type DesiredMember } from '../model/members.js';
 import { VOLUME_KINDS, volumeName, volumeTarget } from '../model/names.js';
 import { memberLabels, volumeLabels, type EnsembleRecord } from '../model/record.js';

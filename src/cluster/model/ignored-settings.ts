@@ -1,5 +1,5 @@
 /** Settings that are in the labels of a container of the first release, but have no effect in it. Pure. */
-import { javaProperties } from './further-settings.js';
+import { javaProperties } from './custom-settings.js';
 import { digestAlgorithm } from './server-settings.js';
 import { type Settings } from './settings.js';
 

@@ -2,7 +2,7 @@
  * Removes secrets from data that is shown or exported: values of keys that look secret, and known secrets anywhere.
  * Pure.
  */
-import { isSecretKey, SECRET_KEY } from './further-settings.js';
+import { isSecretKey, SECRET_KEY } from './custom-settings.js';
 
 export const REDACTED = '<redacted>';
 

@@ -4,7 +4,7 @@ import { invalidValue } from '../../errors.js';
 import { splitLines } from '../../runtime/text/decode-text.js';
 import { parseDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
-import { parseZooSetting } from './further-settings.js';
+import { parseZooSetting } from './custom-settings.js';
 
 export interface ValueKind<T> {
   /** Completes "give ...". */

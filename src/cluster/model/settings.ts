@@ -6,7 +6,7 @@ import { isIPv4 } from 'node:net';
 import { ZkdError } from '../../errors.js';
 import { DEFAULT_IMAGE } from '../../images/index.js';
 import { formatBytes, parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
-import { parseJavaOptions, assertNoTlsSettings } from './further-settings.js';
+import { parseJavaOptions, assertNoTlsSettings } from './custom-settings.js';
 import {
   ALIASES,
   HOST_NAMES,

@@ -13,7 +13,7 @@ import {
   invalidFileError,
 } from '../../runtime/text/yaml-problems.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import { parseZooSetting } from './further-settings.js';
+import { parseZooSetting } from './custom-settings.js';
 import { parseClusterName } from './names.js';
 import type { ValueKind } from './setting-values.js';
 import { fileKeyOf, SETTING_KEYS, SETTINGS, type ExplicitSettings, type Settings } from './settings.js';

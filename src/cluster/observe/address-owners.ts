@@ -4,8 +4,8 @@ import { formatServer, type ServerAddress } from '../../zookeeper/index.js';
 import { LABEL } from '../model/names.js';
 import { isKnownSchema, readRecord, type EnsembleRecord } from '../model/record.js';
 import { externalAddress, internalAddress } from './addresses.js';
-import { publishedEndpointOf, reachabilityOf } from './reach.js';
-import type { ClientLocation } from '../topology/vantage.js';
+import { publishedEndpointOf, reachabilityOf } from './reachability.js';
+import type { ClientLocation } from '../topology/client-location.js';
 
 export interface AddressOwner {
   readonly name: string;

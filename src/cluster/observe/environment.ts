@@ -11,7 +11,7 @@ import type { EnsembleRecord } from '../model/record.js';
 import { requireKeys } from './security/keys.js';
 import { noSuchEnsemble, observe, type ObservedEnsemble } from './observe.js';
 import { suggestPortConflictFixes } from '../topology/port-holder.js';
-import { unreachableError } from './reach.js';
+import { unreachableError } from './reachability.js';
 import { topologyOf } from '../topology/topology-of.js';
 
 export interface Environment {

@@ -8,7 +8,7 @@ import { compare } from '../../runtime/compare.js';
 import { externalAddress } from './addresses.js';
 import { memberIds, type Role } from '../model/members.js';
 import { LABEL } from '../model/names.js';
-import type { ClientLocation } from '../topology/vantage.js';
+import type { ClientLocation } from '../topology/client-location.js';
 import { isKnownSchema, latestRecord, readRecord, type EnsembleRecord, portsInUse } from '../model/record.js';
 import { findNewestRecord, type LabelledEnsemble } from './files/stored-record.js';
 

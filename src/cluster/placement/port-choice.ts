@@ -10,7 +10,7 @@ import { LABEL } from '../model/names.js';
 import { readRecord, type EnsembleRecord } from '../model/record.js';
 import { explainPortTaken } from './port-owner.js';
 import { canListen, isPortFree } from './port-probe.js';
-import { sharesHostNetwork } from '../topology/vantage.js';
+import { sharesHostNetwork } from '../topology/client-location.js';
 import type { Settings } from '../model/settings.js';
 
 /**

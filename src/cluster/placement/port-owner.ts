@@ -5,7 +5,7 @@ import { ZkdError } from '../../errors.js';
 import { findListeningProcess } from '../../runtime/process/listening-process.js';
 import type { EnsembleRecord } from '../model/record.js';
 import { findPortHolder, suggestPortConflictFixes } from '../topology/port-holder.js';
-import { sharesHostNetwork } from '../topology/vantage.js';
+import { sharesHostNetwork } from '../topology/client-location.js';
 
 const ENGINE_PROXY = 'docker-proxy';
 const MAX_PROXY_CHECKS = 5;

@@ -4,7 +4,7 @@
  */
 import { ZkdError } from '../../errors.js';
 import { formatMemberIds, quorumOf } from '../model/members.js';
-import { suggestFixes } from '../health/fixes/cures.js';
+import { suggestFixes } from '../health/fixes/suggest-fixes.js';
 import { isVoter, type MemberView } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';

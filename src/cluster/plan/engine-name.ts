@@ -2,7 +2,7 @@
 import type { EngineEndpoint } from '../../engine/index.js';
 import { DEFAULT_SETTINGS } from '../model/settings.js';
 import type { ObservedEnsemble } from '../observe/observe.js';
-import { publishedEndpointOf, reachabilityOf } from '../observe/reach.js';
+import { publishedEndpointOf, reachabilityOf } from '../observe/reachability.js';
 import type { UpRequest } from './up-request.js';
 
 /**

@@ -1,8 +1,8 @@
 /** Checks that the other members can pass their data on to those that the user wants to rebuild. */
 import { ZkdError } from '../../errors.js';
 import { cmd, suggestsCommand } from '../../runtime/text/suggestion.js';
-import { suggestFixes } from '../health/fixes/cures.js';
-import { findLostVoters } from '../health/checks/examine.js';
+import { suggestFixes } from '../health/fixes/suggest-fixes.js';
+import { findLostVoters } from '../health/checks/diagnose.js';
 import { isVoter } from '../health/member-view.js';
 import { evaluateReadiness } from '../health/readiness.js';
 import type { EnsembleView } from '../health/view.js';

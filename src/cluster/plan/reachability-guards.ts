@@ -6,8 +6,8 @@ import {
   reachabilityOf,
   unreachableNewEnsembleError,
   unreachableError,
-} from '../observe/reach.js';
-import type { ClientLocation } from '../topology/vantage.js';
+} from '../observe/reachability.js';
+import type { ClientLocation } from '../topology/client-location.js';
 import type { Plan } from './plan.js';
 import type { UpRequest } from './up-request.js';
 

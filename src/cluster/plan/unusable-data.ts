@@ -1,7 +1,7 @@
 /** Decides which members have files that must be set aside, and whether the other members can pass their data on. */
 import type { ProgressCheck } from '../health/checks/check-progress.js';
 import type { EmptiedMembers } from '../health/checks/emptied.js';
-import { findLostVoters } from '../health/checks/examine.js';
+import { findLostVoters } from '../health/checks/diagnose.js';
 import { hasQuorum } from '../health/checks/member-files.js';
 import type { EnsembleView } from '../health/view.js';
 import { quorumOf } from '../model/members.js';

@@ -15,7 +15,7 @@ import {
   type PublishedEndpoint,
   type Reachability,
   type ClientLocation,
-} from './vantage.js';
+} from './client-location.js';
 
 const ANY_ADDRESS = '0.0.0.0';
 

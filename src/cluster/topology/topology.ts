@@ -7,7 +7,7 @@ import type { Keys } from '../model/keys.js';
 import type { DesiredMember } from '../model/members.js';
 import type { EnsembleRecord } from '../model/record.js';
 import type { MemberContainer, MemberTrust } from './member-trust.js';
-import type { PublishedEndpoint, Reachability, ClientLocation } from './vantage.js';
+import type { PublishedEndpoint, Reachability, ClientLocation } from './client-location.js';
 
 export type MemberFilter = (member: { readonly id: number }) => boolean;
 

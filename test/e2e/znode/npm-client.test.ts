@@ -1,6 +1,6 @@
 // @module-tag npm-client
 import { expect, it } from 'vitest';
-import { expectEverydayWork } from '../../support/stories/any-server-story.js';
+import { expectEverydayWork } from '../../support/stories/any-server-scenario.js';
 import { useEnsembles } from '../../support/story.js';
 import { startZkd } from '../../support/zkd.js';
 

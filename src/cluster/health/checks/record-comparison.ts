@@ -4,7 +4,7 @@ import type { ProgressCheck } from './check-progress.js';
 import { describeCluster, type Member } from '../status/describe.js';
 import { probeMember } from '../../observe/servers/probe-member.js';
 import type { MemberView } from '../member-view.js';
-import { verifyMembers } from './prove.js';
+import { verifyMembers } from './verify.js';
 import type { EnsembleView, ViewOptions } from '../view.js';
 import { addressOf, membersOf } from '../../observe/addresses.js';
 

@@ -9,7 +9,7 @@ import {
   type MemberHealth,
   type ProbeOptions,
 } from '../../observe/servers/probe-member.js';
-import { WRITE_TIMEOUT_FACTOR } from '../checks/prove.js';
+import { WRITE_TIMEOUT_FACTOR } from '../checks/verify.js';
 
 export interface ProbedServer {
   readonly server: DistinctServer;

@@ -1,7 +1,7 @@
 /** Suggests how to continue when no voting member has usable data. Pure. */
 import { advice, cmd, type Suggestion } from '../../../runtime/text/suggestion.js';
 import { containerName, DATA_KINDS, volumeTarget } from '../../model/names.js';
-import { isUnloadable, findLostMembers } from '../checks/examine.js';
+import { isUnloadable, findLostMembers } from '../checks/diagnose.js';
 import { isVoter } from '../member-view.js';
 import { suggestLossRecovery } from '../problems/progress-problems.js';
 import type { EnsembleView } from '../view.js';

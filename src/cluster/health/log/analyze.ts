@@ -1,6 +1,6 @@
 /** Applies the table of log patterns to the log of one server, and keeps what is still true. Pure. */
 import { Redactor } from '../../model/redact.js';
-import type { Remedy } from '../fixes/cure.js';
+import type { Remedy } from '../fixes/remedy.js';
 import {
   EXCEPTION_LINE,
   showsElection,

@@ -1,5 +1,5 @@
 /** The form of a row in the table of log patterns. */
-import type { Remedy } from '../fixes/cure.js';
+import type { Remedy } from '../fixes/remedy.js';
 import { MIB } from '../../../runtime/bytes.js';
 
 export type LogKind =

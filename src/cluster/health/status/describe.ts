@@ -9,7 +9,7 @@ import type { EnsembleRecord } from '../../model/record.js';
 import { findLeader } from '../leader.js';
 import type { MemberView } from '../member-view.js';
 import { evaluateReadiness, type MemberCause, type MemberEvaluation } from '../readiness.js';
-import type { ClientLocation } from '../../topology/vantage.js';
+import type { ClientLocation } from '../../topology/client-location.js';
 import { securityOf, type SecurityState } from './security.js';
 import type { EnsembleView } from '../view.js';
 import {

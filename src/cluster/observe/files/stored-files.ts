@@ -7,7 +7,7 @@ import type { Engine } from '../../../engine/index.js';
 import { epochOf } from '../../../zookeeper/index.js';
 import { filesOfKind, isGap, LOG_FOLDER, SNAPSHOT_FOLDER, zxidOfFile } from '../../model/data-names.js';
 import type { MemberProgress } from '../../model/progress.js';
-import { includesZxid, readZxidRanges, type ZxidRange } from './log-runs.js';
+import { includesZxid, readZxidRanges, type ZxidRange } from './zxid-ranges.js';
 
 /** What a server would load from its files. */
 export interface StoredData {

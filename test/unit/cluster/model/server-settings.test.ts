@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { memberContainerSpec } from '../../../../src/cluster/member/container-spec.js';
 import { staticSettings } from '../../../../src/cluster/member/zoo-cfg.js';
-import { parseZooSetting } from '../../../../src/cluster/model/further-settings.js';
+import { parseZooSetting } from '../../../../src/cluster/model/custom-settings.js';
 import { desiredMembers } from '../../../../src/cluster/model/members.js';
 import { findSettingWarning } from '../../../../src/cluster/model/server-settings.js';
 import { DEFAULT_SETTINGS, SETTINGS, type Settings } from '../../../../src/cluster/model/settings.js';

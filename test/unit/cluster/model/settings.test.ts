@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseZooSetting } from '../../../../src/cluster/model/further-settings.js';
+import { parseZooSetting } from '../../../../src/cluster/model/custom-settings.js';
 import {
   checkSettings,
   DEFAULT_SETTINGS,

@@ -29,7 +29,7 @@ import {
   STOP_NON_MEMBER_ADVICE,
   type NonMembers,
 } from '../checks/non-members.js';
-import { verifyServers, WRITE_TIMEOUT_FACTOR, type VerifyOptions } from '../checks/prove.js';
+import { verifyServers, WRITE_TIMEOUT_FACTOR, type VerifyOptions } from '../checks/verify.js';
 import type { StatusCheck } from '../status/status.js';
 import type { WriteProbe } from '../../observe/servers/verify-ensemble.js';
 import { PROBE_TIMEOUT_MS } from '../view.js';

@@ -3,8 +3,12 @@ import {
   describeUnreachable,
   reachabilityOf,
   unreachableNewEnsembleError,
-} from '../../../../src/cluster/observe/reach.js';
-import { sharesHostNetwork, type Reachability, type ClientLocation } from '../../../../src/cluster/topology/vantage.js';
+} from '../../../../src/cluster/observe/reachability.js';
+import {
+  sharesHostNetwork,
+  type Reachability,
+  type ClientLocation,
+} from '../../../../src/cluster/topology/client-location.js';
 import type { ContainerDetails, ContainerNetwork, EngineEndpoint } from '../../../../src/engine/index.js';
 import { observedMember } from '../../../support/worlds/observed-ensemble.js';
 import { sampleRecord } from '../../../support/worlds/sample-ensemble.js';

@@ -15,7 +15,7 @@ import {
   type ClientLocation,
   type PublishedEndpoint,
   type Reachability,
-} from '../topology/vantage.js';
+} from '../topology/client-location.js';
 import { topologyOf } from '../topology/topology-of.js';
 
 /** Returns the network and address of an ensemble with these settings. */

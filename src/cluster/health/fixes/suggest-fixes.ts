@@ -4,9 +4,9 @@ import { advice, cmd, uniqueSuggestions, type Advice, type Suggestion } from '..
 import { quorumOf } from '../../model/members.js';
 import { containerName } from '../../model/names.js';
 import { DEFAULT_SETTINGS, NON_HEAP_MEMORY_BYTES } from '../../model/settings.js';
-import type { Remedy } from './cure.js';
+import type { Remedy } from './remedy.js';
 import { suggestChoice } from './dispute-choice.js';
-import { findLostVoters } from '../checks/examine.js';
+import { findLostVoters } from '../checks/diagnose.js';
 import { activePartition } from '../../observe/faults.js';
 import { suggestLastResort } from './last-resort.js';
 import { suggestRemovingLostHosts, suggestReplacingLostHosts, findLostHosts } from '../../topology/lost-hosts.js';
