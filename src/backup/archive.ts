@@ -55,17 +55,17 @@ export class DataCopy {
   async *parts(since?: bigint): AsyncGenerator<Uint8Array, void, undefined> {
     for (const folder of FOLDERS) for (const name of [folder, `${folder}/${VERSION_FOLDER}`]) yield* folderEntry(name);
     const { data, datalog } = this.source.files;
-    const complete: bigint[] = [];
+    const completeZxids: bigint[] = [];
     for (const name of snapshotsIn([...data.keys()])) {
       const sealed = isSealed(name, yield* this.#copyFile('data', name));
-      if (sealed !== false) complete.push(zxidIn(name));
+      if (sealed !== false) completeZxids.push(zxidIn(name));
       // The newest one may not be finished yet. Of compressed ones this cannot be seen, so two are copied.
-      if ((sealed ?? complete.length > 1) && (since === undefined || zxidIn(name) <= since)) break;
+      if ((sealed ?? completeZxids.length > 1) && (since === undefined || zxidIn(name) <= since)) break;
     }
-    const oldest = complete.at(-1);
+    const oldest = completeZxids.at(-1);
     if (oldest === undefined)
       throw new ZkdError('failure', 'There is no complete snapshot yet', { suggestions: ['Try again in a minute'] });
-    this.#chain = new LogChain(complete[0], []);
+    this.#chain = new LogChain(completeZxids[0], []);
     for (const name of logsSince([...datalog.keys()], oldest)) yield* this.#copyFile('datalog', name);
   }
 
@@ -78,49 +78,53 @@ export class DataCopy {
     const hash = createHash('sha256');
     const log = folder === 'datalog' ? new LogReader(name) : undefined;
     const content = joinChunks(this.source.read(folder, name), CHUNK_BYTES);
-    const looked = tapped(log ? this.#withoutReserve(content, sizeBytes, log) : content, (chunk) => {
+    const hashedContent = tapChunks(log ? this.#skipPreallocatedZeros(content, sizeBytes, log) : content, (chunk) => {
       hash.update(chunk);
       end = Buffer.concat([end, chunk.subarray(-SEAL_BYTES)]).subarray(-SEAL_BYTES);
     });
-    yield* fileEntry(path, sizeBytes, looked);
+    yield* fileEntry(path, sizeBytes, hashedContent);
     this.files.push({ path, sizeBytes, usedBytes: log?.usedBytes ?? sizeBytes, sha256: hash.digest('hex') });
     return end;
   }
 
   /** Yields a log, but does not read the zeros that are reserved at its end: they are known. */
-  async *#withoutReserve(content: Bytes, size: number, log: LogReader): AsyncGenerator<Uint8Array, void, undefined> {
-    let left = size;
+  async *#skipPreallocatedZeros(
+    content: Bytes,
+    size: number,
+    log: LogReader,
+  ): AsyncGenerator<Uint8Array, void, undefined> {
+    let remainingBytes = size;
     for await (const chunk of content) {
       for (const transaction of log.push(chunk)) {
         this.timeMs = transaction.timeMs;
         this.largestBytes = Math.max(this.largestBytes, transaction.largestBytes);
         const fault = this.#chain.isNew(transaction) ? this.#chain.add(transaction) : undefined;
-        if (fault?.kind === 'loss') throw incomplete(fault);
+        if (fault?.kind === 'loss') throw incompleteBackupError(fault);
       }
-      left -= chunk.length;
+      remainingBytes -= chunk.length;
       yield chunk;
       if (log.end) break;
     }
     this.#chain.endLog(log, log.finish());
-    for (; log.end && left > 0; left -= ZEROS.length) yield ZEROS.subarray(0, left);
+    for (; log.end && remainingBytes > 0; remainingBytes -= ZEROS.length) yield ZEROS.subarray(0, remainingBytes);
   }
 
   /** Throws if the last log is damaged. It also looks so where its server was writing, which is no fault. */
-  refuseDamage(): void {
+  throwIfDamaged(): void {
     const fault = this.#chain.finish();
-    if (fault?.kind === 'loss') throw incomplete(fault);
+    if (fault?.kind === 'loss') throw incompleteBackupError(fault);
   }
 }
 
-const incomplete = ({ message }: LogFault): ZkdError =>
+const incompleteBackupError = ({ message }: LogFault): ZkdError =>
   new ZkdError('failure', `The backup would be incomplete: ${message}`);
 
-export async function* tapped(
+export async function* tapChunks(
   content: Bytes,
-  look: (chunk: Uint8Array) => unknown,
+  onChunk: (chunk: Uint8Array) => unknown,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const chunk of content) {
-    look(chunk);
+    onChunk(chunk);
     yield chunk;
   }
 }
@@ -137,7 +141,7 @@ interface SmallFile {
 }
 
 /** Yields all files of one folder as a tar archive, to be unpacked into a member's volume. */
-export async function* folderArchive(
+export async function* archiveFolder(
   source: DataSource,
   folder: Folder,
   last?: SmallFile,

@@ -8,39 +8,43 @@ import { isFolderError, replaceFile } from '../runtime/replace-file.js';
 import type { Bytes } from '../runtime/streams/tar.js';
 import { checkWritable } from '../runtime/check-writable.js';
 
-const ENDING = '.tar.gz';
+const EXTENSION = '.tar.gz';
 /** An unfinished file that has not changed for this time belongs to a process that has ended. */
-const ABANDONED_MS = 3600_000;
+const ABANDONED_AFTER_MS = 3600_000;
 
 /** The name of a new backup, such as `zk-20261223T031500Z.tar.gz`. Later ones sort after earlier ones. */
 export const backupName = (cluster: string, time: Date): string =>
-  `${cluster}-${time.toISOString().replace(/[-:]|\.\d+/g, '')}${ENDING}`;
+  `${cluster}-${time.toISOString().replace(/[-:]|\.\d+/g, '')}${EXTENSION}`;
 
 /** Returns the size. */
 export async function writeBackupFile(file: string, bytes: Bytes): Promise<number> {
-  await removeUnfinished(await realpath(file).catch(() => file));
+  await removeAbandonedParts(await realpath(file).catch(() => file));
   const temporaryPathOf = (target: string): string => `${target}.${randomBytes(4).toString('hex')}.part`;
-  return replaceFile(file, { temporaryPathOf, toWriteError: (error) => unwritable(file, error) }, async (write) => {
-    let sizeBytes = 0;
-    for await (const chunk of bytes) {
-      sizeBytes += chunk.length;
-      await write(chunk);
-    }
-    return sizeBytes;
-  });
+  return replaceFile(
+    file,
+    { temporaryPathOf, toWriteError: (error) => unwritableError(file, error) },
+    async (write) => {
+      let sizeBytes = 0;
+      for await (const chunk of bytes) {
+        sizeBytes += chunk.length;
+        await write(chunk);
+      }
+      return sizeBytes;
+    },
+  );
 }
 
 /** Removes what killed processes have left of this file, or of other backups with names of the same kind. */
-async function removeUnfinished(file: string): Promise<void> {
+async function removeAbandonedParts(file: string): Promise<void> {
   const folder = dirname(file);
-  const kind = basename(file).replace(/\d/g, '');
+  const nameWithoutDigits = basename(file).replace(/\d/g, '');
   const names = await readdir(folder).catch(() => []);
   const parts = names.filter(
-    (name) => /\.[0-9a-f]{8}\.part$/.test(name) && name.slice(0, -14).replace(/\d/g, '') === kind,
+    (name) => /\.[0-9a-f]{8}\.part$/.test(name) && name.slice(0, -14).replace(/\d/g, '') === nameWithoutDigits,
   );
   for (const name of parts) {
-    const changedMs = (await stat(join(folder, name)).catch(() => undefined))?.mtimeMs ?? Date.now();
-    if (Date.now() - changedMs > ABANDONED_MS) await rm(join(folder, name), { force: true });
+    const modifiedAtMs = (await stat(join(folder, name)).catch(() => undefined))?.mtimeMs ?? Date.now();
+    if (Date.now() - modifiedAtMs > ABANDONED_AFTER_MS) await rm(join(folder, name), { force: true });
   }
 }
 
@@ -48,24 +52,29 @@ async function removeUnfinished(file: string): Promise<void> {
  * Returns the names of all but the newest backups of an ensemble in a folder. `newest` is the one that is about to be
  * made. Names with a later time come from a wrong clock: their backups are older.
  */
-export async function findOldest(folder: string, cluster: string, keep: number, newest: string): Promise<string[]> {
-  const isOwn = (name: string): boolean =>
+export async function findBackupsToRemove(
+  folder: string,
+  cluster: string,
+  keep: number,
+  newest: string,
+): Promise<string[]> {
+  const belongsToCluster = (name: string): boolean =>
     name.startsWith(`${cluster}-`) && /^\d{8}T\d{6}Z\.tar\.gz$/.test(name.slice(cluster.length + 1));
-  const names = (existsSync(folder) ? await readdir(folder) : []).filter(isOwn).sort().reverse();
+  const names = (existsSync(folder) ? await readdir(folder) : []).filter(belongsToCluster).sort().reverse();
   return [newest, ...names.filter((name) => name < newest), ...names.filter((name) => name > newest)].slice(keep);
 }
 
 /** Rejects like {@link writeBackupFile} if the file cannot be written, but writes nothing. */
 export async function checkBackupFile(file: string): Promise<void> {
-  const found = await stat(file).catch(() => undefined);
-  if (found?.isDirectory()) throw unwritable(file, { code: 'EISDIR' });
-  const isDevice = found?.isFile() === false;
+  const stats = await stat(file).catch(() => undefined);
+  if (stats?.isDirectory()) throw unwritableError(file, { code: 'EISDIR' });
+  const isDevice = stats?.isFile() === false;
   if (isDevice) return;
   const target = await realpath(file).catch(() => file);
-  await checkWritable(dirname(target)).catch((error: unknown) => Promise.reject(unwritable(file, error)));
+  await checkWritable(dirname(target)).catch((error: unknown) => Promise.reject(unwritableError(file, error)));
 }
 
-const unwritable = (file: string, error: unknown): ZkdError =>
+const unwritableError = (file: string, error: unknown): ZkdError =>
   isFolderError(error)
     ? new ZkdError('usage', `Backup "${file}" cannot be written: it is a folder`)
     : new ZkdError('failure', `Backup "${file}" cannot be written: ${messageOf(error)}`, {

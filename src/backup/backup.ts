@@ -6,15 +6,15 @@ import { gzip } from '../runtime/streams/compress.js';
 import type { Bytes } from '../runtime/streams/tar.js';
 import { formatHex } from '../zookeeper/index.js';
 import { DataCopy, endArchive } from './archive.js';
-import { CheckServer, unloadable } from './verification-server.js';
+import { VerificationServer, unloadableError } from './verification-server.js';
 import { findCoveringMember } from './covering-member.js';
 import { isChange } from './formats/log-chain.js';
-import { formatManifest, MANIFEST, parseManifest, type BackupManifest } from './formats/manifest.js';
-import { missingSettings } from './required-settings.js';
+import { formatManifest, MANIFEST_NAME, parseManifest, type BackupManifest } from './formats/manifest.js';
+import { findMissingSettings } from './required-settings.js';
 import { ContainerShell } from './sources/container-shell.js';
-import { watchedSource } from './sources/data-source.js';
+import { withProgress } from './sources/data-source.js';
 import { factsOf } from './sources/open-data.js';
-import { memberSource } from './sources/shell-files.js';
+import { openMemberFiles } from './sources/shell-files.js';
 import { advice, cmd } from '../runtime/text/suggestion.js';
 import type { ActionContext } from '../action-context.js';
 
@@ -51,8 +51,8 @@ export async function backUpMember(
   context: ActionContext,
 ): Promise<{ readonly manifest: BackupManifest; readonly member: BackupMember }> {
   const createdAt = new Date().toISOString();
-  const found = request.members ?? (await findBackupMembers(context.engine, request.name, context));
-  const members = await selectMembersWithCompleteFiles(found, context);
+  const candidates = request.members ?? (await findBackupMembers(context.engine, request.name, context));
+  const members = await selectMembersWithCompleteFiles(candidates, context);
   const [first, ...others] =
     request.since === undefined ? members : [await findCoveringMember(members, request.since, context)];
   for (let member = first; ;) {
@@ -60,7 +60,7 @@ export async function backUpMember(
       return { manifest: await copyMember({ ...request, member, createdAt }, write, context), member };
     } catch (error) {
       const next = others.shift();
-      if (!next || !request.isRepeatable || context.signal.aborted || !isFaultOfMember(error)) throw error;
+      if (!next || !request.isRepeatable || context.signal.aborted || !isCausedByMember(error)) throw error;
       context.observer.warn(`member ${member.id} is unfit, trying member ${next.id}: ${messageOf(error)}`);
       member = next;
     }
@@ -82,7 +82,7 @@ export function previewManifest(member: BackupMember): BackupManifest {
 }
 
 /** Errors of the writer name their file. */
-const isFaultOfMember = (error: unknown): boolean =>
+const isCausedByMember = (error: unknown): boolean =>
   error instanceof ZkdError &&
   !['usage', 'engine-unavailable'].includes(error.code) &&
   error.details['file'] === undefined;
@@ -100,27 +100,24 @@ async function copyMember(
 ): Promise<BackupManifest> {
   const { engine, observer, signal } = context;
   const { image, settings } = member.record;
-  const copying = `copy the data of member ${member.id}`;
+  const stepName = `copy the data of member ${member.id}`;
   let manifest: BackupManifest | undefined;
   async function* archive(
     copy: DataCopy,
-    checkServer: CheckServer | undefined,
+    server: VerificationServer | undefined,
   ): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const bytes of copy.parts(since)) {
-      await checkServer?.write(bytes);
+      await server?.write(bytes);
       yield bytes;
     }
-    checkReach(copy, member);
-    observer.end(copying, 'done');
-    for (const { key, value, why } of missingSettings(copy, settings)) {
+    checkCopyIsCurrent(copy, member);
+    observer.end(stepName, 'done');
+    for (const { key, value, reason } of findMissingSettings(copy, settings)) {
       const fix = cmd`zkd cluster up ${name} --set ${key}=${value}`;
-      observer.warn(advice`the logs have ${why}, with which a member may not start again: ${fix}`);
+      observer.warn(advice`the logs have ${reason}, with which a member may not start again: ${fix}`);
     }
-    const loaded = await checkServer?.load(
-      { zxid: copy.zxid, hasDisputedDigests: member.hasDisputedDigests },
-      observer,
-    );
-    if (loaded?.doubt) throw unloadable(loaded.doubt);
+    const loaded = await server?.load({ zxid: copy.zxid, hasDisputedDigests: member.hasDisputedDigests }, observer);
+    if (loaded?.inconsistency) throw unloadableError(loaded.inconsistency);
     const content = formatManifest({
       createdAt,
       ...factsOf(member),
@@ -131,27 +128,27 @@ async function copyMember(
       files: copy.files,
     });
     manifest = parseManifest(content, name);
-    yield* endArchive({ name: MANIFEST, content });
+    yield* endArchive({ name: MANIFEST_NAME, content });
   }
   await withCleanUp(async (defer) => {
-    const checkServer = verify
-      ? await CheckServer.create(engine, { cluster: name, image: image.id, settings, signal })
+    const server = verify
+      ? await VerificationServer.create(engine, { cluster: name, image: image.id, settings, signal })
       : undefined;
-    defer(() => checkServer?.remove());
-    observer.start(copying);
+    defer(() => server?.remove());
+    observer.start(stepName);
     const shell = await ContainerShell.open(engine, member.containerId, signal);
     defer(() => shell.close());
-    const source = watchedSource(await memberSource(shell), signal, (note) => observer.update(copying, note));
-    await write(gzip(archive(new DataCopy(source), checkServer)));
+    const source = withProgress(await openMemberFiles(shell), signal, (note) => observer.update(stepName, note));
+    await write(gzip(archive(new DataCopy(source), server)));
   });
   if (!manifest) throw new ZkdError('failure', 'The backup was not read to its end');
   return manifest;
 }
 
 /** A member may have answered a moment before it wrote its last transactions to its log. */
-function checkReach(copy: DataCopy, member: BackupMember): void {
+function checkCopyIsCurrent(copy: DataCopy, member: BackupMember): void {
   if (copy.zxid >= member.zxid) return;
-  copy.refuseDamage();
+  copy.throwIfDamaged();
   if (!isChange(member.zxid)) return;
   const [reached, known] = [copy.zxid, member.zxid].map(formatHex);
   throw new ZkdError('failure', `Member ${member.id} has not written its last changes yet (${reached} of ${known})`, {

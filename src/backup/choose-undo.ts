@@ -2,56 +2,60 @@
 import type { Deletion } from './deletions.js';
 
 /** A deletion that ends so shortly before another may be its first attempt. */
-const RETRY_MS = 600_000;
+const RETRY_WINDOW_MS = 600_000;
 /** A session with so many separate deletions of single znodes is an application at work. */
-const ROUTINE_COUNT = 3;
-const MAX_RIVALS = 2;
+const MIN_ROUTINE_DELETIONS = 3;
+const MAX_ALTERNATIVES = 2;
 
 export interface UndoChoice {
   /** The largest deletion of the period. */
   readonly deletion: Deletion;
   /** Other deletions that the user may mean, or that may be a part of the same mistake. */
-  readonly rivals: readonly Deletion[];
+  readonly alternatives: readonly Deletion[];
   /** The number of further ones, between the first and the last of these. */
   readonly omitted: number;
 }
 
 /** Takes the deletions in the order of their ends. Returns undefined if they all look like an application's work. */
 export function chooseUndo(deletions: readonly Deletion[]): UndoChoice | undefined {
-  const unusual = deletions.filter((one) => !isRoutine(one, deletions));
+  const unusual = deletions.filter((candidate) => !isRoutine(candidate, deletions));
   const deletion = unusual
     .filter(({ isListed }) => isListed)
-    .sort((a, b) => a.best.restores - b.best.restores)
+    .sort((a, b) => a.best.restoredCount - b.best.restoredCount)
     .at(-1);
   if (!deletion) return undefined;
   // A recursive delete that was interrupted within a queue looks like a consumer that works off a backlog.
-  const backlogs = deletions.filter((one) => isBacklog(one) && one.last.zxid < deletion.first.zxid);
-  const others = deletions.filter((one) => one !== deletion && (unusual.includes(one) || backlogs.includes(one)));
-  const rivals = others.filter((other) => isRival(other, deletion));
+  const backlogs = deletions.filter((candidate) => isBacklog(candidate) && candidate.last.zxid < deletion.first.zxid);
+  const others = deletions.filter(
+    (candidate) => candidate !== deletion && (unusual.includes(candidate) || backlogs.includes(candidate)),
+  );
+  const rivals = others.filter((other) => isAlternative(other, deletion));
   const earlier = rivals.filter(({ first }) => first.zxid < deletion.first.zxid);
   const later = rivals.filter(({ first }) => first.zxid > deletion.first.zxid);
   // Only the earliest one brings back everything that a loop of commands has deleted.
   const [earliest, ...between] = earlier.toSorted((a, b) => Number(a.first.zxid - b.first.zxid));
-  const listed = earliest ? [earliest, ...between.slice(-MAX_RIVALS)] : [];
-  listed.push(...later.slice(-MAX_RIVALS));
-  return { deletion, rivals: listed, omitted: rivals.length - listed.length };
+  const listed = earliest ? [earliest, ...between.slice(-MAX_ALTERNATIVES)] : [];
+  listed.push(...later.slice(-MAX_ALTERNATIVES));
+  return { deletion, alternatives: listed, omitted: rivals.length - listed.length };
 }
 
 /** Recognizes the consumer of a queue, and an application that keeps creating and deleting znodes. */
 function isRoutine(deletion: Deletion, all: readonly Deletion[]): boolean {
   if (deletion.isTree) return false;
-  if (deletion.isSequential || 2 * deletion.best.restores <= deletion.count) return true;
+  if (deletion.isSequential || 2 * deletion.best.restoredCount <= deletion.count) return true;
   if (deletion.count > 1) return false;
-  return all.filter(({ session, count }) => session === deletion.session && count === 1).length >= ROUTINE_COUNT;
+  return (
+    all.filter(({ session, count }) => session === deletion.session && count === 1).length >= MIN_ROUTINE_DELETIONS
+  );
 }
 
-const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.restores === count;
+const isBacklog = ({ count, first }: Deletion): boolean => count > 1 && first.restoredCount === count;
 
-function isRival(other: Deletion, chosen: Deletion): boolean {
+function isAlternative(other: Deletion, chosen: Deletion): boolean {
   // A session that cleans up after itself has no part in another one's mistake.
   if (other.isOwn && !other.isTree && other.session !== chosen.session) return false;
   if (other.first.zxid < chosen.first.zxid) {
-    const isRecent = chosen.first.timeMs - other.last.timeMs <= RETRY_MS;
+    const isRecent = chosen.first.timeMs - other.last.timeMs <= RETRY_WINDOW_MS;
     // If all that the chosen one deleted is newer, the tree was rebuilt in between.
     return isRecent && chosen.oldestZxid < other.last.zxid;
   }

@@ -18,20 +18,20 @@ export async function findCoveringMember(
 ): Promise<BackupMember> {
   if (members.length === 1) return members[0];
   return withCleanUp(async (defer) => {
-    const opened = await openMembers(engine, members, { signal, defer });
-    for (const { member, source } of opened) {
-      const wholeUntil = { zxid: member.zxid, timeMs: Date.now() };
-      if (await hasAllSince({ ...source, wholeUntil }, since)) return member;
+    const openedMembers = await openMembers(engine, members, { signal, defer });
+    for (const { member, source } of openedMembers) {
+      const completeUntil = { zxid: member.zxid, timeMs: Date.now() };
+      if (await hasAllChangesSince({ ...source, completeUntil }, since)) return member;
     }
     observer.warn(
       'no single member has all changes since the restored state, so the backup of the present data is complete, ' +
         'but does not cover every point in between',
     );
-    return opened[0]?.member ?? members[0];
+    return openedMembers[0]?.member ?? members[0];
   });
 }
 
-async function hasAllSince(source: DataSource, since: bigint): Promise<boolean> {
+async function hasAllChangesSince(source: DataSource, since: bigint): Promise<boolean> {
   const start = snapshotZxids(source.files.data).find((zxid) => zxid <= since);
   if (start === undefined) return false;
   for await (const { fault } of readLogs(source, start)) if (fault?.kind === 'loss') return false;

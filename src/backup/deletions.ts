@@ -4,7 +4,7 @@ import { OP } from '../zookeeper/jute/index.js';
 import type { LoggedChange } from './formats/changes.js';
 import { counterOf } from './formats/epoch-change.js';
 import type { TransactionHeader } from './formats/transaction-log.js';
-import type { Stamp } from './log-point.js';
+import type { TransactionStamp } from './log-point.js';
 
 /** A session that deletes nothing for longer starts a new operation. A leader election is shorter. */
 const MAX_PAUSE_MS = 60_000;
@@ -12,9 +12,9 @@ const MAX_PAUSE_MS = 60_000;
 const MAX_CREATIONS = 50_000;
 const MAX_DELETIONS = 1000;
 
-/** A restore to just before `zxid` brings back `restores` znodes of an operation. */
-export interface UndoPoint extends Stamp {
-  restores: number;
+/** A restore to just before `zxid` brings back `restoredCount` znodes of an operation. */
+export interface UndoPoint extends TransactionStamp {
+  restoredCount: number;
   /** Whether a snapshot is old enough, with no gap in the logs since. */
   readonly isRestorable: boolean;
 }
@@ -26,7 +26,7 @@ export interface Deletion {
   readonly first: UndoPoint;
   /** The point that brings back the most. It is later than `first` if the session went on to delete newer znodes. */
   best: UndoPoint;
-  last: Stamp;
+  last: TransactionStamp;
   lastPath: string;
   count: number;
   /** Whether it deleted a znode together with its children, or the root of the listed tree. */
@@ -59,11 +59,11 @@ interface OpenDeletion {
 
 export class DeletionTracker {
   #deletions: Deletion[] = [];
-  readonly #open = new Map<bigint, OpenDeletion>();
+  readonly #openDeletions = new Map<bigint, OpenDeletion>();
   #creations = new Map<string, Creation>();
   #olderCreations = new Map<string, Creation>();
   /** The first transaction of the logs, or after their last gap. */
-  #resumed: Stamp = { zxid: 0n, timeMs: 0 };
+  #resumedAt: TransactionStamp = { zxid: 0n, timeMs: 0 };
   /** The open sessions that started since then. */
   readonly #newSessions = new Set<bigint>();
   #lastWriteZxid = 0n;
@@ -74,32 +74,33 @@ export class DeletionTracker {
   ) {}
 
   /** Takes the first transaction of the logs, and the first one after each gap. */
-  resumeAt({ zxid, timeMs }: Stamp): void {
-    this.#resumed = { zxid, timeMs };
+  resumeAt({ zxid, timeMs }: TransactionStamp): void {
+    this.#resumedAt = { zxid, timeMs };
     this.#newSessions.clear();
   }
 
-  noteSession({ type, session }: TransactionHeader): void {
+  recordSession({ type, session }: TransactionHeader): void {
     if (type === OP.open) this.#newSessions.add(session);
     if (type !== OP.close) return;
     this.#newSessions.delete(session);
-    this.#end(session);
+    this.#endDeletion(session);
   }
 
   /** Takes each change in the tree, also those before the listed period. */
-  noteChange(transaction: TransactionHeader, change: LoggedChange, isListed: boolean): void {
+  recordChange(transaction: TransactionHeader, change: LoggedChange, isListed: boolean): void {
     const { zxid, session, type } = transaction;
-    if (change.type === 'created') this.#remember(change.path, { zxid, session, isEphemeral: change.owner !== null });
+    if (change.type === 'created')
+      this.#recordCreation(change.path, { zxid, session, isEphemeral: change.owner !== null });
     if (change.type !== 'deleted') {
       this.#lastWriteZxid = zxid;
       return;
     }
-    const creation = this.#forget(change.path);
+    const creation = this.#takeCreation(change.path);
     const isByServer = type === OP.close || type === OP.deleteContainer;
     // Ephemeral znodes are never restored.
     if (isByServer || creation?.isEphemeral) return;
-    const open = this.#continue(transaction);
-    this.#count(open, transaction, creation?.zxid ?? 0n);
+    const open = this.#continueOrStart(transaction);
+    this.#creditUndoPoints(open, transaction, creation?.zxid ?? 0n);
     const { deletion } = open;
     deletion.isTree ||= change.path === this.root || isAncestor(change.path, deletion.lastPath);
     deletion.isSequential &&= /\d{10}$/.test(change.path);
@@ -111,16 +112,16 @@ export class DeletionTracker {
 
   /** Returns the operations in the order of their ends. Of very many, it keeps the latest and the largest. */
   finish(): Deletion[] {
-    for (const session of this.#open.keys()) this.#end(session);
+    for (const session of this.#openDeletions.keys()) this.#endDeletion(session);
     for (const deletion of this.#deletions) deletion.isFollowedByWrites = this.#lastWriteZxid >= deletion.first.zxid;
     return this.#deletions.toSorted((a, b) => Number(a.last.zxid - b.last.zxid));
   }
 
-  #continue(transaction: TransactionHeader): OpenDeletion {
+  #continueOrStart(transaction: TransactionHeader): OpenDeletion {
     const { session, timeMs } = transaction;
-    const known = this.#open.get(session);
-    if (known && timeMs - known.deletion.last.timeMs <= MAX_PAUSE_MS) return known;
-    this.#end(session);
+    const current = this.#openDeletions.get(session);
+    if (current && timeMs - current.deletion.last.timeMs <= MAX_PAUSE_MS) return current;
+    this.#endDeletion(session);
     const first = this.#pointAt(transaction);
     const deletion: Deletion = {
       session,
@@ -135,51 +136,51 @@ export class DeletionTracker {
       oldestZxid: first.zxid,
       isListed: false,
       isFollowedByWrites: false,
-      mayStartEarlier: !this.#newSessions.has(session) && timeMs - this.#resumed.timeMs <= MAX_PAUSE_MS,
+      mayStartEarlier: !this.#newSessions.has(session) && timeMs - this.#resumedAt.timeMs <= MAX_PAUSE_MS,
     };
     const open = { deletion, latest: first };
-    this.#open.set(session, open);
+    this.#openDeletions.set(session, open);
     return open;
   }
 
   /** Credits a deleted znode to the points at which it existed. */
-  #count(open: OpenDeletion, at: Stamp, createdZxid: bigint): void {
+  #creditUndoPoints(open: OpenDeletion, at: TransactionStamp, createdZxid: bigint): void {
     const { deletion } = open;
     if (createdZxid >= open.latest.zxid && at.zxid > open.latest.zxid) open.latest = this.#pointAt(at);
     for (const point of new Set([deletion.first, deletion.best, open.latest]))
-      if (createdZxid < point.zxid) point.restores += 1;
-    if (open.latest.restores > deletion.best.restores) deletion.best = open.latest;
+      if (createdZxid < point.zxid) point.restoredCount += 1;
+    if (open.latest.restoredCount > deletion.best.restoredCount) deletion.best = open.latest;
     if (createdZxid < deletion.oldestZxid) deletion.oldestZxid = createdZxid;
     deletion.count += 1;
   }
 
-  #pointAt({ zxid, timeMs }: Stamp): UndoPoint {
-    const resumed = this.#resumed.zxid;
+  #pointAt({ zxid, timeMs }: TransactionStamp): UndoPoint {
+    const resumed = this.#resumedAt.zxid;
     // The snapshot that precedes an epoch has any lower zxid.
     const oldest = counterOf(resumed) === 1n ? 0n : resumed - 1n;
     const isRestorable = this.snapshots.some((snapshot) => snapshot >= oldest && snapshot < zxid);
-    return { zxid, timeMs, restores: 0, isRestorable };
+    return { zxid, timeMs, restoredCount: 0, isRestorable };
   }
 
-  #end(session: bigint): void {
-    const open = this.#open.get(session);
+  #endDeletion(session: bigint): void {
+    const open = this.#openDeletions.get(session);
     if (!open) return;
-    this.#open.delete(session);
+    this.#openDeletions.delete(session);
     this.#deletions.push(open.deletion);
     if (this.#deletions.length < 2 * MAX_DELETIONS) return;
     const older = this.#deletions.splice(0, MAX_DELETIONS).filter(({ isListed }) => isListed);
-    const largest = older.sort((a, b) => b.best.restores - a.best.restores).slice(0, 10);
+    const largest = older.sort((a, b) => b.best.restoredCount - a.best.restoredCount).slice(0, 10);
     this.#deletions = [...largest, ...this.#deletions];
   }
 
-  #remember(path: string, creation: Creation): void {
+  #recordCreation(path: string, creation: Creation): void {
     this.#creations.set(path, creation);
     if (this.#creations.size < MAX_CREATIONS) return;
     this.#olderCreations = this.#creations;
     this.#creations = new Map();
   }
 
-  #forget(path: string): Creation | undefined {
+  #takeCreation(path: string): Creation | undefined {
     const creation = this.#creations.get(path) ?? this.#olderCreations.get(path);
     this.#creations.delete(path);
     this.#olderCreations.delete(path);

@@ -1,16 +1,16 @@
 /** Finds a moment in the logs, or says which moments they cover. */
 import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
-import { Damage, onlyDamage } from './formats/compressed.js';
+import { DamageError, catchDamage } from './formats/compressed.js';
 import { snapshotsIn, zxidIn } from './formats/data-files.js';
 import type { LogFault } from './formats/log-chain.js';
 import { readSnapshot } from './formats/snapshot.js';
-import { comparePoint, formatPoint, formatStamp, type LogPoint, type Stamp } from './log-point.js';
+import { compareToPoint, formatPoint, formatStamp, type LogPoint, type TransactionStamp } from './log-point.js';
 import { readLogs } from './read-logs.js';
 import type { DataSource } from './sources/data-source.js';
 
 /** Where the data is cut. */
-export interface Cut {
+export interface Cutoff {
   /** The first zxid that is left out. */
   readonly zxid: bigint;
   /** The last one that a snapshot may contain. */
@@ -21,25 +21,25 @@ export interface Cut {
 const isGap = (fault: LogFault | undefined): fault is LogFault => fault !== undefined && fault.kind !== 'torn';
 
 /** Undefined if the logs do not have the moment. */
-export async function findCut(source: DataSource, point: LogPoint): Promise<Cut | undefined> {
+export async function findCutoff(source: DataSource, point: LogPoint): Promise<Cutoff | undefined> {
   let last: bigint | undefined;
   for await (const { fault, transactions } of readLogs(source)) {
     if (isGap(fault)) last = undefined;
     for (const transaction of transactions) {
       const { zxid } = transaction;
-      if (comparePoint(transaction, point) < 0) last = zxid;
+      if (compareToPoint(transaction, point) < 0) last = zxid;
       else if ('zxid' in point) return zxid === point.zxid ? { zxid, latest: zxid - 1n } : undefined;
       else return last === undefined ? undefined : { zxid, latest: last };
     }
   }
   if (last === undefined) return undefined;
-  const isCovered = 'zxid' in point ? point.zxid === last + 1n : point.timeMs <= (source.wholeUntil?.timeMs ?? 0);
+  const isCovered = 'zxid' in point ? point.zxid === last + 1n : point.timeMs <= (source.completeUntil?.timeMs ?? 0);
   return isCovered ? { zxid: last + 1n, latest: last } : undefined;
 }
 
 interface Range {
-  readonly from: Stamp;
-  to: Stamp;
+  readonly from: TransactionStamp;
+  to: TransactionStamp;
 }
 
 /** Returns the ranges that can be restored, each from the end of a snapshot to a gap, and the gaps. */
@@ -49,8 +49,8 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
   let hasRestore = false;
   for (const name of snapshotsIn([...source.files.data.keys()]).reverse()) {
     if (zxidIn(name) <= (ranges.at(-1)?.to.zxid ?? -1n)) continue;
-    const snapshot = await readSnapshot(source.read('data', name)).catch(onlyDamage);
-    if (snapshot instanceof Damage) continue;
+    const snapshot = await readSnapshot(source.read('data', name)).catch(catchDamage);
+    if (snapshot instanceof DamageError) continue;
     let range: Range | undefined;
     for await (const { fault, transactions } of readLogs(source, zxidIn(name))) {
       if (isGap(fault)) {
@@ -60,7 +60,7 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
         hasRestore = true;
         range = undefined;
       }
-      const from = transactions.find(({ zxid }) => zxid > snapshot.reach);
+      const from = transactions.find(({ zxid }) => zxid > snapshot.maxZxid);
       const to = transactions.at(-1);
       if (!from || !to) continue;
       if (!range) {
@@ -74,11 +74,11 @@ async function findCoverage(source: DataSource): Promise<{ ranges: Range[]; gaps
 }
 
 /** Returns the error for a point that cannot be restored, with the ranges that can. */
-export async function notCovered(source: DataSource, point: LogPoint): Promise<ZkdError> {
+export async function notCoveredError(source: DataSource, point: LogPoint): Promise<ZkdError> {
   const { ranges, gaps, hasRestore } = await findCoverage(source);
-  const words = ranges.map(({ from, to }) => `from ${formatStamp(from)} to ${formatStamp(to)}`).join(', and ');
+  const rangeList = ranges.map(({ from, to }) => `from ${formatStamp(from)} to ${formatStamp(to)}`).join(', and ');
   const covered =
-    words === '' ? 'They have no change that follows a whole snapshot' : `They cover the changes ${words}`;
+    rangeList === '' ? 'They have no change that follows a whole snapshot' : `They cover the changes ${rangeList}`;
   const lines = [
     `The files do not cover the moment before ${formatPoint(point)}. ${covered}`,
     ...gaps.map((gap) => `  gap: ${gap}`),

@@ -8,7 +8,7 @@ import { snapshotZxids } from './formats/data-files.js';
 import type { LogFault } from './formats/log-chain.js';
 import type { Transaction } from './formats/transaction-log.js';
 import { OP, toAcl } from '../zookeeper/jute/index.js';
-import { comparePoint, type LogPoint, type Stamp } from './log-point.js';
+import { compareToPoint, type LogPoint, type TransactionStamp } from './log-point.js';
 import { readLogs } from './read-logs.js';
 import type { DataSource } from './sources/data-source.js';
 
@@ -47,8 +47,8 @@ const FIRST_ZXIDS = [0x1n, 0x100000001n];
 /** Keeps in memory only what belongs to open sessions, and a limited number of recent changes. */
 export class History {
   /** How far the logs reach, once they are read. */
-  first: Stamp | undefined;
-  last: Stamp | undefined;
+  first: TransactionStamp | undefined;
+  last: TransactionStamp | undefined;
   readonly #declared = new Map<bigint, DeclaredOwner>();
   /** The wanted ephemeral znodes, by session and by path: the logs of ZooKeeper 3.5 do not say when they go. */
   readonly #ephemerals = new Map<bigint, Set<string>>();
@@ -66,7 +66,7 @@ export class History {
   get startsBeforeLogs(): boolean {
     const { first, request } = this;
     if (!first || !request.since || FIRST_ZXIDS.includes(first.zxid)) return false;
-    return comparePoint(first, request.since) > 0;
+    return compareToPoint(first, request.since) > 0;
   }
 
   /** Yields the changes in their order, many at a time. It goes on after a fault. */
@@ -76,48 +76,50 @@ export class History {
     for await (const { fault, transactions } of readLogs(source)) {
       const [next] = transactions;
       if (next && (!this.first || fault?.kind === 'loss')) this.#tracker?.resumeAt(next);
-      if (fault && !(next && this.#isEarly(next)) && !(this.last && this.#isLate(this.last))) onFault(fault);
+      if (fault && !(next && this.#isBeforePeriod(next)) && !(this.last && this.#isAfterPeriod(this.last)))
+        onFault(fault);
       this.first ??= next;
       this.last = transactions.at(-1) ?? this.last;
       const entries: HistoryEntry[] = [];
-      for (const transaction of transactions) this.#take(transaction, entries);
+      for (const transaction of transactions) this.#collectEntries(transaction, entries);
       if (entries.length > 0) yield entries;
     }
   }
 
-  #isEarly(change: Stamp): boolean {
-    return this.request.since !== undefined && comparePoint(change, this.request.since) < 0;
+  #isBeforePeriod(change: TransactionStamp): boolean {
+    return this.request.since !== undefined && compareToPoint(change, this.request.since) < 0;
   }
 
-  #isLate(change: Stamp): boolean {
-    return this.request.until !== undefined && comparePoint(change, this.request.until) > 0;
+  #isAfterPeriod(change: TransactionStamp): boolean {
+    return this.request.until !== undefined && compareToPoint(change, this.request.until) > 0;
   }
 
-  #take(transaction: Transaction, entries: HistoryEntry[]): void {
+  #collectEntries(transaction: Transaction, entries: HistoryEntry[]): void {
     const { session, type } = transaction;
     const { path, recursive } = this.request;
     const changes = changesOf(transaction);
-    this.#tracker?.noteSession(transaction);
+    this.#tracker?.recordSession(transaction);
     if (type === OP.close && changes.length === 0)
-      for (const gone of this.#ephemerals.get(session) ?? []) changes.push({ type: 'deleted', path: gone });
+      for (const ephemeralPath of this.#ephemerals.get(session) ?? [])
+        changes.push({ type: 'deleted', path: ephemeralPath });
     for (const change of changes) {
       const declared = change.type === 'created' && change.owner !== null && readDeclaration(change.data);
       if (declared) this.#declared.set(session, declared);
       if (recursive ? !isWithin(path, change.path) : change.path !== path) continue;
       // Thousands of these raise a sequence counter, and none outlives its transaction.
       if (type === OP.multi && change.path.endsWith(`/${COUNTER_CHILD_NAME}`)) continue;
-      this.#noteOwner(change);
-      if (this.#isLate(transaction)) continue;
-      const isListed = !this.#isEarly(transaction);
-      this.#tracker?.noteChange(transaction, change, isListed);
-      if (isListed) entries.push(this.#entry(transaction, change));
+      this.#trackEphemeralOwner(change);
+      if (this.#isAfterPeriod(transaction)) continue;
+      const isListed = !this.#isBeforePeriod(transaction);
+      this.#tracker?.recordChange(transaction, change, isListed);
+      if (isListed) entries.push(this.#toEntry(transaction, change));
     }
     if (type !== OP.close) return;
     this.#declared.delete(session);
     this.#ephemerals.delete(session);
   }
 
-  #noteOwner(change: LoggedChange): void {
+  #trackEphemeralOwner(change: LoggedChange): void {
     const { path } = change;
     if (change.type === 'created' && change.owner !== null) {
       this.#owners.set(path, change.owner);
@@ -128,7 +130,7 @@ export class History {
     }
   }
 
-  #entry({ timeMs, zxid, session, type }: Transaction, change: LoggedChange): HistoryEntry {
+  #toEntry({ timeMs, zxid, session, type }: Transaction, change: LoggedChange): HistoryEntry {
     return {
       time: new Date(timeMs).toISOString(),
       zxid: formatHex(zxid),

@@ -1,9 +1,9 @@
 /** Goes through a server's files as ZooKeeper does at its start, and finds out whether anything is missing. */
 import { ZkdError } from '../errors.js';
 import { formatHex } from '../zookeeper/index.js';
-import { findCut, notCovered, type Cut } from './find-cutoff.js';
+import { findCutoff, notCoveredError, type Cutoff } from './find-cutoff.js';
 import { changesOf, type LoggedChange } from './formats/changes.js';
-import { Damage, onlyDamage, unpacked } from './formats/compressed.js';
+import { DamageError, catchDamage, decompress } from './formats/compressed.js';
 import { snapshotsIn, zxidIn } from './formats/data-files.js';
 import type { LogFault } from './formats/log-chain.js';
 import { readSnapshot, type Snapshot } from './formats/snapshot.js';
@@ -11,7 +11,7 @@ import type { Transaction } from './formats/transaction-log.js';
 import { OP } from '../zookeeper/jute/index.js';
 import { formatStamp, type LogPoint } from './log-point.js';
 import { readLogs } from './read-logs.js';
-import { watchedSource, type DataSource, type ReadContext } from './sources/data-source.js';
+import { withProgress, type DataSource, type ReadContext } from './sources/data-source.js';
 import { LogExcerpts } from './sources/log-excerpts.js';
 
 /** Gets the znodes of a snapshot, and then the changes after its beginning. Some of those are in the snapshot too. */
@@ -41,7 +41,7 @@ export interface LoadedState<Visitor extends DataVisitor = DataVisitor> {
 interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor> {
   readonly faults: readonly LogFault[];
   /** The snapshot has parts of changes that no log has. */
-  readonly isBlurred: boolean;
+  readonly hasUnloggedChanges: boolean;
 }
 
 /**
@@ -51,23 +51,23 @@ interface Attempt<Visitor extends DataVisitor> extends LoadedState<Visitor> {
 export async function loadData<Visitor extends DataVisitor>(
   files: DataSource,
   request: LoadRequest,
-  newVisitor: () => Visitor,
+  createVisitor: () => Visitor,
   { observer, signal }: ReadContext,
 ): Promise<LoadedState<Visitor>> {
   const step = 'check the snapshots and logs';
   observer.start(step);
-  const source = watchedSource(files, signal, (note) => observer.update(step, note));
+  const source = withProgress(files, signal, (note) => observer.update(step, note));
   const { before } = request;
-  const cut = before && (await findCut(source, before));
-  if (before && !cut) throw await notCovered(source, before);
-  const { best, damaged } = await tryEach(source, cut, newVisitor);
+  const cutoff = before && (await findCutoff(source, before));
+  if (before && !cutoff) throw await notCoveredError(source, before);
+  const { best, damaged } = await findBestSnapshot(source, cutoff, createVisitor);
   if (!best)
     throw before
-      ? await notCovered(source, before)
+      ? await notCoveredError(source, before)
       : new ZkdError('refused', `The data has no whole snapshot: ${damaged.join('; ')}`);
   const loss = describeLoss(best);
   if (loss !== undefined && !request.acceptDataLoss)
-    throw incompleteData([loss, ...damaged].join('\n'), { wholeUntil: formatHex(best.zxid) });
+    throw incompleteDataError([loss, ...damaged].join('\n'), { wholeUntil: formatHex(best.zxid) });
   const torn = best.faults.filter(({ kind }) => kind === 'torn').map(({ message }) => message);
   for (const text of [...damaged.map((one) => `${one}; taking an older snapshot`), ...torn, ...(loss ? [loss] : [])])
     observer.warn(text);
@@ -76,44 +76,44 @@ export async function loadData<Visitor extends DataVisitor>(
   return best;
 }
 
-export const incompleteData = (why: string, details: object = {}): ZkdError =>
-  new ZkdError('refused', `The data is damaged or incomplete: ${why}`, {
+export const incompleteDataError = (reason: string, details: object = {}): ZkdError =>
+  new ZkdError('refused', `The data is damaged or incomplete: ${reason}`, {
     suggestions: ['Take the files of another server, or another backup', 'The same command with --accept-data-loss'],
     details: { ...details, override: '--accept-data-loss' },
   });
 
 function describeLoss(attempt: Attempt<DataVisitor>): string | undefined {
   const loss = attempt.faults.find(({ kind }) => kind === 'loss');
-  const blur = attempt.isBlurred ? ', and the snapshot has parts of later ones' : '';
-  return loss && `${loss.message}. All changes up to ${formatStamp(attempt)} are there${blur}`;
+  const laterChangesNote = attempt.hasUnloggedChanges ? ', and the snapshot has parts of later ones' : '';
+  return loss && `${loss.message}. All changes up to ${formatStamp(attempt)} are there${laterChangesNote}`;
 }
 
-async function tryEach<Visitor extends DataVisitor>(
+async function findBestSnapshot<Visitor extends DataVisitor>(
   source: DataSource,
-  cut: Cut | undefined,
-  newVisitor: () => Visitor,
+  cutoff: Cutoff | undefined,
+  createVisitor: () => Visitor,
 ) {
   const damaged: string[] = [];
   const known: bigint[] = [];
   let best: Attempt<Visitor> | undefined;
   for (const name of snapshotsIn([...source.files.data.keys()])) {
-    if (cut && zxidIn(name) >= cut.zxid) continue;
-    const visitor = newVisitor();
+    if (cutoff && zxidIn(name) >= cutoff.zxid) continue;
+    const visitor = createVisitor();
     const snapshot = await readSnapshot(source.read('data', name), (node) =>
       visitor.visit({ type: 'created', ...node }),
-    ).catch(onlyDamage);
-    if (snapshot instanceof Damage) {
+    ).catch(catchDamage);
+    if (snapshot instanceof DamageError) {
       damaged.push(`${name} is damaged or unfinished: ${snapshot.message}`);
       continue;
     }
     // A member may have written it after the ensemble was queried, or while it had proposals that were discarded.
-    if (source.ensemble && !source.ensemble.committed.has(snapshot.reach)) continue;
-    known.push(snapshot.reach);
-    if (cut && snapshot.reach > cut.latest) continue;
-    const attempt = await replay(source, { ...snapshot, name }, visitor, { cutAt: cut?.zxid, known });
+    if (source.ensemble && !source.ensemble.committed.has(snapshot.maxZxid)) continue;
+    known.push(snapshot.maxZxid);
+    if (cutoff && snapshot.maxZxid > cutoff.latest) continue;
+    const attempt = await replay(source, { ...snapshot, name }, visitor, { cutoffZxid: cutoff?.zxid, known });
     if (best && attempt.zxid < best.zxid) break;
     best = attempt;
-    if (!best.isBlurred) break;
+    if (!best.hasUnloggedChanges) break;
   }
   return { best, damaged };
 }
@@ -122,7 +122,7 @@ async function replay<Visitor extends DataVisitor>(
   source: DataSource,
   snapshot: Snapshot & { readonly name: string },
   visitor: Visitor,
-  { cutAt, known }: { readonly cutAt: bigint | undefined; readonly known: readonly bigint[] },
+  { cutoffZxid, known }: { readonly cutoffZxid: bigint | undefined; readonly known: readonly bigint[] },
 ): Promise<Attempt<Visitor>> {
   const start = zxidIn(snapshot.name);
   const sessions = new Set(snapshot.sessions);
@@ -133,29 +133,29 @@ async function replay<Visitor extends DataVisitor>(
   for await (const { fault, transactions, server } of readLogs(source, start, known)) {
     if (fault) faults.push(fault);
     if (fault?.kind === 'loss') break;
-    const wanted = transactions.filter(({ zxid }) => cutAt === undefined || zxid < cutAt);
-    for (last of wanted) {
+    const included = transactions.filter(({ zxid }) => cutoffZxid === undefined || zxid < cutoffZxid);
+    for (last of included) {
       if (last.type === OP.open) sessions.add(last.session);
       if (last.type === OP.close) sessions.delete(last.session);
       largestBytes = Math.max(largestBytes, last.largestBytes);
       logs.add(last, server);
       for (const change of changesOf(last)) visitor.visit(change);
     }
-    if (wanted.length < transactions.length) break;
+    if (included.length < transactions.length) break;
   }
   const zxid = last?.zxid ?? start;
-  const used: DataSource = {
+  const usedSource: DataSource = {
     files: { data: new Map([[`snapshot.${start.toString(16)}`, snapshot.sizeBytes]]), datalog: logs.listing },
-    read: (folder, name) => (folder === 'data' ? unpacked(source.read(folder, snapshot.name)) : logs.read(name)),
+    read: (folder, name) => (folder === 'data' ? decompress(source.read(folder, snapshot.name)) : logs.read(name)),
   };
   return {
-    source: used,
+    source: usedSource,
     zxid,
     timeMs: last?.timeMs,
     sessions,
     largestBytes,
     visitor,
     faults,
-    isBlurred: snapshot.reach > zxid,
+    hasUnloggedChanges: snapshot.maxZxid > zxid,
   };
 }

@@ -7,7 +7,7 @@ import type { TransactionHeader } from './formats/transaction-log.js';
 /** `text` is what the user has typed. */
 export type LogPoint = { readonly text: string } & ({ readonly zxid: bigint } | { readonly timeMs: number });
 
-export type Stamp = Pick<TransactionHeader, 'zxid' | 'timeMs'>;
+export type TransactionStamp = Pick<TransactionHeader, 'zxid' | 'timeMs'>;
 
 /** Takes a zxid, also in decimal as fencing tokens are, a time, or a duration before now. */
 export function parseLogPoint(input: string, now = Date.now()): LogPoint {
@@ -22,7 +22,7 @@ export function parseLogPoint(input: string, now = Date.now()): LogPoint {
 }
 
 /** Negative if the change is before the point, and 0 if it is at it. */
-export const comparePoint = (change: Stamp, point: LogPoint): number =>
+export const compareToPoint = (change: TransactionStamp, point: LogPoint): number =>
   'zxid' in point ? Number(change.zxid - point.zxid) : change.timeMs - point.timeMs;
 
 export const formatPoint = (point: LogPoint): string =>

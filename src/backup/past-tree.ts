@@ -21,7 +21,7 @@ import { readLogs } from './read-logs.js';
 import type { DataSource, ReadContext } from './sources/data-source.js';
 
 /** Collects the changes of a tree and of the parents of its root. */
-class Subtree implements DataVisitor {
+class SubtreeVisitor implements DataVisitor {
   readonly changes: PathSorter<NodeChange>;
 
   constructor(
@@ -33,10 +33,10 @@ class Subtree implements DataVisitor {
 
   visit(change: LoggedChange): void {
     if (this.#isRelated(change.path)) this.changes.add(toNodeChange(change));
-    this.noteCounter(change);
+    this.recordCounter(change);
   }
 
-  noteCounter(change: LoggedChange): void {
+  recordCounter(change: LoggedChange): void {
     if (change.type !== 'created' || change.parentSequence === undefined) return;
     const parent = parentPath(change.path);
     if (parent !== null && this.#isRelated(parent)) this.changes.add(counterChange(parent, change.parentSequence));
@@ -57,21 +57,21 @@ export async function readPastTree(
   request: LoadRequest,
   context: ReadContext & { readonly scratch: Scratch },
 ): Promise<PastTree & { readonly zxid: string }> {
-  const state = await loadData(source, request, () => new Subtree(root, context.scratch), context);
-  if (request.before) await noteLaterCounters(source, state, context);
+  const state = await loadData(source, request, () => new SubtreeVisitor(root, context.scratch), context);
+  if (request.before) await recordLaterCounters(source, state, context);
   const readNodes = await sortChanges(state.visitor.changes, context);
   const parents = new Map<string, TreeRecord>();
-  let own: TreeRecord | undefined;
+  let rootRecord: TreeRecord | undefined;
   // The parents sort before the root.
   for await (const { path, record } of readNodes()) {
-    if (path === root) own = record;
+    if (path === root) rootRecord = record;
     if (isWithin(root, path)) break;
     parents.set(path, record);
   }
-  if (!own || own.kind === 'ephemeral')
+  if (!rootRecord || rootRecord.kind === 'ephemeral')
     throw new ZkdError(
       'not-found',
-      `Znode "${root}" ${own ? 'was ephemeral' : 'did not exist'} at ${formatStamp(state)}`,
+      `Znode "${root}" ${rootRecord ? 'was ephemeral' : 'did not exist'} at ${formatStamp(state)}`,
       {
         suggestions: ['Use "znode history" with the same files to see when it was created and deleted'],
         details: { path: root },
@@ -85,14 +85,14 @@ export async function readPastTree(
 }
 
 /** Numbers that were handed out after the restored point must not be used again either. */
-async function noteLaterCounters(
+async function recordLaterCounters(
   source: DataSource,
-  { zxid, visitor }: LoadedState<Subtree>,
+  { zxid, visitor }: LoadedState<SubtreeVisitor>,
   { signal }: ReadContext,
 ): Promise<void> {
   for await (const { transactions } of readLogs(source, zxid)) {
     signal.throwIfAborted();
-    for (const change of transactions.flatMap(changesOf)) visitor.noteCounter(change);
+    for (const change of transactions.flatMap(changesOf)) visitor.recordCounter(change);
   }
 }
 

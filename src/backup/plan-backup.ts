@@ -7,7 +7,7 @@ import { messageOf, ZkdError } from '../errors.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { checkCreatable } from '../runtime/check-writable.js';
 import { ignoreError } from '../runtime/ignore-error.js';
-import { backupName, checkBackupFile, findOldest, writeBackupFile } from './backup-file.js';
+import { backupName, checkBackupFile, findBackupsToRemove, writeBackupFile } from './backup-file.js';
 import { backUp, previewManifest, type BackupRequest, type BackupWriter } from './backup.js';
 import type { BackupManifest } from './formats/manifest.js';
 
@@ -59,7 +59,7 @@ export async function planBackup(options: BackupOptions, context: BackupContext)
 /** Returns the names of the backups that exceed `keep` once the new file exists. */
 async function findExpiredBackups(file: string | null, { name, folder, keep }: BackupOptions): Promise<string[]> {
   if (file === null || folder === undefined || keep === undefined) return [];
-  return findOldest(folder, name, keep, basename(file));
+  return findBackupsToRemove(folder, name, keep, basename(file));
 }
 
 async function writeBackup(

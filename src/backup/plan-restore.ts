@@ -17,18 +17,18 @@ import type { Engine } from '../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../errors.js';
 import type { StepObserver } from '../runtime/step-observer.js';
 import { formatHex } from '../zookeeper/index.js';
-import { DataCopy, tapped } from './archive.js';
-import { CheckServer } from './verification-server.js';
+import { DataCopy, tapChunks } from './archive.js';
+import { VerificationServer } from './verification-server.js';
 import { archivePath, FOLDERS, snapshotsIn } from './formats/data-files.js';
 import type { BackupFile, BackupManifest } from './formats/manifest.js';
-import { incompleteData, loadData, type LoadedState } from './load-data.js';
-import { DataNeeds, missingSettings, valueOfSetting } from './required-settings.js';
+import { incompleteDataError, loadData, type LoadedState } from './load-data.js';
+import { DataRequirements, findMissingSettings, valueOfSetting } from './required-settings.js';
 import type { RestoreRequest } from './restore-request.js';
 import { sourceOf, type DataSource } from './sources/data-source.js';
 import type { SourceContext } from './sources/engine-locations.js';
-import type { EnsembleFacts, OpenData } from './sources/open-data.js';
-import { temporaryImage } from './sources/temporary-containers.js';
-import { TemporaryPlace } from './sources/temporary-store.js';
+import type { EnsembleFacts, OpenedData } from './sources/open-data.js';
+import { chooseTemporaryImage } from './sources/temporary-containers.js';
+import { TemporaryStore } from './sources/temporary-store.js';
 import type { ActionContext } from '../action-context.js';
 import { DEFAULT_IMAGE } from '../images/index.js';
 
@@ -69,12 +69,12 @@ export const isPullSkipped = (
  */
 export async function planRestore(
   request: RestoreRequest & { readonly name: string },
-  opened: OpenData,
+  opened: OpenedData,
   target: RestoreTarget,
   context: ActionContext & SourceContext,
 ): Promise<RestorePlan> {
   try {
-    return await planWithNewest(request, opened, target, context);
+    return await planWithNewestSnapshot(request, opened, target, context);
   } catch (error) {
     const { files } = opened.source;
     const [newest, ...older] = snapshotsIn([...files.data.keys()]);
@@ -86,26 +86,33 @@ export async function planRestore(
   }
 }
 
-async function planWithNewest(
+async function planWithNewestSnapshot(
   request: RestoreRequest & { readonly name: string },
-  { source, backup, ensemble = { cluster: request.name, zookeeper: null, settings: DEFAULT_SETTINGS } }: OpenData,
+  { source, backup, ensemble = { cluster: request.name, zookeeper: null, settings: DEFAULT_SETTINGS } }: OpenedData,
   target: RestoreTarget,
   context: ActionContext & SourceContext,
 ): Promise<RestorePlan> {
   const { name, before, dryRun } = request;
-  const chosen = request.settings(target.kept ?? settingsOf(ensemble, name));
+  const chosen = request.settings(target.kept ?? restorableSettingsOf(ensemble, name));
   const image = chosen.image ?? target.image;
-  await refuseOlder(context.engine, image, ensemble);
-  const state = await loadData(source, request, () => new DataNeeds(), context);
-  if (!source.wholeUntil && source.files.datalog.size === 0)
+  await rejectOlderImage(context.engine, image, ensemble);
+  const state = await loadData(source, request, () => new DataRequirements(), context);
+  if (!source.completeUntil && source.files.datalog.size === 0)
     context.observer.warn('without logs, changes since the snapshot was begun are missing, or only partly there');
   const settings = mergeSettings(target.settings ?? DEFAULT_SETTINGS, chosen);
-  const explicitSettings = withNeeded(chosen, state, { settings, typed: request.settings({}) }, context.observer);
+  const explicitSettings = withRequiredSettings(
+    chosen,
+    state,
+    { settings, explicit: request.settings({}) },
+    context.observer,
+  );
   const up = upRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
-  const { data, files } = backup ? { data: state.source, files: backup.files } : await keep(state.source, context);
+  const { data, files } = backup
+    ? { data: state.source, files: backup.files }
+    : await copyToTemporaryFile(state.source, context);
   const isAsBackedUp = backup !== undefined && !before && BigInt(backup.zxid) === state.zxid;
-  const described: BackupManifest = isAsBackedUp
+  const manifest: BackupManifest = isAsBackedUp
     ? backup
     : {
         version: 1,
@@ -119,87 +126,94 @@ async function planWithNewest(
       };
   // The members of a new ensemble are as good a test of a backup, and a failure costs nothing there.
   const isTrusted = isAsBackedUp && !dryRun && (backup.znodes !== null || !target.exists);
-  const { hasDisputedDigests } = described;
-  const loaded = isTrusted ? {} : await tryInServer(data, { ...request, image, settings, hasDisputedDigests }, context);
-  return { data, backup: { ...described, ...loaded }, state, explicitSettings, members };
+  const { hasDisputedDigests } = manifest;
+  const loaded = isTrusted
+    ? {}
+    : await verifyInServer(data, { ...request, image, settings, hasDisputedDigests }, context);
+  return { data, backup: { ...manifest, ...loaded }, state, explicitSettings, members };
 }
 
 /** Adds the settings that the data needs. Throws `refused` if the user has given other values. */
-function withNeeded(
+function withRequiredSettings(
   explicitSettings: ExplicitSettings,
-  { visitor, largestBytes }: LoadedState<DataNeeds>,
-  { settings, typed }: { readonly settings: Settings; readonly typed: ExplicitSettings },
+  { visitor, largestBytes }: LoadedState<DataRequirements>,
+  { settings, explicit }: { readonly settings: Settings; readonly explicit: ExplicitSettings },
   observer: StepObserver,
 ): ExplicitSettings {
-  const needs = { hasTtl: visitor.hasTtl, largestBytes: Math.max(largestBytes, visitor.largestBytes) };
-  const needed = missingSettings(needs, settings).map(({ key, value, why }) => {
-    if (valueOfSetting(typed, key) !== undefined)
-      throw new ZkdError('refused', `The data has ${why}, and needs another value of ${key}`, {
+  const requirements = { hasTtl: visitor.hasTtl, largestBytes: Math.max(largestBytes, visitor.largestBytes) };
+  const additions = findMissingSettings(requirements, settings).map(({ key, value, reason }) => {
+    if (valueOfSetting(explicit, key) !== undefined)
+      throw new ZkdError('refused', `The data has ${reason}, and needs another value of ${key}`, {
         suggestions: [`--set ${key}=${value}`],
       });
-    observer.warn(`the data has ${why}, so the ensemble gets the setting ${key}=${value}`);
+    observer.warn(`the data has ${reason}, so the ensemble gets the setting ${key}=${value}`);
     return [key, value] as const;
   });
-  return needed.length === 0
+  return additions.length === 0
     ? explicitSettings
-    : { ...explicitSettings, set: { ...explicitSettings.set, ...Object.fromEntries(needed) } };
+    : { ...explicitSettings, set: { ...explicitSettings.set, ...Object.fromEntries(additions) } };
 }
 
 /** Copies the files of a server, so that all members get the same, also if the server goes on or is removed. */
-async function keep(
+async function copyToTemporaryFile(
   source: DataSource,
   { defer, observer }: SourceContext,
 ): Promise<{ data: DataSource; files: BackupFile[] }> {
   const step = 'copy the data';
   observer.start(step);
-  const place = await TemporaryPlace.open(defer);
+  const location = await TemporaryStore.open(defer);
   const files: BackupFile[] = [];
   for (const folder of FOLDERS)
     for (const [name, size] of source.files[folder]) {
       const hash = createHash('sha256');
-      await place.add(
+      await location.add(
         `${folder}/${name}`,
-        tapped(source.read(folder, name), (chunk) => hash.update(chunk)),
+        tapChunks(source.read(folder, name), (chunk) => hash.update(chunk)),
       );
-      if (place.folders.get(folder)?.get(name) !== size)
+      if (location.folders.get(folder)?.get(name) !== size)
         throw new ZkdError('failure', `${name} has changed since it was checked`, {
           suggestions: ['Run the same command again'],
         });
       files.push({ path: archivePath(folder, name), sizeBytes: size, usedBytes: size, sha256: hash.digest('hex') });
     }
   observer.end(step, 'done');
-  return { data: sourceOf({ data: { place, path: 'data' }, datalog: { place, path: 'datalog' } }), files };
+  return { data: sourceOf({ data: { location, path: 'data' }, datalog: { location, path: 'datalog' } }), files };
 }
 
-interface Trial extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss' | 'dryRun'> {
+interface VerificationRequest extends Pick<RestoreRequest, 'pull' | 'acceptDataLoss' | 'dryRun'> {
   readonly name: string;
   readonly image: string | undefined;
   readonly settings: Settings;
   readonly hasDisputedDigests: boolean | undefined;
 }
 
-async function tryInServer(
+async function verifyInServer(
   data: DataSource,
-  trial: Trial,
+  request: VerificationRequest,
   context: ActionContext,
 ): Promise<Partial<Pick<BackupManifest, 'znodes' | 'digest'>>> {
   const { engine, observer, signal } = context;
-  const { hasDisputedDigests } = trial;
-  const pull = trial.dryRun ? 'never' : trial.pull;
-  const image = await temporaryImage(engine, { ...trial, pull }, context).catch((error: unknown) => {
-    if (!isPullSkipped(error, trial)) throw error;
+  const { hasDisputedDigests } = request;
+  const pull = request.dryRun ? 'never' : request.pull;
+  const image = await chooseTemporaryImage(engine, { ...request, pull }, context).catch((error: unknown) => {
+    if (!isPullSkipped(error, request)) throw error;
   });
   if (image === undefined) {
     observer.warn('the data is not loaded in a temporary server, because a dry run does not pull the image');
     return {};
   }
-  const server = await CheckServer.create(engine, { cluster: trial.name, image, settings: trial.settings, signal });
+  const server = await VerificationServer.create(engine, {
+    cluster: request.name,
+    image,
+    settings: request.settings,
+    signal,
+  });
   try {
     const copy = new DataCopy(data);
     for await (const bytes of copy.parts()) await server.write(bytes);
-    const { znodes, digest, doubt } = await server.load({ zxid: copy.zxid, hasDisputedDigests }, observer);
-    if (doubt && !trial.acceptDataLoss) throw incompleteData(doubt);
-    if (doubt) observer.warn(`the data is incomplete: ${doubt}`);
+    const { znodes, digest, inconsistency } = await server.load({ zxid: copy.zxid, hasDisputedDigests }, observer);
+    if (inconsistency && !request.acceptDataLoss) throw incompleteDataError(inconsistency);
+    if (inconsistency) observer.warn(`the data is incomplete: ${inconsistency}`);
     return { znodes, digest };
   } finally {
     await server.remove();
@@ -207,32 +221,37 @@ async function tryInServer(
 }
 
 /** Settings that a new ensemble takes from the backup: not those that concern the other ensemble's place. */
-function settingsOf({ settings, cluster }: EnsembleFacts, name: string): ExplicitSettings {
-  const ofPlace = SETTING_KEYS.filter((key) => !SETTINGS[key].isRestored);
+function restorableSettingsOf({ settings, cluster }: EnsembleFacts, name: string): ExplicitSettings {
+  const localKeys = SETTING_KEYS.filter((key) => !SETTINGS[key].isRestored);
   // Only without a given image can another one take the place of the default.
-  const left: readonly string[] = settings.image === DEFAULT_IMAGE ? [...ofPlace, 'image'] : ofPlace;
-  const taken = Object.fromEntries(Object.entries(settings).filter(([key]) => !left.includes(key)));
+  const omittedKeys: readonly string[] = settings.image === DEFAULT_IMAGE ? [...localKeys, 'image'] : localKeys;
+  const restored = Object.fromEntries(Object.entries(settings).filter(([key]) => !omittedKeys.includes(key)));
   // Applications that look for the other ensemble must not write into this one.
-  if (name !== cluster) return { ...taken, clientPort: 'auto' };
+  if (name !== cluster) return { ...restored, clientPort: 'auto' };
   // Backups of earlier releases have no aliases.
   const { clientPort, alias } = { ...DEFAULT_SETTINGS, ...settings };
-  return { ...taken, ...(typeof clientPort === 'number' && { clientPort }), ...(alias.length > 0 && { alias }) };
+  return { ...restored, ...(typeof clientPort === 'number' && { clientPort }), ...(alias.length > 0 && { alias }) };
 }
 
 /** Older releases may not be able to read the data. Does nothing if one of the versions is unknown. */
-export async function refuseOlder(
+export async function rejectOlderImage(
   engine: Engine,
   image: string | undefined,
   { zookeeper }: EnsembleFacts,
 ): Promise<void> {
   const version = image === undefined ? null : imageVersion(await engine.findImage(image));
-  const minor = (full: string): string => full.split('.').slice(0, 2).join('.');
-  if (version === null || zookeeper === null || compareVersions(minor(version), minor(zookeeper)) >= 0) return;
+  const minorVersionOf = (full: string): string => full.split('.').slice(0, 2).join('.');
+  if (
+    version === null ||
+    zookeeper === null ||
+    compareVersions(minorVersionOf(version), minorVersionOf(zookeeper)) >= 0
+  )
+    return;
   throw new ZkdError(
     'refused',
     `The backup is from ZooKeeper ${zookeeper}, and ${version} is older: it may not be able to read it`,
     {
-      suggestions: [`--image zookeeper:${minor(zookeeper)}`],
+      suggestions: [`--image zookeeper:${minorVersionOf(zookeeper)}`],
       details: { from: zookeeper, to: version, override: '--image' },
     },
   );

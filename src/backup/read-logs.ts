@@ -7,7 +7,7 @@ import type { DataSource } from './sources/data-source.js';
 import { readLogFiles, type LogEvent } from './sources/log-files.js';
 
 /** Transactions come in batches, which is several times faster than one by one. */
-export interface LogPart {
+export interface LogBatch {
   /** What is wrong between the last part and this one. */
   readonly fault?: LogFault | undefined;
   readonly transactions: readonly Transaction[];
@@ -20,38 +20,38 @@ export async function* readLogs(
   source: DataSource,
   after?: bigint,
   known: readonly bigint[] = [],
-): AsyncGenerator<LogPart, void, undefined> {
-  const { files, wholeUntil, ensemble } = source;
+): AsyncGenerator<LogBatch, void, undefined> {
+  const { files, completeUntil, ensemble } = source;
   const snapshots = snapshotZxids(files.data);
-  const reached = [...known, ...snapshots, wholeUntil?.zxid ?? 0n];
+  const reached = [...known, ...snapshots, completeUntil?.zxid ?? 0n];
   const chain = new LogChain(after, reached, ensemble?.committed);
-  const explain = (fault: LogFault | undefined): LogFault | undefined =>
+  const mentionUnreadMembers = (fault: LogFault | undefined): LogFault | undefined =>
     fault?.kind === 'loss' && ensemble?.unread ? { ...fault, message: `${fault.message} (${ensemble.unread})` } : fault;
   const events = ensemble
     ? readMembers(ensemble.members, ensemble.committed, { after, before: ensemble.committed.last + 1n })
     : readLogFiles(source, (after ?? -1n) + 1n);
-  let doubt: LogFault | undefined;
+  let truncation: LogFault | undefined;
   for await (const event of events) {
     if ('transactions' in event) {
-      for (const part of inParts(event.transactions, event.server, chain))
-        yield { ...part, fault: explain(part.fault) };
+      for (const part of splitAtFaults(event.transactions, event.server, chain))
+        yield { ...part, fault: mentionUnreadMembers(part.fault) };
       continue;
     }
     const { reader, end, isLast } = event;
     chain.endLog(reader, end);
-    if (isLast && end.kind === 'bare' && !wholeUntil)
-      doubt = {
+    if (isLast && end.kind === 'bare' && !completeUntil)
+      truncation = {
         kind: 'torn',
         message: `${reader.file} may be cut off: it ends at byte ${reader.usedBytes}, without the zeros that ZooKeeper reserves`,
       };
   }
-  yield { fault: explain(chain.finish(snapshots)) ?? doubt, transactions: [], server: source };
+  yield { fault: mentionUnreadMembers(chain.finish(snapshots)) ?? truncation, transactions: [], server: source };
 }
 
-function inParts(transactions: readonly Transaction[], server: DataSource, chain: LogChain): LogPart[] {
+function splitAtFaults(transactions: readonly Transaction[], server: DataSource, chain: LogChain): LogBatch[] {
   if (transactions.length === 0) return [];
   const snapshots = snapshotZxids(server.files.data);
-  const parts: (LogPart & { readonly transactions: Transaction[] })[] = [];
+  const parts: (LogBatch & { readonly transactions: Transaction[] })[] = [];
   for (const transaction of transactions) {
     if (!chain.isNew(transaction)) continue;
     const fault = chain.add(transaction, snapshots);

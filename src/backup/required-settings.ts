@@ -4,13 +4,13 @@ import { formatSize } from '../runtime/text/quantities.js';
 import type { LoggedChange } from './formats/changes.js';
 import type { DataVisitor } from './load-data.js';
 
-const LIMIT = 'jute.maxbuffer';
-const TTL = 'extendedTypesEnabled';
-const DEFAULT_LIMIT = 0xfffff;
+const BUFFER_LIMIT_KEY = 'jute.maxbuffer';
+const TTL_KEY = 'extendedTypesEnabled';
+const DEFAULT_BUFFER_LIMIT = 0xfffff;
 /** Every release reads so much more than its limit. */
-const MARGIN = 1024;
+const BUFFER_MARGIN_BYTES = 1024;
 
-export class DataNeeds implements DataVisitor {
+export class DataRequirements implements DataVisitor {
   hasTtl = false;
   largestBytes = 0;
 
@@ -21,30 +21,30 @@ export class DataNeeds implements DataVisitor {
   }
 }
 
-export interface NeededSetting {
+export interface RequiredSetting {
   readonly key: string;
   readonly value: string;
   /** Completes "the data has ...". */
-  readonly why: string;
+  readonly reason: string;
 }
 
 export function valueOfSetting({ set, javaOptions }: ExplicitSettings, key: string): string | undefined {
-  const isIt = (option: string): boolean => option.replace('-Dzookeeper.', '-D').startsWith(`-D${key}=`);
-  return set?.[key] ?? (javaOptions ?? '').split(/\s+/).findLast(isIt)?.split('=')[1];
+  const setsKey = (option: string): boolean => option.replace('-Dzookeeper.', '-D').startsWith(`-D${key}=`);
+  return set?.[key] ?? (javaOptions ?? '').split(/\s+/).findLast(setsKey)?.split('=')[1];
 }
 
-export function missingSettings(
+export function findMissingSettings(
   { hasTtl = false, largestBytes }: { readonly hasTtl?: boolean; readonly largestBytes: number },
   settings: ExplicitSettings,
-): NeededSetting[] {
-  const needed: NeededSetting[] = [];
-  if (hasTtl && valueOfSetting(settings, TTL) !== 'true')
-    needed.push({ key: TTL, value: 'true', why: 'znodes with a time to live' });
-  if (largestBytes > Number(valueOfSetting(settings, LIMIT) ?? DEFAULT_LIMIT) + MARGIN)
-    needed.push({
-      key: LIMIT,
+): RequiredSetting[] {
+  const missing: RequiredSetting[] = [];
+  if (hasTtl && valueOfSetting(settings, TTL_KEY) !== 'true')
+    missing.push({ key: TTL_KEY, value: 'true', reason: 'znodes with a time to live' });
+  if (largestBytes > Number(valueOfSetting(settings, BUFFER_LIMIT_KEY) ?? DEFAULT_BUFFER_LIMIT) + BUFFER_MARGIN_BYTES)
+    missing.push({
+      key: BUFFER_LIMIT_KEY,
       value: String(2 ** Math.ceil(Math.log2(largestBytes))),
-      why: `a transaction or znode of ${formatSize(largestBytes)}`,
+      reason: `a transaction or znode of ${formatSize(largestBytes)}`,
     });
-  return needed;
+  return missing;
 }

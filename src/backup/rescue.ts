@@ -6,12 +6,12 @@ import {
   type RescueResult,
   type UpContext,
 } from '../cluster/index.js';
-import { epochAfter, restoreLog } from './formats/restore-log.js';
+import { epochAfter, createRestoreLog } from './formats/restore-log.js';
 
 const planEpoch: PlanEpoch = ({ epoch: last, sessions, lastChangeAt }) => {
   const now = Date.now();
   const epoch = epochAfter(last, lastChangeAt === null ? 0 : now - Date.parse(lastChangeAt));
-  return { epoch, log: restoreLog(epoch, sessions, now) };
+  return { epoch, log: createRestoreLog(epoch, sessions, now) };
 };
 
 /** See {@link rescueEnsemble}. */

@@ -17,13 +17,13 @@ import {
 import { ZkdError } from '../errors.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { epochOf } from '../zookeeper/index.js';
-import { folderArchive } from './archive.js';
+import { archiveFolder } from './archive.js';
 import { FOLDERS, zxidIn } from './formats/data-files.js';
-import { epochAfter, restoreLog } from './formats/restore-log.js';
+import { epochAfter, createRestoreLog } from './formats/restore-log.js';
 import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
-import { isPullSkipped, planRestore, refuseOlder, upRequest, type RestorePlan } from './plan-restore.js';
+import { isPullSkipped, planRestore, rejectOlderImage, upRequest, type RestorePlan } from './plan-restore.js';
 import type { RestoreRequest, RestoreResult } from './restore-request.js';
-import { checkSavePresent, savePresent, saveSource, type SaveOptions } from './safety-backup.js';
+import { checkCurrentDataBackup, backUpCurrentData, saveSource, type SaveOptions } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
 import type { DataSource } from './sources/data-source.js';
 import { openData, type DataOrigin } from './sources/open-data.js';
@@ -43,41 +43,42 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     const { from } = request;
     const pull = request.dryRun ? 'never' : request.pull;
     const { engine } = context;
-    const usual = request.name ?? ('cluster' in from ? from.cluster : DEFAULT_CLUSTER);
-    const reader = { name: usual, pull, image: request.settings({}).image };
-    const reading = { ...context, defer, reader, openEngine: async () => engine };
-    const file = 'file' in from ? await openData(from, FOLDERS, reading) : undefined;
-    const name = request.name ?? file?.backup?.cluster ?? usual;
+    const defaultName = request.name ?? ('cluster' in from ? from.cluster : DEFAULT_CLUSTER);
+    const reader = { name: defaultName, pull, image: request.settings({}).image };
+    const sourceContext = { ...context, defer, reader, openEngine: async () => engine };
+    const file = 'file' in from ? await openData(from, FOLDERS, sourceContext) : undefined;
+    const name = request.name ?? file?.backup?.cluster ?? defaultName;
     const target = await findRestoreTarget(engine, name);
-    const id = idOf(file?.backup ?? from, request.before);
+    const id = restoreIdOf(file?.backup ?? from, request.before);
     const earlier = target.earlier?.backup === id ? target.earlier : undefined;
-    if (target.exists && !request.replace && !earlier?.isFilled) throw existsAlready(name);
+    if (target.exists && !request.replace && !earlier?.isFilled) throw alreadyExistsError(name);
     const isOwn = isOwnData(from, name);
-    const named = { ...request, name, ...(earlier && asBegun(earlier, isOwn)) };
+    const namedRequest = { ...request, name, ...(earlier && originOfFirstRun(earlier, isOwn)) };
     const opened =
-      file ?? (await openData(named.from, FOLDERS, reading).catch((error: unknown) => rejectPull(error, request)));
-    const plan = await planRestore(named, opened, target, reading);
+      file ??
+      (await openData(namedRequest.from, FOLDERS, sourceContext).catch((error: unknown) => rejectPull(error, request)));
+    const plan = await planRestore(namedRequest, opened, target, sourceContext);
     const { dryRun, yes } = request;
     const { backup } = plan;
     const sourceFile = isOwn ? (earlier?.source ?? join(request.folder, `${name}-restoring-${id}.tar.gz`)) : undefined;
     if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
     if (earlier?.isFilled) {
       const result = await bringUp(
-        { ...UP_WITH_STORED_SETTINGS, ...upRequest(named, plan), explicitSettings: {}, dryRun },
+        { ...UP_WITH_STORED_SETTINGS, ...upRequest(namedRequest, plan), explicitSettings: {}, dryRun },
         context,
       );
       return { ...result, backup, saved: earlier.saved ?? null };
     }
-    const steps = describe(named, plan, target);
+    const steps = describeSteps(namedRequest, plan, target);
     const change: ChangePlan<RestoreResult> = {
       questions: plan.members.questions,
       async preview() {
         // Stopped members say nothing about a backup, and only a real run starts them again.
         if (target.exists && !target.earlier?.stopped)
-          await checkSavePresent(name, saveOptions(named, target), context);
+          await checkCurrentDataBackup(name, saveOptions(namedRequest, target), context);
         return { cluster: null, changed: true, plan: steps, outages: [], tookMs: 0, backup, saved: null, dryRun };
       },
-      apply: () => write(named, { ...plan, id, sourceFile, source: opened.source }, target, context),
+      apply: () => applyRestore(namedRequest, { ...plan, id, sourceFile, source: opened.source }, target, context),
     };
     return executeChange(change, { dryRun, yes, confirm: context.confirm });
   });
@@ -92,10 +93,10 @@ function rejectPull(error: unknown, request: RestoreRequest): never {
   });
 }
 
-type Named = RestoreRequest & { readonly name: string };
+type NamedRequest = RestoreRequest & { readonly name: string };
 
 /** Says which data it is, so that the same command can finish the work. */
-const idOf = (data: object, before: LogPoint | undefined): string =>
+const restoreIdOf = (data: object, before: LogPoint | undefined): string =>
   createHash('sha256')
     .update(JSON.stringify(data))
     .update(before?.text ?? '')
@@ -105,7 +106,7 @@ const idOf = (data: object, before: LogPoint | undefined): string =>
 const isOwnData = (from: DataOrigin, name: string): boolean => 'cluster' in from && from.cluster === name;
 
 /** Returns the data that the first run has chosen: a duration means another time now, and own files may be gone. */
-function asBegun(
+function originOfFirstRun(
   { before, saved, source }: RestoreMark,
   isOwn: boolean,
 ): Partial<Pick<RestoreRequest, 'from' | 'before'>> {
@@ -124,13 +125,13 @@ interface WritePlan extends RestorePlan {
   readonly sourceFile: string | undefined;
 }
 
-const saveOptions = ({ folder, acceptDataLoss }: Named, { earlier }: RestoreTarget): SaveOptions => ({
+const saveOptions = ({ folder, acceptDataLoss }: NamedRequest, { earlier }: RestoreTarget): SaveOptions => ({
   folder,
   acceptDataLoss,
   isUnfinished: earlier !== undefined && !earlier.stopped,
 });
 
-function describe({ name, folder }: Named, plan: RestorePlan, { exists }: RestoreTarget): string[] {
+function describeSteps({ name, folder }: NamedRequest, plan: RestorePlan, { exists }: RestoreTarget): string[] {
   return [
     ...(exists
       ? [
@@ -139,13 +140,13 @@ function describe({ name, folder }: Named, plan: RestorePlan, { exists }: Restor
         ]
       : []),
     ...plan.members.lines,
-    `give all members ${FOLDERS.flatMap((one) => [...plan.data.files[one].keys()]).join(', ')}`,
+    `give all members ${FOLDERS.flatMap((containerId) => [...plan.data.files[containerId].keys()]).join(', ')}`,
     `end the sessions of that time: ${plan.state.sessions.size}`,
   ];
 }
 
-async function write(
-  request: Named,
+async function applyRestore(
+  request: NamedRequest,
   plan: WritePlan,
   target: RestoreTarget,
   context: ActionContext,
@@ -155,17 +156,17 @@ async function write(
   const { engine, observer } = context;
   const { backup, data, state, id, source, sourceFile } = plan;
   const up = upRequest(request, plan);
-  await refuseOlder(engine, await prepareRestoreTarget(up, target, context), backup);
+  await rejectOlderImage(engine, await prepareRestoreTarget(up, target, context), backup);
   await restartAfterKill(request, context);
   // With the logs since then, the user can still choose a later point in time.
   const since = sourceFile === undefined ? undefined : zxidIn([...data.files.data.keys()].join());
-  const saving = { ...saveOptions(request, target), since };
+  const options = { ...saveOptions(request, target), since };
   const hasSource =
     sourceFile !== undefined &&
-    (sourceFile === earlier?.source || (await saveSource({ name, file: sourceFile }, plan, saving, context)));
-  const present = exists ? await savePresent(name, saving, context) : null;
+    (sourceFile === earlier?.source || (await saveSource({ name, file: sourceFile }, plan, options, context)));
+  const present = exists ? await backUpCurrentData(name, options, context) : null;
   const saved = present?.file ?? earlier?.saved ?? null;
-  const known = [state.zxid, source.wholeUntil?.zxid ?? 0n, ...[...source.files.datalog.keys()].map(zxidIn)];
+  const known = [state.zxid, source.completeUntil?.zxid ?? 0n, ...[...source.files.datalog.keys()].map(zxidIn)];
   // A rescue or another restore may have raised it since the backup.
   const presentEpoch = present ? epochOf(BigInt(present.zxid)) : await readLastEpoch(engine, name);
   const epoch = Math.max(
@@ -173,16 +174,18 @@ async function write(
     epochAfter(presentEpoch, 0),
     earlier?.epoch ?? 0,
   );
-  const last = restoreLog(epoch, state.sessions, Date.now());
+  const last = createRestoreLog(epoch, state.sessions, Date.now());
   const fill = async (containerIds: readonly string[]): Promise<void> => {
-    const [container] = await Promise.all(containerIds.slice(0, 1).map((one) => engine.findContainer(one)));
-    await refuseOlder(engine, container?.imageId, backup);
+    const [container] = await Promise.all(
+      containerIds.slice(0, 1).map((containerId) => engine.findContainer(containerId)),
+    );
+    await rejectOlderImage(engine, container?.imageId, backup);
     const step = `write the backup into ${containerIds.length} member${containerIds.length > 1 ? 's' : ''}`;
     observer.start(step);
     await Promise.all(
-      containerIds.map(async (one) => {
-        await engine.writeArchive(one, '/data', folderArchive(data, 'data'));
-        await engine.writeArchive(one, '/datalog', folderArchive(data, 'datalog', last));
+      containerIds.map(async (containerId) => {
+        await engine.writeArchive(containerId, '/data', archiveFolder(data, 'data'));
+        await engine.writeArchive(containerId, '/datalog', archiveFolder(data, 'datalog', last));
       }),
     );
     observer.end(step, 'done');
@@ -194,7 +197,7 @@ async function write(
   return { ...result, backup, saved };
 }
 
-function existsAlready(name: string): ZkdError {
+function alreadyExistsError(name: string): ZkdError {
   return new ZkdError('conflict', `Ensemble "${name}" exists already`, {
     suggestions: [`To create a second ensemble, pass another NAME, such as ${name}-restored`, '--replace'],
     details: { cluster: name },

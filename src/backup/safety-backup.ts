@@ -8,7 +8,7 @@ import type { BackupManifest } from './formats/manifest.js';
 import type { RestorePlan } from './plan-restore.js';
 import { writeSource } from './save-source.js';
 import { ContainerShell } from './sources/container-shell.js';
-import { memberSource } from './sources/shell-files.js';
+import { openMemberFiles } from './sources/shell-files.js';
 import { withCleanUp } from '../runtime/async/clean-up.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { findVotingSources, type BackupMember, type FinalCopy } from '../cluster/index.js';
@@ -21,9 +21,10 @@ export interface SaveOptions extends Pick<BackupRequest, 'since'> {
   readonly isUnfinished: boolean;
 }
 
-const fileIn = (folder: string, name: string): string => join(folder, backupName(`${name}-before-restore`, new Date()));
+const safetyBackupPath = (folder: string, name: string): string =>
+  join(folder, backupName(`${name}-before-restore`, new Date()));
 
-export interface PresentData {
+export interface SafetyBackup {
   readonly file: string;
   readonly zxid: string;
   /** Writes the file again after writes have stopped. */
@@ -34,13 +35,13 @@ export interface PresentData {
  * Backs up the data that is going to be replaced, while the ensemble serves: most failures show now, and cost no
  * outage. Returns null if that is impossible, and the data may be lost.
  */
-export async function savePresent(
+export async function backUpCurrentData(
   name: string,
   options: SaveOptions,
   context: ActionContext,
-): Promise<PresentData | null> {
+): Promise<SafetyBackup | null> {
   const { since } = options;
-  const file = fileIn(options.folder, name);
+  const file = safetyBackupPath(options.folder, name);
   const write: BackupWriter = (bytes) => writeBackupFile(file, bytes);
   try {
     const members = await findVotingSources(context.engine, name, context);
@@ -53,13 +54,13 @@ export async function savePresent(
         await backUp({ name, verify, since, members: [member] }, write, context);
       },
       onFailure(error) {
-        refuseUnlessAccepted(error, { ...options, isUnfinished: false, name, file }, context);
+        throwUnlessLossAccepted(error, { ...options, isUnfinished: false, name, file }, context);
         context.observer.warn(`${file} may lack the writes after ${manifest.zxid}`);
       },
     };
     return { file, zxid: manifest.zxid, finalCopy };
   } catch (error) {
-    refuseUnlessAccepted(error, { ...options, name, file }, context);
+    throwUnlessLossAccepted(error, { ...options, name, file }, context);
     return null;
   }
 }
@@ -76,7 +77,7 @@ function hasNewSnapshot(
   return withCleanUp(async (defer) => {
     const shell = await ContainerShell.open(engine, containerId, signal);
     defer(() => shell.close());
-    const { data } = (await memberSource(shell)).files;
+    const { data } = (await openMemberFiles(shell)).files;
     const [newest = ''] = snapshotsIn([...data.keys()]);
     return !files.some(({ path, sizeBytes }) => path === archivePath('data', newest) && sizeBytes === data.get(newest));
   });
@@ -93,24 +94,28 @@ export async function saveSource(
     await writeSource(target.file, plan);
     return true;
   } catch (error) {
-    refuseUnlessAccepted(error, { ...options, ...target }, context);
+    throwUnlessLossAccepted(error, { ...options, ...target }, context);
     return false;
   }
 }
 
-/** Rejects like {@link savePresent} if no member can be copied or the folder is not writable, but writes nothing. */
-export async function checkSavePresent(name: string, options: SaveOptions, context: ActionContext): Promise<void> {
-  const file = fileIn(options.folder, name);
+/** Rejects like {@link backUpCurrentData} if no member can be copied or the folder is not writable, but writes nothing. */
+export async function checkCurrentDataBackup(
+  name: string,
+  options: SaveOptions,
+  context: ActionContext,
+): Promise<void> {
+  const file = safetyBackupPath(options.folder, name);
   try {
     await findVotingSources(context.engine, name, context);
     await checkBackupFile(file);
   } catch (error) {
-    refuseUnlessAccepted(error, { ...options, name, file }, context);
+    throwUnlessLossAccepted(error, { ...options, name, file }, context);
   }
 }
 
 /** Throws after a failed backup, unless the restore may continue without it. */
-function refuseUnlessAccepted(
+function throwUnlessLossAccepted(
   error: unknown,
   { name, file, acceptDataLoss, isUnfinished }: SaveOptions & { readonly name: string; readonly file: string },
   context: ActionContext,

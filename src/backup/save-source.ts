@@ -8,7 +8,7 @@ import type { Engine } from '../engine/index.js';
 import { gzip } from '../runtime/streams/compress.js';
 import { DataCopy, endArchive } from './archive.js';
 import { writeBackupFile } from './backup-file.js';
-import { formatManifest, MANIFEST } from './formats/manifest.js';
+import { formatManifest, MANIFEST_NAME } from './formats/manifest.js';
 import type { RestorePlan } from './plan-restore.js';
 
 /** Writes the planned data as a backup. */
@@ -17,7 +17,7 @@ export async function writeSource(file: string, { data, backup }: RestorePlan): 
   const copy = new DataCopy(data);
   async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
     yield* copy.parts();
-    yield* endArchive({ name: MANIFEST, content: formatManifest({ ...facts, files: copy.files }) });
+    yield* endArchive({ name: MANIFEST_NAME, content: formatManifest({ ...facts, files: copy.files }) });
   }
   await writeBackupFile(file, gzip(archive()));
 }

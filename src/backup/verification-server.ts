@@ -11,15 +11,15 @@ import { hasReason, ZkdError } from '../errors.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
 import type { StepObserver } from '../runtime/step-observer.js';
 import { formatHex, parseMonitor, parseServerStatus } from '../zookeeper/index.js';
-import { LARGEST_BYTES } from './formats/transaction-log.js';
-import { LIFETIME_MS, removeAbandoned, temporaryLabels } from './sources/temporary-containers.js';
+import { MAX_RECORD_BYTES } from './formats/transaction-log.js';
+import { MAX_LIFETIME_MS, removeAbandonedContainers, temporaryLabels } from './sources/temporary-containers.js';
 import { MIB } from '../runtime/bytes.js';
 
 /** The folder for the data is none of the image's volumes, because podman cannot unpack one archive into several. */
-const HOME = '/conf';
+const DATA_ROOT = '/conf';
 const PORT = 2181;
-const ZOO_CFG = `dataDir=${HOME}/data
-dataLogDir=${HOME}/datalog
+const ZOO_CFG = `dataDir=${DATA_ROOT}/data
+dataLogDir=${DATA_ROOT}/datalog
 clientPort=${PORT}
 tickTime=2000
 extendedTypesEnabled=true
@@ -27,7 +27,7 @@ admin.enableServer=false
 4lw.commands.whitelist=srvr,mntr
 `;
 /** A server that is starting may accept a connection and never answer on it. */
-const ask = (word: string): string[] => [
+const probeCommand = (word: string): string[] => [
   'timeout',
   '5',
   'bash',
@@ -36,9 +36,9 @@ const ask = (word: string): string[] => [
 ];
 
 /** The server is created before the largest transaction is known. */
-const JAVA_OPTIONS = `-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Djute.maxbuffer=${LARGEST_BYTES}`;
+const JAVA_OPTIONS = `-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -Djute.maxbuffer=${MAX_RECORD_BYTES}`;
 
-export interface CheckServerSpec {
+export interface VerificationServerSpec {
   readonly cluster: string;
   /** Id of the image that the ensemble runs. */
   readonly image: string;
@@ -55,28 +55,28 @@ export interface ExpectedData {
 export interface LoadedData {
   readonly znodes: number;
   /** Set if the tree is not the one that the files describe. */
-  readonly doubt: string | undefined;
+  readonly inconsistency: string | undefined;
   /** A checksum of the whole tree; null for servers before 3.6. */
   readonly digest: string | null;
 }
 
-export class CheckServer {
+export class VerificationServer {
   readonly #engine: Engine;
   readonly #id: string;
   readonly #signal: AbortSignal;
   readonly #archive = new PassThrough();
-  readonly #written: Promise<void>;
+  readonly #upload: Promise<void>;
 
   /** Creates the container, which takes data from now on. The caller has to remove it. */
-  static async create(engine: Engine, spec: CheckServerSpec): Promise<CheckServer> {
-    await removeAbandoned(engine);
+  static async create(engine: Engine, spec: VerificationServerSpec): Promise<VerificationServer> {
+    await removeAbandonedContainers(engine);
     const { cluster, image, settings, signal } = spec;
     const heapMib = Math.floor(settings.heapBytes / MIB);
     const id = await engine.createContainer({
       name: `zkd-${cluster}-backup-${randomBytes(4).toString('hex')}`,
       image,
       user: `${ZOOKEEPER_UID}:${ZOOKEEPER_UID}`,
-      command: ['timeout', String(LIFETIME_MS / 1000), 'zkServer.sh', 'start-foreground'],
+      command: ['timeout', String(MAX_LIFETIME_MS / 1000), 'zkServer.sh', 'start-foreground'],
       env: { ZK_SERVER_HEAP: String(heapMib), SERVER_JVMFLAGS: JAVA_OPTIONS, JMXDISABLE: 'true' },
       labels: temporaryLabels(cluster),
       network: 'none',
@@ -85,17 +85,17 @@ export class CheckServer {
       dropAllCapabilities: true,
       noNewPrivileges: true,
     });
-    return new CheckServer(engine, id, signal);
+    return new VerificationServer(engine, id, signal);
   }
 
   private constructor(engine: Engine, id: string, signal: AbortSignal) {
     this.#engine = engine;
     this.#id = id;
     this.#signal = signal;
-    this.#written = engine.writeArchive(id, HOME, this.#archive);
+    this.#upload = engine.writeArchive(id, DATA_ROOT, this.#archive);
     // Whoever writes gets the error.
     this.#archive.on('error', () => undefined);
-    this.#written.catch((error: unknown) => this.#archive.destroy(error as Error));
+    this.#upload.catch((error: unknown) => this.#archive.destroy(error as Error));
   }
 
   /** Takes the next part of the archive, as fast as the engine writes it. */
@@ -110,67 +110,70 @@ export class CheckServer {
     const step = 'load the data in a temporary server';
     observer.start(step);
     this.#archive.end();
-    await this.#written;
+    await this.#upload;
     const engine = this.#engine;
     const owner = { mode: 0o644, uid: ZOOKEEPER_UID, gid: ZOOKEEPER_UID };
-    await engine.writeFiles(this.#id, [{ path: `${HOME}/zoo.cfg`, content: ZOO_CFG, ...owner }]);
+    await engine.writeFiles(this.#id, [{ path: `${DATA_ROOT}/zoo.cfg`, content: ZOO_CFG, ...owner }]);
     await engine.startContainer(this.#id);
-    const answer = await retryUntil(() => this.#ask('srvr'), {
-      timeoutMs: LIFETIME_MS,
+    const response = await retryUntil(() => this.#probe('srvr'), {
+      timeoutMs: MAX_LIFETIME_MS,
       intervalMs: 200,
       signal: this.#signal,
     });
-    const mismatches = parseMonitor((await this.#ask('mntr')) ?? '').get('zk_digest_mismatches_count');
-    const log = await this.#log();
-    const reached = parseServerStatus(answer ?? '').zxid ?? 0n;
-    if (reached < zxid) throw unloadable(`it stops at ${formatHex(reached)} of ${formatHex(zxid)}`);
+    const mismatches = parseMonitor((await this.#probe('mntr')) ?? '').get('zk_digest_mismatches_count');
+    const log = await this.#readLog();
+    const loadedZxid = parseServerStatus(response ?? '').zxid ?? 0n;
+    if (loadedZxid < zxid) throw unloadableError(`it stops at ${formatHex(loadedZxid)} of ${formatHex(zxid)}`);
     const hasMismatch = Number(mismatches) > 0;
     if (hasMismatch && hasDisputedDigests)
       observer.warn('the digests in the logs cannot verify the tree, because a leader with other data wrote them');
-    const doubt = log.some((line) => line.includes('is not covering the snapshot digest'))
+    const inconsistency = log.some((line) => line.includes('is not covering the snapshot digest'))
       ? 'transactions are missing at its end'
       : hasMismatch && !hasDisputedDigests
         ? 'the tree has another digest than the logs say'
         : undefined;
-    const znodes = Number(/^Node count: (\d+)/m.exec(answer ?? '')?.[1] ?? 0);
-    observer.end(step, doubt ? 'failed' : 'done', `${znodes} znodes`);
+    const znodes = Number(/^Node count: (\d+)/m.exec(response ?? '')?.[1] ?? 0);
+    observer.end(step, inconsistency ? 'failed' : 'done', `${znodes} znodes`);
     return {
       znodes,
-      doubt,
+      inconsistency,
       digest: log.map((line) => /Snapshot loaded in .* digest is (-?\d+)/.exec(line)?.[1]).find(Boolean) ?? null,
     };
   }
 
   async remove(): Promise<void> {
     this.#archive.destroy();
-    await this.#written.catch(() => undefined);
+    await this.#upload.catch(() => undefined);
     await this.#engine.removeContainer(this.#id, { force: true, anonymousVolumes: true });
   }
 
   /** Returns undefined while the server does not serve yet. */
-  async #ask(word: string): Promise<string | undefined> {
+  async #probe(word: string): Promise<string | undefined> {
     try {
-      const { stdout } = await this.#engine.exec(this.#id, { command: ask(word) });
-      const answer = stdout.toString();
-      return answer === '' || /not currently serving/.test(answer) ? undefined : answer;
+      const { stdout } = await this.#engine.exec(this.#id, { command: probeCommand(word) });
+      const response = stdout.toString();
+      return response === '' || /not currently serving/.test(response) ? undefined : response;
     } catch (error) {
       if (!hasReason(error, 'not-running')) throw error;
-      const log = await this.#log();
-      throw unloadable(log.findLast((line) => /exception|error/i.test(line)) ?? log.at(-1) ?? 'the server ends', error);
+      const log = await this.#readLog();
+      throw unloadableError(
+        log.findLast((line) => /exception|error/i.test(line)) ?? log.at(-1) ?? 'the server ends',
+        error,
+      );
     }
   }
 
-  async #log(): Promise<string[]> {
+  async #readLog(): Promise<string[]> {
     const lines: string[] = [];
     for await (const { line } of this.#engine.logs(this.#id)) lines.push(line);
     return lines;
   }
 }
 
-export const unloadable = (why: string, cause?: unknown): ZkdError =>
-  new ZkdError('failure', `The data is not usable, because ZooKeeper cannot load it: ${why}`, {
+export const unloadableError = (reason: string, cause?: unknown): ZkdError =>
+  new ZkdError('failure', `The data is not usable, because ZooKeeper cannot load it: ${reason}`, {
     cause,
-    ...(/OutOfMemory/.test(why)
+    ...(/OutOfMemory/.test(reason)
       ? { suggestions: ['Give the ensemble a larger --heap'] }
       : { details: { reason: 'unloadable' } }),
   });

@@ -93,7 +93,7 @@ export {
 export { checkExternalServers } from './health/external/external-status.js';
 export { heal, type HealResult } from './actions/heal.js';
 export { FAULT_ROLES, MEMBER_FAULTS, type FaultTarget } from './model/fault.js';
-export { hitMembers, type FaultResult } from './faults/inject-fault.js';
+export { injectFault, type FaultResult } from './faults/inject-fault.js';
 export { expireSessions } from './faults/expire.js';
 export { planDrill, type DrillProgress, type DrillResult } from './drill/drill.js';
 export { chooseScenarios, type ScenarioResult } from './drill/scenarios.js';

@@ -7,7 +7,7 @@ import https from 'node:https';
 import { text } from 'node:stream/consumers';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Address, ServerStatus } from '../zookeeper/index.js';
-import { askAdmin, readAdminStatus, type AdminCommand } from './admin-words.js';
+import { queryAdmin, readAdminStatus, type AdminCommand } from './admin-words.js';
 
 export interface AdminTarget {
   readonly url: URL;
@@ -19,14 +19,15 @@ export interface AdminTarget {
 }
 
 /** A balancer that picks one of three members at random misses the right one in 1 of 130 series of this length. */
-const CONNECTIONS = 12;
-const TURNS = 3;
-const OTHER_SERVER = 'it belongs to another server than the client port. Pass both addresses of the same server';
+const MAX_CONNECTION_ATTEMPTS = 12;
+const VERIFICATION_ROUNDS = 3;
+const OTHER_SERVER_MESSAGE =
+  'it belongs to another server than the client port. Pass both addresses of the same server';
 
 export class AdminServer {
   readonly #agent: http.Agent;
   readonly #queries = new WorkPool(1);
-  #connections = 0;
+  #connectionCount = 0;
   #isVerified = false;
   #isOtherServer = false;
 
@@ -36,27 +37,27 @@ export class AdminServer {
   }
 
   /** Rejects unless the server behind the client port has given the answer. */
-  ask(word: string, timeoutMs: number): Promise<string | undefined> {
+  probe(word: string, timeoutMs: number): Promise<string | undefined> {
     return this.#queries.run(async () => {
-      for (let attempt = 0; attempt < CONNECTIONS && !this.#isOtherServer; attempt += 1) {
+      for (let attempt = 0; attempt < MAX_CONNECTION_ATTEMPTS && !this.#isOtherServer; attempt += 1) {
         if (this.#isVerified || (await this.#verify(timeoutMs))) {
-          const connections = this.#connections;
+          const connectionCount = this.#connectionCount;
           this.#isVerified = false;
-          const answer = await askAdmin(this.#commands(timeoutMs), word);
-          this.#isVerified = connections === this.#connections || (await this.#verify(timeoutMs));
-          if (this.#isVerified) return answer;
+          const result = await queryAdmin(this.#commandSender(timeoutMs), word);
+          this.#isVerified = connectionCount === this.#connectionCount || (await this.#verify(timeoutMs));
+          if (this.#isVerified) return result;
         }
         this.#disconnect();
       }
       this.#isOtherServer = true;
-      throw new Error(OTHER_SERVER);
+      throw new Error(OTHER_SERVER_MESSAGE);
     });
   }
 
   /** Returns the answer of whichever server a new connection reaches, unless that is known to be a wrong one. */
-  askAnyServer(word: string, timeoutMs: number): Promise<string | undefined> {
-    if (this.#isOtherServer) return Promise.reject(new Error(OTHER_SERVER));
-    return this.#queries.run(() => askAdmin(this.#commands(timeoutMs), word).finally(() => this.#disconnect()));
+  probeAnyServer(word: string, timeoutMs: number): Promise<string | undefined> {
+    if (this.#isOtherServer) return Promise.reject(new Error(OTHER_SERVER_MESSAGE));
+    return this.#queries.run(() => queryAdmin(this.#commandSender(timeoutMs), word).finally(() => this.#disconnect()));
   }
 
   #disconnect(): void {
@@ -67,10 +68,10 @@ export class AdminServer {
   /** It is the same server if each `srvr` increments the counter that the AdminServer reports. */
   #verify(timeoutMs: number): Promise<boolean> {
     return this.target.verifications.run(async () => {
-      let before = await readAdminStatus(this.#commands(timeoutMs));
-      for (let turn = 0; turn < TURNS; turn += 1) {
+      let before = await readAdminStatus(this.#commandSender(timeoutMs));
+      for (let round = 0; round < VERIFICATION_ROUNDS; round += 1) {
         const { mode, isReadOnly, received = NaN } = await this.target.readStatus(timeoutMs);
-        const after = await readAdminStatus(this.#commands(timeoutMs));
+        const after = await readAdminStatus(this.#commandSender(timeoutMs));
         const isBetween = before.received < received && received <= after.received;
         if (!isBetween || after.mode !== (isReadOnly ? 'read-only' : mode)) return false;
         before = after;
@@ -79,7 +80,7 @@ export class AdminServer {
     });
   }
 
-  #commands(timeoutMs: number): AdminCommand {
+  #commandSender(timeoutMs: number): AdminCommand {
     return async (command) => {
       const response = await this.#request(command, timeoutMs);
       const body = await text(response);
@@ -101,7 +102,7 @@ export class AdminServer {
       const request = (url.protocol === 'https:' ? https : http).get(address, options, resolve);
       request.on('error', reject);
       request.on('socket', (socket) => {
-        if (socket.connecting) this.#connections += 1;
+        if (socket.connecting) this.#connectionCount += 1;
       });
     });
   }

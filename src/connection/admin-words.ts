@@ -8,21 +8,21 @@ export type AdminCommand = (command: string) => Promise<string>;
 
 /** Session ids do not fit into a number, so long ones are read as text. */
 function parse(text: string): Fields {
-  const exact = text.replace(/"(?:[^"\\]|\\.)*"|(?<![\d.])-?\d{15,}(?![\d.eE])/g, (token) =>
+  const withQuotedIds = text.replace(/"(?:[^"\\]|\\.)*"|(?<![\d.])-?\d{15,}(?![\d.eE])/g, (token) =>
     token.startsWith('"') ? token : `"${token}"`,
   );
-  const { error, command, ...fields } = JSON.parse(exact) as Fields;
+  const { error, command, ...fields } = JSON.parse(withQuotedIds) as Fields;
   if (typeof error === 'string' || command === undefined)
     throw new Error(typeof error === 'string' ? error : 'it is no AdminServer');
   return fields;
 }
 
-const idOf = (decimal: unknown): string => formatHex(BigInt.asUintN(64, BigInt(String(decimal))));
+const toSessionId = (decimal: unknown): string => formatHex(BigInt.asUintN(64, BigInt(String(decimal))));
 const entriesOf = (value: unknown): [string, unknown][] => Object.entries(value ?? {});
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
-const pathsBySession = (value: unknown, mark: string): string[] =>
+const formatPathsBySession = (value: unknown, suffix: string): string[] =>
   entriesOf(value).flatMap(([id, paths]) => [
-    `${idOf(id)}${mark}`,
+    `${toSessionId(id)}${suffix}`,
     ...listOf(paths).map((path) => `\t${String(path)}`),
   ]);
 
@@ -36,22 +36,22 @@ const CONNECTION_FIELDS = {
   llat: 'last_latency',
 };
 
-function connectionLine(fields: Fields): string {
+function formatConnection(fields: Fields): string {
   const pairs = Object.entries(CONNECTION_FIELDS).map(([name, field]) => `${name}=${String(fields[field])}`);
-  return `${String(fields['remote_socket_address'])}[1](sid=${idOf(fields['session_id'] ?? 0)},${pairs.join()})`;
+  return `${String(fields['remote_socket_address'])}[1](sid=${toSessionId(fields['session_id'] ?? 0)},${pairs.join()})`;
 }
 
-const WORDS: Readonly<Record<string, (read: (command: string) => Promise<Fields>) => Promise<string[]>>> = {
+const TRANSLATORS: Readonly<Record<string, (read: (command: string) => Promise<Fields>) => Promise<string[]>>> = {
   mntr: async (read) => entriesOf(await read('monitor')).map(([key, value]) => `zk_${key}\t${String(value)}`),
   envi: async (read) => entriesOf(await read('environment')).map((entry) => entry.join('=')),
-  wchc: async (read) => pathsBySession((await read('watches'))['session_id_to_watched_paths'], ''),
-  cons: async (read) => (Object.values(await read('connections')).flatMap(listOf) as Fields[]).map(connectionLine),
+  wchc: async (read) => formatPathsBySession((await read('watches'))['session_id_to_watched_paths'], ''),
+  cons: async (read) => (Object.values(await read('connections')).flatMap(listOf) as Fields[]).map(formatConnection),
   async dump(read) {
     const { expiry_time_to_session_ids: sessions, session_id_to_ephemeral_paths: paths } = await read('dump');
     return [
-      ...entriesOf(sessions).flatMap(([, ids]) => listOf(ids).map(idOf)),
+      ...entriesOf(sessions).flatMap(([, ids]) => listOf(ids).map(toSessionId)),
       'ephemeral nodes dump:',
-      ...pathsBySession(paths, ':'),
+      ...formatPathsBySession(paths, ':'),
     ];
   },
   async conf(read) {
@@ -71,8 +71,8 @@ export async function readAdminStatus(admin: AdminCommand): Promise<{ mode: stri
   return { mode: String(statistics?.['server_state']), received: Number(statistics?.['packets_received']) };
 }
 
-export const hasAdminCommand = (word: string): boolean => Object.hasOwn(WORDS, word);
+export const hasAdminCommand = (word: string): boolean => Object.hasOwn(TRANSLATORS, word);
 
 /** Undefined if the AdminServer has nothing like this word. */
-export const askAdmin = async (admin: AdminCommand, word: string): Promise<string | undefined> =>
-  (await WORDS[word]?.(async (command) => parse(await admin(command))))?.join('\n');
+export const queryAdmin = async (admin: AdminCommand, word: string): Promise<string | undefined> =>
+  (await TRANSLATORS[word]?.(async (command) => parse(await admin(command))))?.join('\n');

@@ -37,7 +37,7 @@ export async function checkPasswords(
     for (const user of users) {
       const entries = acl.filter(({ scheme, id }) => scheme === 'digest' && id.startsWith(`${user}:`));
       if (entries.length === 0) continue;
-      const isRight = matches(entries, passwords, path === denial.path ? denial.permission : undefined);
+      const isRight = matchesPassword(entries, passwords, path === denial.path ? denial.permission : undefined);
       return isRight === undefined ? undefined : { user, path, isRight };
     }
   }
@@ -53,7 +53,7 @@ async function readAcl(session: ZooKeeperSession, path: string): Promise<readonl
   }
 }
 
-function matches(
+function matchesPassword(
   entries: readonly AclEntry[],
   passwords: readonly string[],
   missing: Permission | undefined,

@@ -32,14 +32,14 @@ interface Network {
 }
 
 /** How long to wait for optional answers. */
-const PATIENCE_MS = 1000;
+const OPTIONAL_PROBE_TIMEOUT_MS = 1000;
 const RESOLVE_TIMEOUT_MS = 2000;
 
 export class Connection {
   readonly servers: readonly ServerAddress[];
   #access: Access;
   readonly #network: Network;
-  readonly #ask: FourLetterProbe;
+  readonly #probe: FourLetterProbe;
   readonly #visits = new WorkPool(1);
 
   constructor(access: Access, network: Network) {
@@ -47,7 +47,7 @@ export class Connection {
     const { refresh } = access;
     this.#access = { ...access, ...(refresh && { refresh: async () => this.#adoptKeys(await refresh()) }) };
     this.#network = network;
-    this.#ask = withTlsDiagnosis((...question) => network.queryServer(...question));
+    this.#probe = withTlsDiagnosis((...args) => network.queryServer(...args));
   }
 
   /** Keys that a session has got also serve four-letter words and later sessions. */
@@ -70,10 +70,10 @@ export class Connection {
 
   /** Returns an address for each IP address of a name, in one address family. Queries no server. */
   async resolveAddresses(): Promise<Address[]> {
-    const resolve = async (given: Address): Promise<Address[]> => {
-      const ips = isIP(given.host) ? [] : await this.#resolveHost(given.host);
+    const resolve = async (configured: Address): Promise<Address[]> => {
+      const ips = isIP(configured.host) ? [] : await this.#resolveHost(configured.host);
       const hosts = ips.some(isIPv4) ? ips.filter(isIPv4) : ips;
-      return hosts.length > 1 ? hosts.map((host) => ({ ...given, host, name: given.host })) : [given];
+      return hosts.length > 1 ? hosts.map((host) => ({ ...configured, host, name: configured.host })) : [configured];
     };
     return (await Promise.all(this.addresses.map(resolve))).flat();
   }
@@ -135,25 +135,25 @@ export class Connection {
   }
 
   readonly probe: FourLetterProbe = (address, word, options) =>
-    this.#ask({ ...address, tls: this.#access.tls }, word, options);
+    this.#probe({ ...address, tls: this.#access.tls }, word, options);
 
   /** The newest transaction id that any server reports within a second; null if none does. */
   async readZxid(signal: AbortSignal): Promise<string | null> {
-    const answers = await Promise.all(this.#askAll('srvr', signal).map((answer) => answer.catch(() => '')));
-    const newest = answers
-      .map((answer) => parseServerStatus(answer).zxid ?? 0n)
-      .reduce((most, zxid) => (zxid > most ? zxid : most), 0n);
+    const responses = await Promise.all(this.#probeAll('srvr', signal).map((response) => response.catch(() => '')));
+    const newest = responses
+      .map((response) => parseServerStatus(response).zxid ?? 0n)
+      .reduce((max, zxid) => (zxid > max ? zxid : max), 0n);
     return newest > 0n ? formatHex(newest) : null;
   }
 
   /** The values from which the servers compute a session's expiry, if one reports them within a second. */
   readTicks(signal: AbortSignal): Promise<ServerTicks> {
-    const answers = this.#askAll('conf', signal).map(async (answer) => {
-      const { tickMs, hasObservers } = parseServerConfiguration(await answer);
+    const responses = this.#probeAll('conf', signal).map(async (response) => {
+      const { tickMs, hasObservers } = parseServerConfiguration(await response);
       if (tickMs === null) throw new ZkdError('failure', 'No server reports its tick time');
       return { tickMs, hasObservers };
     });
-    return Promise.any(answers).catch(() => ({ tickMs: null, hasObservers: false }));
+    return Promise.any(responses).catch(() => ({ tickMs: null, hasObservers: false }));
   }
 
   /** Returns a better error if a node is missing because the chroot of the session does not exist. */
@@ -169,7 +169,7 @@ export class Connection {
     });
   }
 
-  #askAll(word: string, signal: AbortSignal): Promise<string>[] {
-    return this.servers.map((address) => this.probe(address, word, { timeoutMs: PATIENCE_MS, signal }));
+  #probeAll(word: string, signal: AbortSignal): Promise<string>[] {
+    return this.servers.map((address) => this.probe(address, word, { timeoutMs: OPTIONAL_PROBE_TIMEOUT_MS, signal }));
   }
 }

@@ -10,7 +10,7 @@ export type Credentials = NonNullable<SessionOptions['auth']>;
  * Parses credentials, one `scheme:credential` per line. Ignores empty lines, lines that begin with `#`, and spaces
  * around a line. Errors never contain the credentials.
  */
-export function parseCredentials(text: string, where: string): Credentials {
+export function parseCredentials(text: string, source: string): Credentials {
   const lines = splitLines(text).map((line, index) => ({ line: line.trim(), number: index + 1 }));
   return lines
     .filter(({ line }) => line !== '' && !line.startsWith('#'))
@@ -19,7 +19,7 @@ export function parseCredentials(text: string, where: string): Credentials {
       if (!match)
         throw new ZkdError(
           'usage',
-          `${where}, line ${number}: not a credential of the form scheme:credential, such as digest:user:password`,
+          `${source}, line ${number}: not a credential of the form scheme:credential, such as digest:user:password`,
         );
       return { scheme: match[1] ?? '', credential: match[2] ?? '' };
     });

@@ -3,7 +3,14 @@ import { isIP, isIPv6 } from 'node:net';
 import { ZkdError } from '../errors.js';
 import type { ProbeFailure } from '../reasons.js';
 import { formatServer, parseServerStatus, type Address, type FourLetterProbe } from '../zookeeper/index.js';
-import { canFollow, counterOf, countSwitches, fitOneServer, stateOf, type StatusSample } from './server-counters.js';
+import {
+  canFollow,
+  counterOf,
+  countSwitches,
+  couldBeOneServer,
+  stateOf,
+  type StatusSample,
+} from './server-counters.js';
 
 export interface DistinctServer {
   /** `host:port` as the user gave it, or `ip:port` if that name has several servers. */
@@ -26,7 +33,7 @@ export interface ServerSearch {
 
 /** One IP address of an entry of the connection string. */
 interface Endpoint {
-  readonly given: Address;
+  readonly configured: Address;
   readonly address: Address;
   /** `ip:port`, as far as it is known. */
   readonly socket: string;
@@ -34,76 +41,76 @@ interface Endpoint {
 }
 
 /** Short, because the caller probes a server that does not answer once more. */
-const FIRST_TIMEOUT_MS = 1000;
-const TIMEOUT_MS = 2000;
+const SHORT_PROBE_TIMEOUT_MS = 1000;
+const PROBE_TIMEOUT_MS = 2000;
 /** A balancer that picks one of two similar servers at random goes unnoticed in 1 of 1000 series of this length. */
-const SAMPLES = 14;
+const SAMPLE_COUNT = 14;
 /** Slow connections get fewer samples. */
 const MIN_SAMPLES = 6;
-const SAMPLING_MS = 300;
-const CLOSED_SAMPLES = 3;
+const SLOW_SAMPLING_MS = 300;
+const MAX_CLOSED_SAMPLES = 3;
 /** A balancer may pick a server that is down, and then does not answer. So one timeout does not end a series. */
-const SILENT_IN_A_ROW = 2;
-const SILENT_SAMPLES = 4;
+const MAX_CONSECUTIVE_TIMEOUTS = 2;
+const MAX_TIMEOUTS = 4;
 /** The length of a series in which an answer does not fit the previous one. */
-const SAMPLES_IN_DOUBT = 40;
+const EXTENDED_SAMPLE_COUNT = 40;
 /** An election explains two switches: out of a quorum, and into the next one. */
-const BALANCED_SWITCHES = 3;
+const MIN_BALANCER_SWITCHES = 3;
 /** How often two addresses take turns before they count as one server. */
-const TURNS = 3;
+const COMPARISON_ROUNDS = 3;
 
 /** Returns the servers in the order of the connection string. One that does not answer is listed, too. */
 export async function findServers(addresses: readonly Address[], search: ServerSearch): Promise<DistinctServer[]> {
-  const endpoints = await Promise.all(addresses.map((given) => probeEndpoints(given, search)));
+  const endpoints = await Promise.all(addresses.map((configured) => probeEndpoints(configured, search)));
   const distinct: Endpoint[] = [];
   for (const endpoint of endpoints.flat()) {
     if (!(await isKnown(endpoint, distinct, search))) distinct.push(endpoint);
   }
   return distinct.map((endpoint) => {
-    const siblings = endpoints.flat().filter(({ given }) => given === endpoint.given);
-    const isOnlyServer = distinct.filter(({ given }) => given === endpoint.given).length === 1;
+    const siblings = endpoints.flat().filter(({ configured }) => configured === endpoint.configured);
+    const isOnlyServer = distinct.filter(({ configured }) => configured === endpoint.configured).length === 1;
     const isFirstChoice = siblings[0] === endpoint;
     return {
-      name: formatServer(isOnlyServer && isFirstChoice ? endpoint.given : endpoint.address),
+      name: formatServer(isOnlyServer && isFirstChoice ? endpoint.configured : endpoint.address),
       address: endpoint.address,
       isBalanced: isBalanced(endpoint),
       states: [...new Set(endpoint.samples.flatMap((sample) => stateOf(sample) ?? []))].sort(),
-      mayBeUnused: !answers(endpoint) && siblings.some(answers),
+      mayBeUnused: !hasResponded(endpoint) && siblings.some(hasResponded),
     };
   });
 }
 
-const answers = ({ samples }: Endpoint): boolean => samples.some((sample) => stateOf(sample) !== undefined);
-const isBalanced = ({ samples }: Endpoint): boolean => countSwitches(samples) >= BALANCED_SWITCHES;
+const hasResponded = ({ samples }: Endpoint): boolean => samples.some((sample) => stateOf(sample) !== undefined);
+const isBalanced = ({ samples }: Endpoint): boolean => countSwitches(samples) >= MIN_BALANCER_SWITCHES;
 const hasCounter = ({ samples }: Endpoint): boolean => samples.some((sample) => counterOf(sample) !== undefined);
 
-async function probeEndpoints(given: Address, search: ServerSearch): Promise<Endpoint[]> {
-  const resolved = isIP(given.host) ? [] : await search.resolveHost(given.host);
+async function probeEndpoints(configured: Address, search: ServerSearch): Promise<Endpoint[]> {
+  const resolved = isIP(configured.host) ? [] : await search.resolveHost(configured.host);
   // Name servers rotate their answers.
   const ips = [...new Set(resolved)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
-  const addresses = ips.length > 1 ? ips.map((host) => ({ ...given, host, name: given.host })) : [given];
+  const addresses = ips.length > 1 ? ips.map((host) => ({ ...configured, host, name: configured.host })) : [configured];
   const started = await Promise.all(
-    addresses.map(async (address) => ({ address, first: await takeSample(address, FIRST_TIMEOUT_MS, search) })),
+    addresses.map(async (address) => ({ address, first: await takeSample(address, SHORT_PROBE_TIMEOUT_MS, search) })),
   );
   // Simultaneous series could take turns at one round-robin balancer, so that each always reaches the same server.
   const endpoints: Endpoint[] = [];
   for (const { address, first } of started) {
-    const socket = formatServer({ host: ips[endpoints.length] ?? given.host, port: given.port });
-    endpoints.push({ given, address, socket, samples: await takeSeries(address, first, search) });
+    const socket = formatServer({ host: ips[endpoints.length] ?? configured.host, port: configured.port });
+    endpoints.push({ configured, address, socket, samples: await takeSeries(address, first, search) });
   }
-  const kept = withoutSecondFamily(endpoints);
+  const kept = preferOneAddressFamily(endpoints);
   // Without any answer, it is unknown which address the server uses.
-  return kept.length === 1 && !kept.some(answers) ? kept.map((one) => ({ ...one, address: given })) : kept;
+  return kept.length === 1 && !kept.some(hasResponded) ? kept.map((one) => ({ ...one, address: configured })) : kept;
 }
 
 /**
  * Keeps the address family in which more servers answer. Addresses of the other one stay only if they can be compared
  * with these: most are the same servers again, or have nothing that listens.
  */
-function withoutSecondFamily(endpoints: readonly Endpoint[]): Endpoint[] {
+function preferOneAddressFamily(endpoints: readonly Endpoint[]): Endpoint[] {
   const ipv6 = endpoints.filter(({ address }) => isIPv6(address.host));
   const ipv4 = endpoints.filter((endpoint) => !ipv6.includes(endpoint));
-  const prefersIpv6 = ipv4.length === 0 || ipv6.filter(answers).length > ipv4.filter(answers).length;
+  const prefersIpv6 = ipv4.length === 0 || ipv6.filter(hasResponded).length > ipv4.filter(hasResponded).length;
   const [first, second] = prefersIpv6 ? [ipv6, ipv4] : [ipv4, ipv6];
   return [...first, ...second.filter((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint))];
 }
@@ -112,30 +119,30 @@ function withoutSecondFamily(endpoints: readonly Endpoint[]): Endpoint[] {
 async function takeSeries(address: Address, first: StatusSample, search: ServerSearch): Promise<StatusSample[]> {
   const startedAt = performance.now();
   const samples = [first];
-  const isEnough = (): boolean => {
+  const hasEnoughSamples = (): boolean => {
     const failure = samples.at(-1)?.failure;
     if (failure === 'silent') return hasWaitedEnough(samples);
     // A balancer closes the connection if it has picked a server that is down.
     if (samples.every((sample) => stateOf(sample) === undefined))
-      return failure !== 'closed' || samples.length >= CLOSED_SAMPLES;
+      return failure !== 'closed' || samples.length >= MAX_CLOSED_SAMPLES;
     const switches = countSwitches(samples);
-    if (switches > 0 && switches < BALANCED_SWITCHES) return samples.length >= SAMPLES_IN_DOUBT;
-    const isSlow = performance.now() - startedAt > SAMPLING_MS;
-    return samples.length >= (isSlow ? MIN_SAMPLES : SAMPLES);
+    if (switches > 0 && switches < MIN_BALANCER_SWITCHES) return samples.length >= EXTENDED_SAMPLE_COUNT;
+    const isSlow = performance.now() - startedAt > SLOW_SAMPLING_MS;
+    return samples.length >= (isSlow ? MIN_SAMPLES : SAMPLE_COUNT);
   };
-  while (!isEnough()) {
-    const timeoutMs = samples.some(isSilent) ? FIRST_TIMEOUT_MS : TIMEOUT_MS;
+  while (!hasEnoughSamples()) {
+    const timeoutMs = samples.some(hasTimedOut) ? SHORT_PROBE_TIMEOUT_MS : PROBE_TIMEOUT_MS;
     samples.push(await takeSample(address, timeoutMs, search));
   }
   return samples;
 }
 
-const isSilent = ({ failure }: StatusSample): boolean => failure === 'silent';
+const hasTimedOut = ({ failure }: StatusSample): boolean => failure === 'silent';
 
 function hasWaitedEnough(samples: readonly StatusSample[]): boolean {
-  if (countSwitches(samples) >= BALANCED_SWITCHES) return true;
-  if (samples.filter(isSilent).length >= SILENT_SAMPLES) return true;
-  return samples.slice(-SILENT_IN_A_ROW).filter(isSilent).length === SILENT_IN_A_ROW;
+  if (countSwitches(samples) >= MIN_BALANCER_SWITCHES) return true;
+  if (samples.filter(hasTimedOut).length >= MAX_TIMEOUTS) return true;
+  return samples.slice(-MAX_CONSECUTIVE_TIMEOUTS).filter(hasTimedOut).length === MAX_CONSECUTIVE_TIMEOUTS;
 }
 
 async function takeSample(address: Address, timeoutMs: number, { probe, signal }: ServerSearch): Promise<StatusSample> {
@@ -160,12 +167,12 @@ async function isKnown(endpoint: Endpoint, known: readonly Endpoint[], search: S
 /** Two addresses are one server if each request to one of them increments the counter that the other one reports. */
 async function isSameServer(one: Endpoint, other: Endpoint, search: ServerSearch): Promise<boolean> {
   const areComparable = [one, other].every((endpoint) => hasCounter(endpoint) && !isBalanced(endpoint));
-  const answered = ({ samples }: Endpoint): StatusSample[] => samples.filter(({ status }) => status);
-  if (!areComparable || !fitOneServer(answered(one), answered(other))) return false;
-  let previous = await takeSample(one.address, TIMEOUT_MS, search);
-  for (let turn = 0; turn < TURNS; turn += 1) {
+  const responsesOf = ({ samples }: Endpoint): StatusSample[] => samples.filter(({ status }) => status);
+  if (!areComparable || !couldBeOneServer(responsesOf(one), responsesOf(other))) return false;
+  let previous = await takeSample(one.address, PROBE_TIMEOUT_MS, search);
+  for (let round = 0; round < COMPARISON_ROUNDS; round += 1) {
     for (const { address } of [other, one]) {
-      const sample = await takeSample(address, TIMEOUT_MS, search);
+      const sample = await takeSample(address, PROBE_TIMEOUT_MS, search);
       if (counterOf(sample) === undefined || !canFollow(previous, sample)) return false;
       previous = sample;
     }

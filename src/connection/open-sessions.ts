@@ -10,23 +10,23 @@ export interface Connected {
 export class OpenSessions {
   /** Whether ZooKeeper has answered once. Before that, a failure is more likely a mistake than an outage. */
   hasConnected = false;
-  readonly #all = new Map<Promise<ZooKeeperSession>, ZooKeeperSession | undefined>();
+  readonly #sessions = new Map<Promise<ZooKeeperSession>, ZooKeeperSession | undefined>();
 
   async open(connection: Connection, options: Partial<SessionOptions>): Promise<Connected> {
     // A task that runs for months opens many sessions. Those that have failed or ended are forgotten.
-    for (const [key, session] of this.#all)
-      if (session?.state === 'closed' || session?.state === 'expired') this.#all.delete(key);
+    for (const [key, session] of this.#sessions)
+      if (session?.state === 'closed' || session?.state === 'expired') this.#sessions.delete(key);
     const opening = connection.open(options);
-    this.#all.set(opening, undefined);
-    opening.catch(() => this.#all.delete(opening));
+    this.#sessions.set(opening, undefined);
+    opening.catch(() => this.#sessions.delete(opening));
     const session = await opening;
-    this.#all.set(opening, session);
+    this.#sessions.set(opening, session);
     this.hasConnected = true;
     return { session, connection };
   }
 
   /** Also waits for those that are being opened. New ones may follow. */
   async close(): Promise<void> {
-    await Promise.allSettled(Array.from(this.#all.keys(), async (opening) => (await opening).close()));
+    await Promise.allSettled(Array.from(this.#sessions.keys(), async (opening) => (await opening).close()));
   }
 }

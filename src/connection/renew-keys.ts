@@ -3,7 +3,7 @@ import { sharesServer, type TlsOptions } from '../zookeeper/index.js';
 import type { Access } from './connection.js';
 
 /** The shortest time between two reads during an outage. */
-const INTERVAL_MS = 1000;
+const MIN_READ_INTERVAL_MS = 1000;
 
 /**
  * Reads the keys again whenever a session reconnects. A rotation restarts every member before it rejects the old keys,
@@ -17,7 +17,7 @@ export function withRenewedKeys(access: Access, read: () => Promise<Access>): Ac
     const current = await read().catch(() => undefined);
     // The ensemble's keys are only for its own addresses.
     if (current?.tls && sharesServer(current.servers, access.servers)) tls = current.tls;
-    nextReadAt = performance.now() + INTERVAL_MS;
+    nextReadAt = performance.now() + MIN_READ_INTERVAL_MS;
   };
   return {
     ...access,

@@ -35,22 +35,22 @@ export function canFollow(earlier: StatusSample, later: StatusSample): boolean {
 
 /** Counts the successive answers that cannot have come from the same server. */
 export function countSwitches(samples: readonly StatusSample[]): number {
-  const answers = samples.filter((sample) => stateOf(sample) !== undefined);
-  const variants = new Set(answers.map((sample) => `${stateOf(sample)} ${sample.status?.received}`));
+  const responses = samples.filter((sample) => stateOf(sample) !== undefined);
+  const variants = new Set(responses.map((sample) => `${stateOf(sample)} ${sample.status?.received}`));
   // A counter that never moves is no evidence.
   if (variants.size === 1) return 0;
-  return answers.filter((sample, index) => {
-    const previous = answers[index - 1];
+  return responses.filter((sample, index) => {
+    const previous = responses[index - 1];
     return previous !== undefined && !canFollow(previous, sample);
   }).length;
 }
 
 /** Whether the answers from two addresses, which may overlap in time, fit one server. */
-export function fitOneServer(some: readonly StatusSample[], others: readonly StatusSample[]): boolean {
-  const fit = (one: StatusSample, other: StatusSample): boolean => {
-    if (one.endedAt <= other.startedAt) return canFollow(one, other);
-    if (other.endedAt <= one.startedAt) return canFollow(other, one);
-    return stateOf(one) === stateOf(other);
+export function couldBeOneServer(some: readonly StatusSample[], others: readonly StatusSample[]): boolean {
+  const areConsistent = (a: StatusSample, b: StatusSample): boolean => {
+    if (a.endedAt <= b.startedAt) return canFollow(a, b);
+    if (b.endedAt <= a.startedAt) return canFollow(b, a);
+    return stateOf(a) === stateOf(b);
   };
-  return some.every((one) => others.every((other) => fit(one, other)));
+  return some.every((a) => others.every((b) => areConsistent(a, b)));
 }

@@ -12,25 +12,25 @@ import {
   type ServerAddress,
 } from '../zookeeper/index.js';
 import { AdminServer } from './admin-server.js';
-import { askAdmin, hasAdminCommand, type AdminCommand } from './admin-words.js';
+import { queryAdmin, hasAdminCommand, type AdminCommand } from './admin-words.js';
 import type { Connection } from './connection.js';
-import READ_INSIDE from './read-inside.sh';
+import READ_FACTS_SCRIPT from './read-inside.sh';
 import { findServerContainer } from './server-container.js';
 
 export interface InspectorOptions {
   /** One for each server, in their order, or for the servers on the same hosts. */
   readonly adminUrls: readonly URL[];
   /** Undefined if no engine answers. */
-  readonly queryEngine: <T>(ask: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
+  readonly queryEngine: <T>(query: (engine: Engine) => Promise<T>) => Promise<T | undefined>;
   readonly warn: (text: string) => void;
 }
 
-const INSIDE_MS = 5000;
-const HTTP_INSIDE = String.raw`exec 3<>"/dev/tcp/127.0.0.1/$0" && printf 'GET /commands/%s HTTP/1.0\r\n\r\n' "$1" >&3 && cat <&3`;
+const EXEC_TIMEOUT_MS = 5000;
+const HTTP_GET_SCRIPT = String.raw`exec 3<>"/dev/tcp/127.0.0.1/$0" && printf 'GET /commands/%s HTTP/1.0\r\n\r\n' "$1" >&3 && cat <&3`;
 
 export class ServerInspector {
   readonly #containers = new Map<string, Promise<ContainerDetails | undefined>>();
-  readonly #insides = new Map<string, Promise<ReadonlyMap<string, string> | undefined>>();
+  readonly #containerFacts = new Map<string, Promise<ReadonlyMap<string, string> | undefined>>();
   readonly #urls: ReadonlyMap<string, URL>;
   readonly #admins = new Map<string, AdminServer>();
   readonly #verifications = new WorkPool(1);
@@ -44,32 +44,32 @@ export class ServerInspector {
   }
 
   /** Queries the AdminServer for a word that is not allowed, and if the client port takes no further connection. */
-  readonly probe: FourLetterProbe = (server, word, how) => this.#ask(server, word, how, false);
+  readonly probe: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, false);
 
   /** The same for a balancer: the answer may come from any of its servers. */
-  readonly askAnyServer: FourLetterProbe = (server, word, how) => this.#ask(server, word, how, true);
+  readonly probeAnyServer: FourLetterProbe = (server, word, options) => this.#probe(server, word, options, true);
 
-  async #ask(
+  async #probe(
     server: Address,
     word: string,
-    how: Parameters<FourLetterProbe>[2],
+    options: Parameters<FourLetterProbe>[2],
     isAnyServer: boolean,
   ): Promise<string> {
     try {
-      return await this.connection.probe(server, word, how);
+      return await this.connection.probe(server, word, options);
     } catch (error) {
       if (!hasReason(error, 'not-whitelisted', 'closed') || !hasAdminCommand(word)) throw error;
       // A client port that takes no connection cannot be compared with the AdminServer.
-      const verifies = !isAnyServer && !hasReason(error, 'closed');
-      const answer = await this.#askAdmin(server, word, how.timeoutMs, verifies);
-      if (answer === undefined) throw error;
-      return answer;
+      const verifiesServer = !isAnyServer && !hasReason(error, 'closed');
+      const response = await this.#queryAdmin(server, word, options.timeoutMs, verifiesServer);
+      if (response === undefined) throw error;
+      return response;
     }
   }
 
   /** `id`: that of the container, if the caller knows it. */
   container(server: ServerAddress, id?: string | null): Promise<ContainerDetails | undefined> {
-    return once(this.#containers, server, () =>
+    return memoize(this.#containers, server, () =>
       this.options.queryEngine((engine) => (id ? engine.findContainer(id) : findServerContainer(engine, server))),
     );
   }
@@ -80,20 +80,20 @@ export class ServerInspector {
   }
 
   /** See `read-inside.sh`. */
-  inside(server: ServerAddress): Promise<ReadonlyMap<string, string> | undefined> {
-    return once(this.#insides, server, async () => {
-      const text = await this.#run(server, [READ_INSIDE]);
+  readContainerFacts(server: ServerAddress): Promise<ReadonlyMap<string, string> | undefined> {
+    return memoize(this.#containerFacts, server, async () => {
+      const text = await this.#runScript(server, [READ_FACTS_SCRIPT]);
       return text ? parsePairs(text) : undefined;
     });
   }
 
-  async #run(server: ServerAddress, script: readonly string[]): Promise<string | undefined> {
+  async #runScript(server: ServerAddress, script: readonly string[]): Promise<string | undefined> {
     const container = await this.container(server);
     if (container?.state !== 'running') return undefined;
-    const command = ['timeout', String(INSIDE_MS / 1000), 'bash', '-c', ...script];
+    const command = ['timeout', String(EXEC_TIMEOUT_MS / 1000), 'bash', '-c', ...script];
     const result = await this.options.queryEngine((engine) =>
       waitAtMost(
-        INSIDE_MS,
+        EXEC_TIMEOUT_MS,
         engine.exec(container.id, { command }).catch(() => undefined),
       ),
     );
@@ -103,41 +103,46 @@ export class ServerInspector {
   #adminAt(url: URL, server: Address): AdminServer {
     const readStatus = async (timeoutMs: number) =>
       parseServerStatus(await this.connection.probe(server, 'srvr', { timeoutMs }));
-    return once(
+    return memoize(
       this.#admins,
       server,
       () => new AdminServer({ url, server, readStatus, verifications: this.#verifications }),
     );
   }
 
-  async #askAdmin(server: Address, word: string, timeoutMs: number, verifies: boolean): Promise<string | undefined> {
-    const given = formatServer({ host: server.name ?? server.host, port: server.port });
-    const url = this.#urls.get(given);
+  async #queryAdmin(
+    server: Address,
+    word: string,
+    timeoutMs: number,
+    verifiesServer: boolean,
+  ): Promise<string | undefined> {
+    const configuredAddress = formatServer({ host: server.name ?? server.host, port: server.port });
+    const url = this.#urls.get(configuredAddress);
     if (url) {
       const admin = this.#adminAt(url, server);
       try {
-        return await (verifies ? admin.ask(word, timeoutMs) : admin.askAnyServer(word, timeoutMs));
+        return await (verifiesServer ? admin.probe(word, timeoutMs) : admin.probeAnyServer(word, timeoutMs));
       } catch (error) {
-        const why = messageOf((error as Error).cause ?? error);
-        const warning = `the AdminServer at ${url.origin} cannot be used for ${formatServer(server)}: ${why}`;
+        const reason = messageOf((error as Error).cause ?? error);
+        const warning = `the AdminServer at ${url.origin} cannot be used for ${formatServer(server)}: ${reason}`;
         if (!this.#warnings.has(warning)) this.options.warn(warning);
         this.#warnings.add(warning);
         return undefined;
       }
     }
-    const inside = await this.inside(server);
-    if (!inside || inside.get('admin.enableServer') === 'false') return undefined;
+    const containerFacts = await this.readContainerFacts(server);
+    if (!containerFacts || containerFacts.get('admin.enableServer') === 'false') return undefined;
     const read: AdminCommand = async (command) =>
-      (await this.#run(server, [HTTP_INSIDE, inside.get('admin.serverPort') ?? '8080', command]))?.split(
-        '\r\n\r\n',
-      )[1] ?? '';
-    return askAdmin(read, word).catch(() => undefined);
+      (
+        await this.#runScript(server, [HTTP_GET_SCRIPT, containerFacts.get('admin.serverPort') ?? '8080', command])
+      )?.split('\r\n\r\n')[1] ?? '';
+    return queryAdmin(read, word).catch(() => undefined);
   }
 }
 
-function once<T>(known: Map<string, T>, server: ServerAddress, find: () => T): T {
-  const found = known.get(formatServer(server)) ?? find();
-  known.set(formatServer(server), found);
+function memoize<T>(cache: Map<string, T>, server: ServerAddress, find: () => T): T {
+  const found = cache.get(formatServer(server)) ?? find();
+  cache.set(formatServer(server), found);
   return found;
 }
 

@@ -31,13 +31,13 @@ interface Content {
 const isPkcs12 = (bytes: Buffer): boolean =>
   /^30(80|81..|82....|83......|[0-7].)02010330/.test(bytes.toString('hex', 0, 9));
 
-const wrong = (file: string, what: string, ...suggestions: string[]): ZkdError =>
+const fileError = (file: string, what: string, ...suggestions: string[]): ZkdError =>
   new ZkdError('usage', `File ${JSON.stringify(file)} ${what}`, { suggestions, details: { file } });
 
 /** The result as a list, which is empty if it cannot be made. */
-function tried<T>(make: () => T): T[] {
+function tryParse<T>(parse: () => T): T[] {
   try {
-    return [make()];
+    return [parse()];
   } catch {
     return [];
   }
@@ -54,45 +54,46 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsOptions> {
     contents.set(file, content);
     return content;
   };
-  const authorities = (await read(ca, 'The certificate authorities')).certificates;
-  if (authorities.length === 0) throw wrong(ca, `has no certificate: --${prefix}-ca needs those of the authorities`);
-  if (cert === undefined) return { ca: asPem(authorities) };
+  const caCertificates = (await read(ca, 'The certificate authorities')).certificates;
+  if (caCertificates.length === 0)
+    throw fileError(ca, `has no certificate: --${prefix}-ca needs those of the authorities`);
+  if (cert === undefined) return { ca: asPem(caCertificates) };
   const { key: keyFile = cert } = files;
-  const own = await read(cert, 'The client certificate');
-  const other = await read(keyFile, 'The private key');
-  if (own.certificates.length === 0)
-    throw wrong(
+  const certContent = await read(cert, 'The client certificate');
+  const keyContent = await read(keyFile, 'The private key');
+  if (certContent.certificates.length === 0)
+    throw fileError(
       cert,
-      `has no certificate${other.certificates.length > 0 ? `: --${prefix}-cert and --${prefix}-key are swapped` : ''}`,
+      `has no certificate${keyContent.certificates.length > 0 ? `: --${prefix}-cert and --${prefix}-key are swapped` : ''}`,
     );
-  const keys = other.keys();
-  if (keys.length === 0) throw wrong(keyFile, `has no private key: give its file with --${prefix}-key`);
+  const keys = keyContent.keys();
+  if (keys.length === 0) throw fileError(keyFile, `has no private key: give its file with --${prefix}-key`);
   for (const key of keys) {
-    const first = own.certificates.find((certificate) => certificate.checkPrivateKey(key));
+    const first = certContent.certificates.find((certificate) => certificate.checkPrivateKey(key));
     if (!first) continue;
     const tls = {
-      ca: asPem(authorities),
-      cert: asPem([first, ...own.certificates.filter((one) => one !== first)]),
+      ca: asPem(caCertificates),
+      cert: asPem([first, ...certContent.certificates.filter((certificate) => certificate !== first)]),
       key: Buffer.from(key.export({ type: 'pkcs8', format: 'pem' })),
     };
     try {
       secureContextOf(tls);
     } catch (error) {
-      throw wrong(cert, `cannot be used: ${messageOf(error)}`);
+      throw fileError(cert, `cannot be used: ${messageOf(error)}`);
     }
     return tls;
   }
-  throw wrong(keyFile, `has the key of another certificate than that in ${JSON.stringify(cert)}`);
+  throw fileError(keyFile, `has the key of another certificate than that in ${JSON.stringify(cert)}`);
 }
 
 const asPem = (certificates: readonly X509Certificate[]): Buffer =>
-  Buffer.from(certificates.map((one) => one.toString()).join(''));
+  Buffer.from(certificates.map((certificate) => certificate.toString()).join(''));
 
 async function decode(bytes: Buffer, file: string, files: TlsFiles): Promise<Content> {
   const passphrases = [...files.passphrases, ''];
   if (['feedfeed', 'cececece'].includes(bytes.toString('hex', 0, 4))) {
     const stores = `-srckeystore ${asShellWord(file)} -destkeystore ${asShellWord(`${file.replace(/\.jks$/i, '')}.p12`)}`;
-    throw wrong(
+    throw fileError(
       file,
       'is a Java key store (JKS): convert it to PKCS12',
       `keytool -importkeystore ${stores} -deststoretype PKCS12`,
@@ -104,32 +105,35 @@ async function decode(bytes: Buffer, file: string, files: TlsFiles): Promise<Con
       const pem = pkcs12ToPem(bytes, passphrase);
       if (pem !== undefined) return decode(Buffer.from(pem), file, files);
     }
-    throw locked(file, 'a PKCS12 store', files);
+    throw lockedFileError(file, 'a PKCS12 store', files);
   }
   const text = asUtf8(bytes).toString();
   if (!text.includes('-----BEGIN ')) {
     const keys = () =>
       (['pkcs8', 'pkcs1', 'sec1'] as const).flatMap((type) =>
         passphrases.flatMap((passphrase) =>
-          tried(() => createPrivateKey({ key: bytes, format: 'der', type, passphrase })),
+          tryParse(() => createPrivateKey({ key: bytes, format: 'der', type, passphrase })),
         ),
       );
-    return { certificates: tried(() => new X509Certificate(bytes)), keys };
+    return { certificates: tryParse(() => new X509Certificate(bytes)), keys };
   }
-  const keyOf = (key: string): KeyObject => {
-    const [opened] = passphrases.flatMap((passphrase) => tried(() => createPrivateKey({ key, passphrase })));
-    if (opened) return opened;
+  const decryptKey = (key: string): KeyObject => {
+    const [decrypted] = passphrases.flatMap((passphrase) => tryParse(() => createPrivateKey({ key, passphrase })));
+    if (decrypted) return decrypted;
     throw key.includes('ENCRYPTED')
-      ? locked(file, 'an encrypted key', files)
-      : wrong(file, 'has a damaged private key');
+      ? lockedFileError(file, 'an encrypted key', files)
+      : fileError(file, 'has a damaged private key');
   };
-  const certificates = findPemBlocks(text, 'CERTIFICATE').flatMap((block) => tried(() => new X509Certificate(block)));
-  if (certificates.length === 0 && text.includes('CERTIFICATE-----')) throw wrong(file, 'has a damaged certificate');
-  return { certificates, keys: () => findPemBlocks(text, 'PRIVATE KEY').map(keyOf) };
+  const certificates = findPemBlocks(text, 'CERTIFICATE').flatMap((block) =>
+    tryParse(() => new X509Certificate(block)),
+  );
+  if (certificates.length === 0 && text.includes('CERTIFICATE-----'))
+    throw fileError(file, 'has a damaged certificate');
+  return { certificates, keys: () => findPemBlocks(text, 'PRIVATE KEY').map(decryptKey) };
 }
 
-const locked = (file: string, what: string, { passphrases, prefix }: TlsFiles): ZkdError =>
-  wrong(
+const lockedFileError = (file: string, what: string, { passphrases, prefix }: TlsFiles): ZkdError =>
+  fileError(
     file,
     `is ${what}, ${passphrases.length > 0 ? 'and the passphrase does not open it' : 'which needs a passphrase'}`,
     `--${prefix}-passphrase-file FILE, or the variable ZKD_${prefix.toUpperCase().replace('-', '_')}_PASSPHRASE`,

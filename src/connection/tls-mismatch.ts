@@ -12,9 +12,9 @@ import {
   type FourLetterProbe,
 } from '../zookeeper/index.js';
 
-const TIMEOUT_MS = 1500;
+const PROBE_TIMEOUT_MS = 1500;
 /** How long a diagnosis is valid. A server may be converted while a command runs. */
-const VALID_MS = 30_000;
+const DIAGNOSIS_TTL_MS = 30_000;
 
 interface Diagnosis {
   readonly isMismatch: Promise<boolean>;
@@ -22,46 +22,46 @@ interface Diagnosis {
 }
 
 /** Returns a probe that tries the other protocol once if an address that has never answered fails. */
-export function withTlsDiagnosis(ask: FourLetterProbe): FourLetterProbe {
-  const answering = new Set<string>();
+export function withTlsDiagnosis(probe: FourLetterProbe): FourLetterProbe {
+  const responsive = new Set<string>();
   const diagnoses = new Map<string, Diagnosis>();
   return async (address, word, options) => {
     const key = `${formatServer(address)} ${address.tls ? 'TLS' : 'plain'}`;
-    const known = (): Promise<boolean> | undefined => {
+    const cachedDiagnosis = (): Promise<boolean> | undefined => {
       const diagnosis = diagnoses.get(key);
       return diagnosis && performance.now() < diagnosis.expiresAt ? diagnosis.isMismatch : undefined;
     };
-    if (await known()) throw mismatchError(address);
+    if (await cachedDiagnosis()) throw mismatchError(address);
     try {
-      const answer = await ask(address, word, options);
-      answering.add(key);
-      return answer;
+      const response = await probe(address, word, options);
+      responsive.add(key);
+      return response;
     } catch (error) {
-      if (isAnswer(error)) answering.add(key);
+      if (isServerResponse(error)) responsive.add(key);
       const isSymptom = hasReason(error, address.tls ? 'closed' : 'silent');
-      if (!isSymptom || answering.has(key)) throw error;
-      if (!known()) {
-        const isMismatch = speaksOtherProtocol(address, ask, options.signal);
-        diagnoses.set(key, { isMismatch, expiresAt: performance.now() + VALID_MS });
+      if (!isSymptom || responsive.has(key)) throw error;
+      if (!cachedDiagnosis()) {
+        const isMismatch = speaksOtherProtocol(address, probe, options.signal);
+        diagnoses.set(key, { isMismatch, expiresAt: performance.now() + DIAGNOSIS_TTL_MS });
       }
-      const isMismatch = await known();
+      const isMismatch = await cachedDiagnosis();
       options.signal?.throwIfAborted();
       throw isMismatch ? mismatchError(address) : error;
     }
   };
 }
 
-const isAnswer = (error: unknown): boolean => hasReason(error, 'not-serving', 'not-whitelisted');
+const isServerResponse = (error: unknown): boolean => hasReason(error, 'not-serving', 'not-whitelisted');
 
-async function speaksOtherProtocol(address: Address, ask: FourLetterProbe, signal?: AbortSignal): Promise<boolean> {
+async function speaksOtherProtocol(address: Address, probe: FourLetterProbe, signal?: AbortSignal): Promise<boolean> {
   const other = { ...address, tls: address.tls ? undefined : {} };
   try {
-    await ask(other, 'srvr', { timeoutMs: TIMEOUT_MS, ...(signal && { signal }) });
+    await probe(other, 'srvr', { timeoutMs: PROBE_TIMEOUT_MS, ...(signal && { signal }) });
     return true;
   } catch (error) {
     // Only a server that speaks TLS can have a problem with a certificate.
     const problem = tlsProblemOf(error);
-    return isAnswer(error) || (problem !== undefined && problem !== NO_TLS);
+    return isServerResponse(error) || (problem !== undefined && problem !== NO_TLS);
   }
 }
 

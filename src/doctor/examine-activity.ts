@@ -15,9 +15,9 @@ import {
 } from '../zookeeper/index.js';
 import type { Activity, BusyClient } from './server-facts.js';
 
-const INTERVAL_MS = 1000;
+const SAMPLE_INTERVAL_MS = 1000;
 /** Requests per second. */
-const BUSY_CLIENT_RATE = 10;
+const MIN_BUSY_REQUESTS_PER_SECOND = 10;
 
 export interface ActivityRequest extends Pick<InspectorOptions, 'queryEngine'> {
   /** Sends a four-letter word, and returns undefined if there is no answer. */
@@ -36,10 +36,10 @@ interface Sample {
 
 export async function examineActivity(request: ActivityRequest): Promise<Activity> {
   const first = await takeSample(request);
-  const own = await request.timeOwnSession();
-  await pause(Math.max(0, first.takenAtMs + INTERVAL_MS / 2 - performance.now()), request.signal);
+  const sessionResult = await request.timeOwnSession();
+  await pause(Math.max(0, first.takenAtMs + SAMPLE_INTERVAL_MS / 2 - performance.now()), request.signal);
   const middle = await readStatus(request);
-  await pause(Math.max(0, first.takenAtMs + INTERVAL_MS - performance.now()), request.signal);
+  await pause(Math.max(0, first.takenAtMs + SAMPLE_INTERVAL_MS - performance.now()), request.signal);
   const last = await takeSample(request);
   return {
     samples: [first.status, middle, last.status].filter((status) => status !== undefined),
@@ -47,8 +47,8 @@ export async function examineActivity(request: ActivityRequest): Promise<Activit
     interval: first.metrics && last.metrics && measureInterval(first.metrics, last.metrics),
     connections: last.connections ?? first.connections,
     busiestClient: await findBusiestClient(first, last, request),
-    ownSession: own?.ownSession,
-    loginError: own?.loginError,
+    ownSession: sessionResult?.ownSession,
+    loginError: sessionResult?.loginError,
   };
 }
 
@@ -65,8 +65,8 @@ async function takeSample(request: ActivityRequest): Promise<Sample> {
 }
 
 async function readStatus({ query }: ActivityRequest): Promise<ServerStatus | undefined> {
-  const answer = await query('srvr');
-  return answer === undefined ? undefined : parseServerStatus(answer);
+  const response = await query('srvr');
+  return response === undefined ? undefined : parseServerStatus(response);
 }
 
 async function findBusiestClient(
@@ -78,7 +78,7 @@ async function findBusiestClient(
   const [busiest] = measureSessions(first.connections, last.connections);
   if (!busiest) return undefined;
   const requestsPerSecond = (1000 * busiest.requests) / (last.takenAtMs - first.takenAtMs);
-  if (requestsPerSecond < BUSY_CLIENT_RATE) return undefined;
+  if (requestsPerSecond < MIN_BUSY_REQUESTS_PER_SECOND) return undefined;
   const { session, address } = busiest;
   const clients = await queryEngine((engine) =>
     readClients(engine, ({ addresses }) => addresses.includes(hostOf(address))),

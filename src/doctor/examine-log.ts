@@ -6,7 +6,7 @@ import type { ContainerDetails, LogLine } from '../engine/index.js';
 export type ServerLog = LogAnalysis;
 
 /** Stack traces and health checks fill most of a log. */
-const LINES_READ = 5000;
+const MAX_LOG_LINES = 5000;
 
 /** Returns undefined if the log cannot be read, as with some log drivers. */
 export function examineLog(
@@ -21,7 +21,7 @@ export function examineLog(
   const state = container.state === 'running' || container.state === 'paused' ? runningState : 'stopped';
   return queryEngine(async (engine) => {
     const lines: LogLine[] = [];
-    for await (const line of engine.logs(container.id, { tail: LINES_READ, signal })) lines.push(line);
+    for await (const line of engine.logs(container.id, { tail: MAX_LOG_LINES, signal })) lines.push(line);
     return analyzeLog(lines, { nowMs: await engine.readClock(), state });
   }).catch(() => undefined);
 }

@@ -8,7 +8,7 @@ import {
   type StatusCheck,
 } from '../cluster/index.js';
 import { parseMonitor, type Address } from '../zookeeper/index.js';
-import { askWord, type Examination } from './examine-server.js';
+import { tryProbe, type ExaminationContext } from './examine-server.js';
 import type { NonMemberFacts } from './facts.js';
 import type { ServerFacts } from './server-facts.js';
 
@@ -17,24 +17,24 @@ export async function examineNonMembers(
   { view, status, lockOut }: StatusCheck,
   servers: readonly ServerFacts[],
   addressOf: (name: string) => Address,
-  how: Examination,
+  context: ExaminationContext,
 ): Promise<NonMemberFacts | undefined> {
-  if (view.nonMembers && lockOut) return { ...view.nonMembers, cure: lockOut };
+  if (view.nonMembers && lockOut) return { ...view.nonMembers, fix: lockOut };
   const [leader, ...otherLeaders] = servers.filter((server) => server.status?.mode === 'leader');
   const listed = view.members.find(({ id }) => id === status.cluster.leader)?.health.servers;
   if (leader?.metrics?.value('synced_followers') === undefined || otherLeaders.length > 0 || !listed) return undefined;
-  const none = { count: 0, cure: STOP_NON_MEMBER_ADVICE };
+  const none = { count: 0, fix: STOP_NON_MEMBER_ADVICE };
   // For an ensemble of zkd, only `status` knows which members are joining or leaving.
   if (view.members.some(({ external }) => !external)) return none;
 
   // Unlike `status`, this also gets the counts from an AdminServer.
   const readCounts = async ({ name }: ServerFacts): Promise<LearnerCounts | undefined> =>
-    readLearnerCounts(parseMonitor((await askWord(addressOf(name), 'mntr', how)) ?? ''));
+    readLearnerCounts(parseMonitor((await tryProbe(addressOf(name), 'mntr', context)) ?? ''));
   const counts = servers.map(({ metrics }) => metrics && readLearnerCounts(metrics.fields));
   const count = await confirmUnlisted(counts, listed, () => Promise.all(servers.map(readCounts)));
   if (count === 0) return none;
   const container = leader.container?.name;
   const search = container === undefined ? undefined : { leader: container, count, memberIds: [...listed.keys()] };
-  const learners = search && (await how.queryEngine((engine) => identifyLearners(engine, search)));
-  return { count, learners, cure: STOP_NON_MEMBER_ADVICE };
+  const learners = search && (await context.queryEngine((engine) => identifyLearners(engine, search)));
+  return { count, learners, fix: STOP_NON_MEMBER_ADVICE };
 }

@@ -6,46 +6,46 @@ import { hasCode, hasReason } from '../errors.js';
 import { KEEPER_VERSION, parsePairs, type Address, type ServerProbe } from '../zookeeper/index.js';
 import { examineActivity } from './examine-activity.js';
 import { examineLog } from './examine-log.js';
-import type { OwnSessions } from './probe-sessions.js';
+import type { ProbeSessions } from './probe-sessions.js';
 import { MONITORING_WORDS, type Activity, type Disk, type ServerFacts } from './server-facts.js';
 import { isLoopback } from '../runtime/loopback.js';
 
-export interface Examination extends Pick<InspectorOptions, 'queryEngine'> {
+export interface ExaminationContext extends Pick<InspectorOptions, 'queryEngine'> {
   readonly connection: Connection;
   readonly inspector: ServerInspector;
-  readonly ownSessions: OwnSessions;
+  readonly probeSessions: ProbeSessions;
   readonly probe: ServerProbe;
   readonly signal: AbortSignal;
 }
 
-const PATIENCE_MS = 3000;
+const PROBE_TIMEOUT_MS = 3000;
 
-export const askWord = (
+export const tryProbe = (
   address: Address,
   word: string,
-  { inspector, signal }: Examination,
+  { inspector, signal }: ExaminationContext,
 ): Promise<string | undefined> =>
-  inspector.probe(address, word, { timeoutMs: PATIENCE_MS, signal }).catch(() => undefined);
+  inspector.probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(() => undefined);
 
 export async function examineServer(
   address: Address,
   member: Member,
   view: MemberView,
-  how: Examination,
+  context: ExaminationContext,
 ): Promise<ServerFacts> {
-  const { inspector } = how;
+  const { inspector } = context;
   const { status, probeFailure, servers } = view.health;
   const hasCommitted = view.roundTrip?.outcome === 'done';
   const found = await inspector.container(address, member.containerId);
   // Another server may have the port of a container that has ended.
   const container = found?.state !== 'running' && status ? undefined : found;
-  const isExposed = exposureOf(address, container);
-  const [{ settings, ...answers }, inside, log] = await Promise.all([
-    queryServer(address, view, isExposed, how),
-    inspector.inside(address),
-    container && examineLog(container, how, view.health),
+  const isExposed = isPortExposed(address, container);
+  const [{ settings, ...responses }, containerFacts, log] = await Promise.all([
+    queryServer(address, view, isExposed, context),
+    inspector.readContainerFacts(address),
+    container && examineLog(container, context, view.health),
   ]);
-  const rejectsConnections = probeFailure === 'closed' && showsRejections(answers);
+  const rejectsConnections = probeFailure === 'closed' && showsRejections(responses);
   return {
     name: member.address,
     status: status ?? undefined,
@@ -57,51 +57,54 @@ export async function examineServer(
     isAtLimit: !hasCommitted && (view.evidence?.isAtConnectionLimit === true || rejectsConnections),
     sameData: member.sameData,
     members: servers ? [...servers.keys()].sort((a, b) => a - b).join(', ') : undefined,
-    ...answers,
-    settings: new Map([...(inside ?? []), ...settings]),
+    ...responses,
+    settings: new Map([...(containerFacts ?? []), ...settings]),
     container,
-    disks: inside && disksIn(inside),
+    disks: containerFacts && parseDisks(containerFacts),
     log,
-    listensOnLoopback: inside?.has(`loopback ${innerPortOf(address, container)}`) === true,
+    listensOnLoopback: containerFacts?.has(`loopback ${containerPortOf(address, container)}`) === true,
     isExposed,
   };
 }
 
-type Answers = Activity & Pick<ServerFacts, 'settings' | 'isKeeper' | 'rejectedWords' | 'admitsStrangers'>;
+type ServerResponses = Activity &
+  Pick<ServerFacts, 'settings' | 'isKeeper' | 'rejectedWords' | 'allowsAnonymousWrites'>;
 
 /** The queries run one after the other, because each counts against the server's limit of connections. */
 async function queryServer(
   address: Address,
   { health: { status, probeFailure }, roundTrip }: MemberView,
   isExposed: boolean | undefined,
-  how: Examination,
-): Promise<Answers> {
-  const { ownSessions, queryEngine, signal } = how;
+  context: ExaminationContext,
+): Promise<ServerResponses> {
+  const { probeSessions, queryEngine, signal } = context;
   const canWrite = roundTrip?.outcome === 'done';
   const query = async (word: string): Promise<string | undefined> =>
-    status || probeFailure === 'closed' ? askWord(address, word, how) : undefined;
+    status || probeFailure === 'closed' ? tryProbe(address, word, context) : undefined;
   const srvr = await query('srvr');
   const conf = await query('conf');
   const envi = await query('envi');
-  const rejectedWords = status ? await findRejectedWords(address, how) : [];
-  const timeOwnSession = async () => (canWrite ? ownSessions.time(address, conf === undefined) : undefined);
+  const rejectedWords = status ? await findRejectedWords(address, context) : [];
+  const timeOwnSession = async () => (canWrite ? probeSessions.time(address, conf === undefined) : undefined);
   const activity = await examineActivity({ query, timeOwnSession, queryEngine, signal });
-  const mayAdmitStrangers = canWrite && isExposed !== false;
+  const mayAllowAnonymousWrites = canWrite && isExposed !== false;
   return {
     ...activity,
     settings: parsePairs(`${conf ?? ''}\n${envi ?? ''}`),
     isKeeper: KEEPER_VERSION.test(srvr ?? ''),
     rejectedWords,
-    admitsStrangers: mayAdmitStrangers ? await ownSessions.inTurn(() => tryAsStranger(address, how)) : undefined,
+    allowsAnonymousWrites: mayAllowAnonymousWrites
+      ? await probeSessions.runExclusively(() => checkAnonymousWrites(address, context))
+      : undefined,
   };
 }
 
 /** Queries the client port only, because an AdminServer would answer in its place. */
-async function findRejectedWords(address: Address, { connection, signal }: Examination): Promise<string[]> {
+async function findRejectedWords(address: Address, { connection, signal }: ExaminationContext): Promise<string[]> {
   const rejected: string[] = [];
   for (const word of MONITORING_WORDS) {
     try {
-      await connection.probe(address, word, { timeoutMs: PATIENCE_MS, signal });
+      await connection.probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal });
     } catch (error) {
       if (hasReason(error, 'not-whitelisted')) rejected.push(word);
     }
@@ -119,8 +122,8 @@ function showsRejections({ metrics, interval }: Activity): boolean {
 }
 
 /** Undefined unless `df` has answered for each folder. */
-function disksIn(inside: ReadonlyMap<string, string>): Disk[] | undefined {
-  const disks = [...inside]
+function parseDisks(containerFacts: ReadonlyMap<string, string>): Disk[] | undefined {
+  const disks = [...containerFacts]
     .filter(([key]) => key.startsWith('disk '))
     .map(([key, line]) => {
       const [device = '', , used, free, , mountPoint = ''] = line.split(/\s+/);
@@ -135,30 +138,32 @@ function disksIn(inside: ReadonlyMap<string, string>): Disk[] | undefined {
   return disks.length > 0 && disks.every(({ freeBytes }) => freeBytes >= 0) ? disks : undefined;
 }
 
-const innerPortOf = ({ port }: Address, container: ContainerDetails | undefined): number =>
+const containerPortOf = ({ port }: Address, container: ContainerDetails | undefined): number =>
   container?.ports.find(({ hostPort }) => hostPort === port)?.containerPort ?? port;
 
-function exposureOf(address: Address, container: ContainerDetails | undefined): boolean | undefined {
+function isPortExposed(address: Address, container: ContainerDetails | undefined): boolean | undefined {
   if (container?.state !== 'running') return isLoopback(address.host) ? undefined : true;
-  const inner = innerPortOf(address, container);
-  return container.ports.some(({ containerPort, hostAddress }) => containerPort === inner && !isLoopback(hostAddress));
+  const clientPort = containerPortOf(address, container);
+  return container.ports.some(
+    ({ containerPort, hostAddress }) => containerPort === clientPort && !isLoopback(hostAddress),
+  );
 }
 
 /** Reads the root's ACL instead of writing. */
-async function tryAsStranger(
+async function checkAnonymousWrites(
   address: Address,
-  { connection, probe, signal }: Examination,
+  { connection, probe, signal }: ExaminationContext,
 ): Promise<boolean | undefined> {
-  const how = { timeoutMs: PATIENCE_MS, signal };
+  const context = { timeoutMs: PROBE_TIMEOUT_MS, signal };
   if (address.tls?.cert) {
     const { ca, serverName } = address.tls;
-    const withoutTls = await probe.roundTrip({ ...address, tls: undefined }, how);
-    const withoutCertificate = await probe.roundTrip({ ...address, tls: { ca, serverName } }, how);
-    const tries = [withoutTls, withoutCertificate];
-    if (tries.every(({ outcome }) => outcome === 'closed')) return false;
-    if (tries.every(({ outcome }) => outcome !== 'done')) return undefined;
+    const withoutTls = await probe.roundTrip({ ...address, tls: undefined }, context);
+    const withoutCertificate = await probe.roundTrip({ ...address, tls: { ca, serverName } }, context);
+    const attempts = [withoutTls, withoutCertificate];
+    if (attempts.every(({ outcome }) => outcome === 'closed')) return false;
+    if (attempts.every(({ outcome }) => outcome !== 'done')) return undefined;
   }
-  return connection.visit(address, { ...how, auth: [] }, (session) =>
+  return connection.visit(address, { ...context, auth: [] }, (session) =>
     session.getAcl('/').then(
       ({ acl }) =>
         acl.some(

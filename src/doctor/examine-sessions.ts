@@ -1,22 +1,22 @@
 /** Reads the ephemeral znodes of all sessions. */
 import { pause } from '../runtime/async/pause.js';
 import { parseDump, type Address, type ZooKeeperSession } from '../zookeeper/index.js';
-import { askWord, type Examination } from './examine-server.js';
+import { tryProbe, type ExaminationContext } from './examine-server.js';
 import type { Facts } from './facts.js';
 import { wireBytes } from './survey-tree.js';
 
 type Dump = ReturnType<typeof parseDump>;
 
 /** A session may have started or ended while the first answer was written. */
-const SECOND_DUMP_MS = 1000;
+const SECOND_DUMP_DELAY_MS = 1000;
 const SESSION_TIMEOUT_MS = 3000;
 
 export async function readEphemerals(
   address: Address | undefined,
   isLeader: boolean,
-  how: Examination,
+  context: ExaminationContext,
 ): Promise<Pick<Facts, 'ephemeralBytes' | 'orphans'>> {
-  const dump = address && (await readDump(address, how));
+  const dump = address && (await readDump(address, context));
   if (!address || !dump) return { ephemeralBytes: undefined, orphans: undefined };
   const ephemeralBytes = new Map(
     [...dump.ephemerals].map(([id, paths]) => [id, paths.reduce((sum, path) => sum + wireBytes(path), 0)]),
@@ -24,20 +24,20 @@ export async function readEphemerals(
   if (!isLeader) return { ephemeralBytes, orphans: undefined };
   const suspects = [...dump.ephemerals.keys()].filter((id) => !dump.timeouts.has(id));
   if (suspects.length === 0) return { ephemeralBytes, orphans: [] };
-  const orphans = await how.connection.visit(
+  const orphans = await context.connection.visit(
     address,
-    { timeoutMs: SESSION_TIMEOUT_MS, signal: how.signal },
+    { timeoutMs: SESSION_TIMEOUT_MS, signal: context.signal },
     async (session) => {
-      await pause(SECOND_DUMP_MS, how.signal);
-      const second = await readDump(address, how);
+      await pause(SECOND_DUMP_DELAY_MS, context.signal);
+      const second = await readDump(address, context);
       return second && confirmOrphans(suspects, second, session);
     },
   );
   return { ephemeralBytes, orphans };
 }
 
-async function readDump(address: Address, how: Examination): Promise<Dump | undefined> {
-  const text = await askWord(address, 'dump', how);
+async function readDump(address: Address, context: ExaminationContext): Promise<Dump | undefined> {
+  const text = await tryProbe(address, 'dump', context);
   return text === undefined ? undefined : parseDump(text);
 }
 

@@ -17,8 +17,8 @@ import { examineNonMembers } from './examine-non-members.js';
 import { examineServer } from './examine-server.js';
 import { readEphemerals } from './examine-sessions.js';
 import type { Certificate, Facts, IdentityFacts } from './facts.js';
-import { leads } from './finding.js';
-import { OwnSessions } from './probe-sessions.js';
+import { isLeader } from './finding.js';
+import { ProbeSessions } from './probe-sessions.js';
 import { surveyTree } from './survey-tree.js';
 
 export interface DoctorRequest extends InspectorOptions {
@@ -31,14 +31,14 @@ export interface DoctorRequest extends InspectorOptions {
   readonly signal: AbortSignal;
 }
 
-type Check = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typeof checkExternalServers>>['view']> };
+type ServerCheck = StatusCheck & { readonly view: Partial<Awaited<ReturnType<typeof checkExternalServers>>['view']> };
 
 export async function examine(request: DoctorRequest): Promise<Facts> {
   const { connection, own, probe, signal, onTreeProgress } = request;
   const { ServerInspector } = await loadServerInspector();
   const inspector = new ServerInspector(connection, request);
-  const how = { ...request, inspector, ownSessions: new OwnSessions(connection, signal) };
-  const check: Check = await (own
+  const context = { ...request, inspector, probeSessions: new ProbeSessions(connection, signal) };
+  const check: ServerCheck = await (own
     ? checkStatus(own.engine, own.name, probe)
     : checkExternalServers(connection, { probe, signal }));
   const { cluster, suggestions } = check.status;
@@ -53,31 +53,31 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
   const members = cluster.members.every(isBalanced)
     ? cluster.members
     : cluster.members.filter((one) => !isBalanced(one));
-  for (const member of members.filter(isBalanced)) how.inspector.ignoreContainer(addressOf(member.address));
+  for (const member of members.filter(isBalanced)) context.inspector.ignoreContainer(addressOf(member.address));
   const servers = await Promise.all(
     members.flatMap((member) =>
       check.view.members
         .filter(({ id }) => id === member.id)
         .map(async (view) => ({
-          ...(await examineServer(addressOf(member.address), member, view, how)),
+          ...(await examineServer(addressOf(member.address), member, view, context)),
           causeKind: check.causeKinds.get(member.id),
         })),
     ),
   );
   // The leader knows all sessions, and a follower has more time.
-  const fit = servers
+  const healthyAddresses = servers
     .filter(({ hasCommitted }) => hasCommitted)
-    .sort((a, b) => Number(leads(a)) - Number(leads(b)))
+    .sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)))
     .map(({ name }) => addressOf(name));
   const tree =
-    fit[0] &&
+    healthyAddresses[0] &&
     onTreeProgress &&
-    (await connection.visit(fit[0], { signal }, (session) => surveyTree(session, signal, onTreeProgress)));
+    (await connection.visit(healthyAddresses[0], { signal }, (session) => surveyTree(session, signal, onTreeProgress)));
   if (onTreeProgress && !tree) request.warn('the tree cannot be read: "zkd znode du /" says why');
   const sessions = await readEphemerals(
-    members.some(isBalanced) ? undefined : fit.at(-1),
-    servers.some((one) => one.hasCommitted && leads(one)),
-    how,
+    members.some(isBalanced) ? undefined : healthyAddresses.at(-1),
+    servers.some((one) => one.hasCommitted && isLeader(one)),
+    context,
   );
   return {
     nowMs: Date.now(),
@@ -88,13 +88,13 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
     cures: own ? suggestions : [],
     tree,
     ...sessions,
-    nonMembers: await examineNonMembers(check, servers, addressOf, how),
+    nonMembers: await examineNonMembers(check, servers, addressOf, context),
     security: check.security,
-    certificates: await certificatesOf(check, request),
+    certificates: await readCertificates(check, request),
   };
 }
 
-function identityOf({ view }: Check, balancers: readonly Member[]): IdentityFacts | undefined {
+function identityOf({ view }: ServerCheck, balancers: readonly Member[]): IdentityFacts | undefined {
   if (!view.survey) return undefined;
   const { ensembles, mixed } = view.survey.identity;
   return {
@@ -107,39 +107,39 @@ function identityOf({ view }: Check, balancers: readonly Member[]): IdentityFact
   };
 }
 
-async function certificatesOf(
+async function readCertificates(
   { view }: StatusCheck,
   { connection, own }: DoctorRequest,
 ): Promise<Certificate[] | undefined> {
   const tls = connection.addresses[0]?.tls;
   if (!tls) return undefined;
-  const cure = own ? cmd`zkd cluster up ${own.name}` : 'Renew it';
-  const ofMembers = view.members.flatMap(({ id, health: { expiresAt } }) =>
-    expiresAt ? [{ of: `member ${id}`, expiresAt, cure }] : [],
+  const fix = own ? cmd`zkd cluster up ${own.name}` : 'Renew it';
+  const memberCertificates = view.members.flatMap(({ id, health: { expiresAt } }) =>
+    expiresAt ? [{ subject: `member ${id}`, expiresAt, fix }] : [],
   );
   if (own) {
     const users = (await listUsers(own.engine, own.name)).filter(isInRecord);
     const newest = new Map(users.map(({ name, expiresAt }) => [name, expiresAt]));
     return [
-      ...ofMembers,
+      ...memberCertificates,
       ...[...newest].map(([name, expiresAt]) => ({
-        of: `user ${name}`,
+        subject: `user ${name}`,
         expiresAt,
-        cure: cmd`zkd cluster user add ${name} --renew --out DIR --cluster ${own.name}`,
+        fix: cmd`zkd cluster user add ${name} --renew --out DIR --cluster ${own.name}`,
       })),
     ];
   }
-  const endOf = (pem: string): string => new Date(new X509Certificate(pem).validTo).toISOString();
+  const expiryOf = (pem: string): string => new Date(new X509Certificate(pem).validTo).toISOString();
   const [authorities = [], chain = []] = [tls.ca, tls.cert].map((file) =>
-    findPemBlocks(file?.toString() ?? '', 'CERTIFICATE').map(endOf),
+    findPemBlocks(file?.toString() ?? '', 'CERTIFICATE').map(expiryOf),
   );
   return [
-    ...ofMembers,
-    ...chain.map((expiresAt) => ({ of: '--tls-cert', expiresAt, cure })),
+    ...memberCertificates,
+    ...chain.map((expiresAt) => ({ subject: '--tls-cert', expiresAt, fix })),
     // Of several, it is unknown which one the servers need.
     ...authorities
       .sort()
       .slice(-1)
-      .map((expiresAt) => ({ of: '--tls-ca', expiresAt, cure })),
+      .map((expiresAt) => ({ subject: '--tls-ca', expiresAt, fix })),
   ];
 }

@@ -23,17 +23,17 @@ export interface TreeFacts {
   /** Bytes of the paths of each session's ephemeral znodes. */
   readonly ephemeralBytes: ReadonlyMap<string, number>;
   /** No znode was hidden by its ACL. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 export interface Certificate {
-  readonly of: string;
+  readonly subject: string;
   readonly expiresAt: string;
-  readonly cure: Suggestion;
+  readonly fix: Suggestion;
 }
 
 export interface NonMemberFacts extends NonMembers {
-  readonly cure: Suggestion;
+  readonly fix: Suggestion;
 }
 
 /** An address that reaches another server with each connection. */

@@ -19,48 +19,50 @@ export type Check = (facts: Facts) => Finding;
 /** Returns undefined if it does not apply to these servers. */
 export type OptionalCheck = (facts: Facts) => Finding | undefined;
 
-const finding =
+const findingFactory =
   (status: Finding['status']) =>
   (message: string, ...cures: readonly Suggestion[]): Finding => ({ status, message, cures });
-export const fail = finding('fail');
-export const warn = finding('warn');
-export const unknown = finding('unknown');
-export const pass = finding('pass');
+export const fail = findingFactory('fail');
+export const warn = findingFactory('warn');
+export const unknown = findingFactory('unknown');
+export const pass = findingFactory('pass');
 
 /** All failures and warnings, or else all that is unknown, or else all that has passed. */
-export function together(findings: readonly Finding[]): Finding {
+export function combineFindings(findings: readonly Finding[]): Finding {
   const status = STATUSES.find((one) => findings.some((other) => other.status === one)) ?? 'unknown';
-  const shown = findings.filter((one) => one.status === status || one.status === 'warn');
+  const relevant = findings.filter((one) => one.status === status || one.status === 'warn');
   return {
     status,
-    message: [...new Set(shown.map(({ message }) => message))].join('; '),
-    cures: uniqueSuggestions(shown.flatMap(({ cures }) => cures)),
+    message: [...new Set(relevant.map(({ message }) => message))].join('; '),
+    cures: uniqueSuggestions(relevant.flatMap(({ cures }) => cures)),
   };
 }
 
 /** Starts each message with the names of the servers that have it, unless all do. */
-export function nameFindings(found: readonly (Finding & { readonly name: string })[]): Finding[] {
+export function prefixServerNames(found: readonly (Finding & { readonly name: string })[]): Finding[] {
   return found.map((one) => {
     const names = found.filter(({ message }) => message === one.message).map(({ name }) => name);
     return names.length === found.length ? one : { ...one, message: `${names.join(', ')}: ${one.message}` };
   });
 }
 
-export const eachServer =
+export const checkEachServer =
   (check: (server: ServerFacts, facts: Facts) => Finding): Check =>
   (facts) =>
-    together(nameFindings(facts.servers.map((server) => ({ ...check(server, facts), name: server.name }))));
+    combineFindings(prefixServerNames(facts.servers.map((server) => ({ ...check(server, facts), name: server.name }))));
 
-const numberOf = (text: string | undefined): number | undefined =>
+const parseNumber = (text: string | undefined): number | undefined =>
   text && Number.isFinite(Number(text)) ? Number(text) : undefined;
-export const figure = ({ metrics }: ServerFacts, key: string): number | undefined => metrics?.value(key);
-export const setting = ({ settings }: ServerFacts, key: string): number | undefined => numberOf(settings.get(key));
-export const leads = ({ status }: ServerFacts): boolean => status?.mode === 'leader' || status?.mode === 'standalone';
+export const metricOf = ({ metrics }: ServerFacts, key: string): number | undefined => metrics?.value(key);
+export const numericSetting = ({ settings }: ServerFacts, key: string): number | undefined =>
+  parseNumber(settings.get(key));
+export const isLeader = ({ status }: ServerFacts): boolean =>
+  status?.mode === 'leader' || status?.mode === 'standalone';
 
 /** So many ticks of a server, in milliseconds. */
-export function ticks(server: ServerFacts, limit: 'initLimit' | 'syncLimit'): number | undefined {
-  const count = setting(server, limit);
-  const tickMs = setting(server, 'tickTime');
+export function tickLimitMs(server: ServerFacts, limit: 'initLimit' | 'syncLimit'): number | undefined {
+  const count = numericSetting(server, limit);
+  const tickMs = numericSetting(server, 'tickTime');
   return count && tickMs ? count * tickMs : undefined;
 }
 
@@ -68,53 +70,59 @@ export function ticks(server: ServerFacts, limit: 'initLimit' | 'syncLimit'): nu
 const LIST_VARIABLES = ['ZOO_CFG_EXTRA', 'JVMFLAGS'];
 
 /** Whether the official image would apply the variables in this text. It ignores `ZOO_*` if zoo.cfg is provided. */
-export function takesVariables({ container, settings }: ServerFacts, text: string): boolean {
+export function appliesVariables({ container, settings }: ServerFacts, text: string): boolean {
   if (!container?.env['ZOO_CONF_DIR']) return false;
   return !settings.has('provided config') || !text.includes('ZOO_');
 }
 
 /** A cure in the user's terms: flags of `cluster up`, a variable of the official image, or else `other`. */
-export function cure(
+export function suggestChange(
   server: ServerFacts,
-  ways: { readonly flags: readonly string[]; readonly variable?: string; readonly other: string },
+  variants: { readonly flags: readonly string[]; readonly variable?: string; readonly other: string },
 ): Suggestion {
   const { container } = server;
   const cluster = container?.labels['zkd.cluster'];
-  if (cluster !== undefined) return cmd`zkd cluster up ${cluster} ${ways.flags}`;
-  if (ways.variable === undefined || !container || !takesVariables(server, ways.variable)) return ways.other;
-  const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(ways.variable) ?? [];
+  if (cluster !== undefined) return cmd`zkd cluster up ${cluster} ${variants.flags}`;
+  if (variants.variable === undefined || !container || !appliesVariables(server, variants.variable))
+    return variants.other;
+  const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(variants.variable) ?? [];
   // The present value is not repeated, because it may contain a password.
   if (LIST_VARIABLES.includes(name) && container.env[name])
     return `Add ${value} to the container's ${name}, and create the container again`;
-  return `Create the container with ${ways.variable}`;
+  return `Create the container with ${variants.variable}`;
 }
 
 /** The same for a line of zoo.cfg. */
-export const setTo = (
+export const suggestSetting = (
   server: ServerFacts,
   key: string,
   value: string | number,
   variable = `ZOO_CFG_EXTRA=${key}`,
 ): Suggestion =>
-  cure(server, {
+  suggestChange(server, {
     flags: ['--set', `${key}=${value}`],
     variable: `${variable}=${value}`,
     other: `In zoo.cfg: ${key}=${value}`,
   });
 
 /** The doctor's own, and `ruok` for health checks and Solr. */
-const NEEDED_WORDS = ['mntr', 'conf', 'cons', 'dump', 'ruok'];
+const REQUIRED_WORDS = ['mntr', 'conf', 'cons', 'dump', 'ruok'];
 
 /** Suggests a whitelist that keeps the words that are allowed now. */
-export function allowWords(server: ServerFacts): Suggestion {
+export function suggestWhitelist(server: ServerFacts): Suggestion {
   const { settings, isKeeper } = server;
   // Only a look into the container shows the setting, and with it the data folders.
-  if (!server.disks) return adviseWhitelist(NEEDED_WORDS, { isKeeper });
-  const present = settings.get(WHITELIST_KEY) ?? 'srvr';
-  return setTo(server, WHITELIST_KEY, extendWhitelist(present, NEEDED_WORDS), 'ZOO_4LW_COMMANDS_WHITELIST');
+  if (!server.disks) return adviseWhitelist(REQUIRED_WORDS, { isKeeper });
+  const currentWhitelist = settings.get(WHITELIST_KEY) ?? 'srvr';
+  return suggestSetting(
+    server,
+    WHITELIST_KEY,
+    extendWhitelist(currentWhitelist, REQUIRED_WORDS),
+    'ZOO_4LW_COMMANDS_WHITELIST',
+  );
 }
 
-export const NO_ANSWER = unknown('no answer');
+export const NO_RESPONSE = unknown('no answer');
 
 /** Whether the server is known to allow the word. */
 function isAllowed({ settings, rejectedWords }: ServerFacts, word: string): boolean {
@@ -123,16 +131,16 @@ function isAllowed({ settings, rejectedWords }: ServerFacts, word: string): bool
   return allowed.includes('*') || allowed.includes(word);
 }
 
-export function needsWord(server: ServerFacts, word: string): Finding {
-  if (!server.status) return NO_ANSWER;
-  const isAnswered = word === 'mntr' ? server.metrics !== undefined : word === 'conf' && server.isKeeper;
-  if (isAnswered) return unknown(`this server's "${word}" does not report it`);
+export function unknownWithoutWord(server: ServerFacts, word: string): Finding {
+  if (!server.status) return NO_RESPONSE;
+  const hasResponse = word === 'mntr' ? server.metrics !== undefined : word === 'conf' && server.isKeeper;
+  if (hasResponse) return unknown(`this server's "${word}" does not report it`);
   if (isAllowed(server, word)) return unknown(`no answer to "${word}"`);
   const alternatives = server.isKeeper ? [] : ['Or pass --admin-url'];
-  return unknown(`needs the answer to "${word}"`, allowWords(server), ...alternatives);
+  return unknown(`needs the answer to "${word}"`, suggestWhitelist(server), ...alternatives);
 }
 
-export const needsContainer = ({ container }: ServerFacts): Finding =>
+export const unknownWithoutContainer = ({ container }: ServerFacts): Finding =>
   container && container.state !== 'running'
     ? unknown(`its container is ${container.state}`)
     : unknown(
@@ -140,8 +148,8 @@ export const needsContainer = ({ container }: ServerFacts): Finding =>
         'If it has one, with bash in it, give its engine with --docker-host',
       );
 
-export function needsTree({ tree, servers }: Facts, known: string): Finding {
+export function unknownWithoutTree({ tree, servers }: Facts, known: string): Finding {
   if (tree) return unknown(`${known}; ACLs hide a part of the tree`, 'Give credentials with --auth-file');
-  if (!servers.some(({ hasCommitted }) => hasCommitted)) return NO_ANSWER;
+  if (!servers.some(({ hasCommitted }) => hasCommitted)) return NO_RESPONSE;
   return unknown(`${known}; the rest needs the whole tree`, cmd`zkd doctor --deep`);
 }

@@ -8,16 +8,16 @@ import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Address, ZooKeeperSession } from '../zookeeper/index.js';
 import { SLOW_WRITE_MS, type Activity } from './server-facts.js';
 
-const SESSION_LIMIT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 const MAX_WRITES = 3;
 /** After a write of this duration, no additional one is needed as evidence. */
-const VERY_SLOW_MS = 1000;
+const VERY_SLOW_WRITE_MS = 1000;
 const HOUR_MS = 3600_000;
 
 type Outcome = Pick<Activity, 'ownSession' | 'loginError'>;
 
-export class OwnSessions {
-  readonly #turns = new WorkPool(1);
+export class ProbeSessions {
+  readonly #queue = new WorkPool(1);
   #isVerySlow = false;
 
   constructor(
@@ -26,20 +26,24 @@ export class OwnSessions {
   ) {}
 
   /** Runs a task that opens a session, which is a write. It is skipped once writes have proved very slow. */
-  inTurn<T>(task: () => Promise<T>): Promise<T | undefined> {
-    return this.#turns.run(async () => (this.#isVerySlow ? undefined : task()));
+  runExclusively<T>(task: () => Promise<T>): Promise<T | undefined> {
+    return this.#queue.run(async () => (this.#isVerySlow ? undefined : task()));
   }
 
   /** `requestsLongSession`: requests a session of an hour, to learn the longest timeout that the server grants. */
   async time(address: Address, requestsLongSession: boolean): Promise<Outcome | undefined> {
     const { connection, signal } = this;
-    const options = { timeoutMs: SESSION_LIMIT_MS, signal, ...(requestsLongSession && { sessionTimeoutMs: HOUR_MS }) };
-    return this.inTurn(async () => {
+    const options = {
+      timeoutMs: CONNECT_TIMEOUT_MS,
+      signal,
+      ...(requestsLongSession && { sessionTimeoutMs: HOUR_MS }),
+    };
+    return this.runExclusively(async () => {
       let session: ZooKeeperSession | undefined;
       try {
         session = await connection.open({ ...options, ...connection.pinTo(address), isProbe: true });
         const writeMs = await timeWrite(session);
-        this.#isVerySlow = writeMs >= VERY_SLOW_MS;
+        this.#isVerySlow = writeMs >= VERY_SLOW_WRITE_MS;
         return { ownSession: { writeMs, longestTimeoutMs: requestsLongSession ? session.timeoutMs : undefined } };
       } catch (error) {
         if (!(error instanceof ZkdError) || signal.aborted) throw error;
@@ -60,7 +64,7 @@ async function timeWrite(session: ZooKeeperSession): Promise<number> {
     // The quorum logs this transaction like any other, but it changes no znode.
     const elapsedMs = await timeRequest(() => session.transact([{ kind: 'check', path: '/' }]));
     fastestMs = Math.min(fastestMs, Math.max(0, elapsedMs - readMs));
-    if (fastestMs < SLOW_WRITE_MS || (count > 0 && fastestMs >= VERY_SLOW_MS)) break;
+    if (fastestMs < SLOW_WRITE_MS || (count > 0 && fastestMs >= VERY_SLOW_WRITE_MS)) break;
   }
   return fastestMs;
 }

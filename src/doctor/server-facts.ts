@@ -75,7 +75,7 @@ export interface ServerFacts extends Activity {
   /** Whether other machines reach its port. */
   readonly isExposed: boolean | undefined;
   /** Whether a client without credentials or a certificate may create znodes in the root. */
-  readonly admitsStrangers: boolean | undefined;
+  readonly allowsAnonymousWrites: boolean | undefined;
 }
 
 export interface Disk {

@@ -6,42 +6,42 @@ import type { Peak, TreeFacts } from './facts.js';
 /** As ZooKeeper sends a text: with its length. */
 export const wireBytes = (text: string): number => 4 + Buffer.byteLength(text);
 
-const higher = (peak: Peak, path: string, value: number): Peak => (value > peak.value ? { path, value } : peak);
+const maxPeak = (peak: Peak, path: string, value: number): Peak => (value > peak.value ? { path, value } : peak);
 
 export async function surveyTree(
   session: ZooKeeperSession,
   signal: AbortSignal,
   onProgress: (nodes: number) => void,
 ): Promise<TreeFacts> {
-  const none: Peak = { path: '/', value: 0 };
+  const noPeak: Peak = { path: '/', value: 0 };
   const facts = {
     bytes: 0,
-    largestData: none,
-    largestList: none,
-    highestCounter: none,
+    largestData: noPeak,
+    largestList: noPeak,
+    highestCounter: noPeak,
     exhaustedParents: new Array<string>(),
-    largestSubtree: none,
+    largestSubtree: noPeak,
     ephemeralBytes: new Map<string, number>(),
-    isWhole: true,
+    isComplete: true,
   };
   /** The znodes above the one that is read, by their depth. */
-  const above: { readonly path: string; listBytes: number; nodes: number }[] = [];
+  const ancestors: { readonly path: string; listBytes: number; nodes: number }[] = [];
   let nodes = 0;
   for await (const { path, depth, stat, isDenied } of walk(session, '/', { signal })) {
     if ((nodes += 1) % 1000 === 0) onProgress(nodes);
-    above[depth] = { path, listBytes: 0, nodes: 0 };
-    const parent = above[depth - 1];
-    const top = above[1];
+    ancestors[depth] = { path, listBytes: 0, nodes: 0 };
+    const parent = ancestors[depth - 1];
+    const top = ancestors[1];
     if (parent)
-      facts.largestList = higher(facts.largestList, parent.path, (parent.listBytes += wireBytes(nodeName(path))));
-    if (top) facts.largestSubtree = higher(facts.largestSubtree, top.path, (top.nodes += 1));
-    facts.isWhole &&= !isDenied;
+      facts.largestList = maxPeak(facts.largestList, parent.path, (parent.listBytes += wireBytes(nodeName(path))));
+    if (top) facts.largestSubtree = maxPeak(facts.largestSubtree, top.path, (top.nodes += 1));
+    facts.isComplete &&= !isDenied;
     if (!stat || isReserved(path, null)) continue;
     const { dataLength, version, ephemeralOwner: owner } = stat;
     facts.bytes += dataLength;
-    facts.largestData = higher(facts.largestData, path, dataLength);
+    facts.largestData = maxPeak(facts.largestData, path, dataLength);
     if (hasExhaustedCounter(stat)) facts.exhaustedParents.push(path);
-    facts.highestCounter = higher(facts.highestCounter, path, Math.max(version >>> 0, nextSequenceOf(stat)));
+    facts.highestCounter = maxPeak(facts.highestCounter, path, Math.max(version >>> 0, nextSequenceOf(stat)));
     if (owner) facts.ephemeralBytes.set(owner, (facts.ephemeralBytes.get(owner) ?? 0) + wireBytes(path));
   }
   onProgress(nodes);

@@ -15,7 +15,7 @@ import {
 
 type SendWord = (server: DistinctServer, word: string) => Promise<string>;
 
-const TIMEOUT_MS = 2000;
+const PROBE_TIMEOUT_MS = 2000;
 
 interface ServerWatches {
   readonly name: string;
@@ -28,18 +28,21 @@ interface ServerWatches {
 }
 
 /** What the servers report of sessions. */
-export interface SessionWords {
+export interface ServerSessionData {
   readonly owners: Owners;
   /** Undefined if watches were not requested. */
   readonly servers: readonly ServerWatches[] | undefined;
 }
 
-export async function readSessionWords(lookup: SessionlessLookupContext, withWatches: boolean): Promise<SessionWords> {
+export async function readServerSessionData(
+  lookup: SessionlessLookupContext,
+  withWatches: boolean,
+): Promise<ServerSessionData> {
   if (!withWatches) return { owners: await readOwners(lookup, []), servers: undefined };
   const { connection, signal } = lookup;
   const { probe } = new (await loadServerInspector()).ServerInspector(connection, lookup);
   const send: SendWord = async ({ address, isBalanced }, word) =>
-    isBalanced ? '' : probe(address, word, { timeoutMs: TIMEOUT_MS, signal }).catch(() => '');
+    isBalanced ? '' : probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(() => '');
   const servers = await connection.findServers(signal);
   const totalsBefore = await Promise.all(servers.map((server) => readTotal(server, send)));
   const owners = await readOwners(lookup, [], true);
@@ -48,7 +51,7 @@ export async function readSessionWords(lookup: SessionlessLookupContext, withWat
 
   const count = async (server: DistinctServer, index: number): Promise<ServerWatches> => {
     const total = await readTotal(server, send);
-    const connected = parseConnections(await send(server, 'cons')).map((one) => one.session);
+    const connected = parseConnections(await send(server, 'cons')).map((client) => client.session);
     const dataWatches = connected.reduce((sum, id) => sum + (watches.get(id)?.length ?? 0), 0);
     return {
       name: server.name,
@@ -61,9 +64,9 @@ export async function readSessionWords(lookup: SessionlessLookupContext, withWat
 }
 
 /** Lists the sessions, with their watches if these were read. Warns of child watches whose session is unknown. */
-export async function reportSessionWords(
+export async function buildSessionReport(
   lookup: LookupContext,
-  { owners, servers }: SessionWords,
+  { owners, servers }: ServerSessionData,
 ): Promise<SessionReport> {
   const { session, warn } = lookup;
   const report = await completeReport(lookup, owners, servers !== undefined);
@@ -71,9 +74,9 @@ export async function reportSessionWords(
   const counts = servers.map((server) => ({ ...server, sessions: server.sessions.filter((id) => id !== session.id) }));
   const bySession = new Map<string, number>([[session.id, 0]]);
   for (const server of counts) {
-    const share = shareOf(server);
-    if (share === undefined) warn(explainUnknown(server));
-    else for (const id of server.sessions) bySession.set(id, share);
+    const perSession = childWatchesPerSession(server);
+    if (perSession === undefined) warn(explainUnknown(server));
+    else for (const id of server.sessions) bySession.set(id, perSession);
   }
   const sessions = report.sessions.map((entry) => ({
     ...entry,
@@ -89,7 +92,7 @@ async function readTotal(server: DistinctServer, send: SendWord): Promise<number
 }
 
 /** Returns the number of child watches that each session of the server has, if that is known. */
-function shareOf({ sessions, childWatches, isExact }: ServerWatches): number | undefined {
+function childWatchesPerSession({ sessions, childWatches, isExact }: ServerWatches): number | undefined {
   if (!isExact) return undefined;
   return childWatches === 0 || sessions.length === 1 ? childWatches : undefined;
 }

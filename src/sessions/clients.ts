@@ -20,7 +20,7 @@ export interface Clients {
 }
 
 /** More requests than this at once are not needed: few containers are of interest, and each needs one request. */
-const AT_ONCE = 16;
+const MAX_CONCURRENT_INSPECTIONS = 16;
 const SERVICE_LABELS = ['zkd.service', 'com.docker.compose.service', 'com.docker.swarm.service.name'] as const;
 
 /**
@@ -31,27 +31,27 @@ export async function readClients(
   engine: Engine,
   isOfInterest: (container: ClientContainer) => boolean,
 ): Promise<Clients> {
-  const all = await engine.listContainers({});
-  const containers = new Map(all.map((summary) => [summary.id, toClient(summary)]));
+  const summaries = await engine.listContainers({});
+  const containers = new Map(summaries.map((summary) => [summary.id, toClient(summary)]));
   await forEachConcurrently(
     [...containers.values()].filter(isOfInterest).map(({ id }) => id),
-    AT_ONCE,
+    MAX_CONCURRENT_INSPECTIONS,
     async (id) => {
       const details = await engine.findContainer(id);
-      const known = containers.get(id);
-      if (!details || !known) return;
+      const client = containers.get(id);
+      if (!details || !client) return;
       containers.set(id, {
-        ...known,
-        startedAtMs: time(details.startedAt),
-        finishedAtMs: details.state === 'running' ? null : time(details.finishedAt),
+        ...client,
+        startedAtMs: parseTime(details.startedAt),
+        finishedAtMs: details.state === 'running' ? null : parseTime(details.finishedAt),
       });
     },
   );
-  const gateways = all.flatMap(({ networks }) => networks.flatMap(({ gateway }) => gateway || []));
+  const gateways = summaries.flatMap(({ networks }) => networks.flatMap(({ gateway }) => gateway || []));
   return { containers: [...containers.values()], gateways: [...new Set(gateways)] };
 }
 
-const time = (text: string | null): number | null => (text === null ? null : Date.parse(text));
+const parseTime = (text: string | null): number | null => (text === null ? null : Date.parse(text));
 
 function toClient({ id, name, image, state, labels, networks, networkMode }: ContainerSummary): ClientContainer {
   return {

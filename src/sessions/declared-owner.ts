@@ -12,7 +12,7 @@ import type { DeclaredOwner } from './owner.js';
 const JOB_VARIABLES = ['CI_JOB_URL', 'BUILDKITE_BUILD_URL', 'CIRCLE_BUILD_URL', 'BUILD_URL'] as const;
 
 /** Version of the format. */
-const VERSION = 1;
+const FORMAT_VERSION = 1;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -22,40 +22,42 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * lock is held.
  */
 export function declareSelf(env: Environment, permits?: number, atLeastMs?: number): Buffer {
-  const own: DeclaredOwner = {
+  const declaration: DeclaredOwner = {
     host: hostname(),
     pid: process.pid,
     container: findOwnContainerId() ?? null,
-    job: jobOf(env),
+    job: findJobUrl(env),
   };
-  return Buffer.from(JSON.stringify({ zkd: { ...own, permits, atLeastMs, version: VERSION } }));
+  return Buffer.from(JSON.stringify({ zkd: { ...declaration, permits, atLeastMs, version: FORMAT_VERSION } }));
 }
 
 /** Parses what {@link declareSelf} wrote. Returns null for anything else, and for the format of a newer zkd. Pure. */
 export function readDeclaration(data: Uint8Array): DeclaredOwner | null {
-  const own = readOwn(data);
-  if (!own) return null;
-  const { host, pid, container, job } = own;
+  const declaration = readSupportedFields(data);
+  if (!declaration) return null;
+  const { host, pid, container, job } = declaration;
   return { host: textOrNull(host), pid: numberOrNull(pid), container: textOrNull(container), job: textOrNull(job) };
 }
 
 /** The number of permits that the holder of a lease uses; null if the data does not contain it. Pure. */
-export const readPermits = (data: Uint8Array): number | null => numberOrNull(readOwn(data)?.['permits']);
+export const readPermits = (data: Uint8Array): number | null => numberOrNull(readSupportedFields(data)?.['permits']);
 
 /** The minimum time for which a lock is held; null if the data does not contain it. Pure. */
-export const readAtLeast = (data: Uint8Array): number | null => numberOrNull(readOwn(data)?.['atLeastMs']);
+export const readMinimumHoldMs = (data: Uint8Array): number | null =>
+  numberOrNull(readSupportedFields(data)?.['atLeastMs']);
 
 /** Returns an error if a newer zkd wrote the owner information in "`node`"; undefined otherwise. Pure. */
-export const newerDeclaration = (node: string, data: Uint8Array): ZkdError | undefined =>
+export const newerDeclarationError = (node: string, data: Uint8Array): ZkdError | undefined =>
   newerFormatError(
     `The owner information in "${node}"`,
-    { version: parse(data)?.['version'], known: VERSION },
+    { version: parseFields(data)?.['version'], known: FORMAT_VERSION },
     { node },
   );
 
-const readOwn = (data: Uint8Array): Record<string, unknown> | null => (newerDeclaration('', data) ? null : parse(data));
+const readSupportedFields = (data: Uint8Array): Record<string, unknown> | null =>
+  newerDeclarationError('', data) ? null : parseFields(data);
 
-function parse(data: Uint8Array): Record<string, unknown> | null {
+function parseFields(data: Uint8Array): Record<string, unknown> | null {
   const text = Buffer.from(data).toString();
   if (!text.startsWith('{"zkd":')) return null;
   try {
@@ -69,7 +71,7 @@ function parse(data: Uint8Array): Record<string, unknown> | null {
 const numberOrNull = (value: unknown): number | null => (Number.isInteger(value) ? Number(value) : null);
 const textOrNull = (value: unknown): string | null => (typeof value === 'string' && value !== '' ? value : null);
 
-function jobOf(env: Environment): string | null {
+function findJobUrl(env: Environment): string | null {
   const { GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID } = env;
   if (GITHUB_SERVER_URL && GITHUB_REPOSITORY && GITHUB_RUN_ID)
     return `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}/actions/runs/${GITHUB_RUN_ID}`;

@@ -18,38 +18,41 @@ export function identifyOwner(
   const connection = session === null ? undefined : view.connections.get(session);
   const known = { address: connection?.address ?? null, member: connection?.member ?? null, declared };
   if (connection) return { ...known, ...withDeclared(identifyConnection(connection, clients), declared, clients) };
-  const cause = whyUnconnected(session, view);
+  const cause = explainMissingConnection(session, view);
   // Without a connection, the client's own information proves nothing.
-  return { ...known, ...(view.isComplete ? unknown(cause) : withDeclared(unknown(cause), declared, clients)) };
+  return {
+    ...known,
+    ...(view.isComplete ? unknownOwner(cause) : withDeclared(unknownOwner(cause), declared, clients)),
+  };
 }
 
-type Seen = Pick<Owner, 'container' | 'certainty' | 'cause'>;
+type Identification = Pick<Owner, 'container' | 'certainty' | 'cause'>;
 
-const unknown = (cause: string | null): Seen => ({ container: null, certainty: 'unknown', cause });
+const unknownOwner = (cause: string | null): Identification => ({ container: null, certainty: 'unknown', cause });
 
 export function identifyConnection(
   { address, establishedAtMs }: Pick<MemberConnection, 'address' | 'establishedAtMs'>,
   clients: Clients | undefined,
-): Seen {
-  if (!clients) return unknown('no container engine was asked');
+): Identification {
+  if (!clients) return unknownOwner('no container engine was asked');
   const ip = hostOf(address);
   const running = clients.containers.filter(({ state }) => state === 'running' || state === 'paused');
   const container = running.find(({ addresses }) => addresses.includes(ip));
   if (!container) {
-    if (isHost(ip, clients.gateways))
+    if (isHostAddress(ip, clients.gateways))
       return {
         container: null,
         certainty: 'gateway',
         cause: 'a process on the host, or a client that connects through a published port',
       };
-    return unknown(`no container of this engine has the address ${ip}`);
+    return unknownOwner(`no container of this engine has the address ${ip}`);
   }
   if (
     establishedAtMs !== null &&
     container.startedAtMs !== null &&
     container.startedAtMs > establishedAtMs + START_TOLERANCE_MS
   ) {
-    return unknown(`"${container.name}" has the address now, but was started after the connection was made`);
+    return unknownOwner(`"${container.name}" has the address now, but was started after the connection was made`);
   }
   const sharing = running.filter(
     ({ networkOf }) => networkOf !== null && (networkOf === container.name || container.id.startsWith(networkOf)),
@@ -63,35 +66,40 @@ export function identifyConnection(
   };
 }
 
-function whyUnconnected(session: string | null, view: SessionsView): string | null {
+function explainMissingConnection(session: string | null, view: SessionsView): string | null {
   if (session === null) return 'no session: the node stays until somebody removes it';
   if (!view.isComplete) {
-    const [first] = view.silent;
+    const [first] = view.failures;
     // It is the same for all sessions, so one warning says it.
-    if (first?.isRefusal || view.balancers) return null;
+    if (first?.isRejected || view.balancers) return null;
     return first
       ? `${first.server} did not list its connections: ${first.cause}`
       : 'not every member was asked for its connections';
   }
   const expiry = view.expiries.get(session);
-  const leftMs = expiry === undefined ? view.timeouts.get(session) : Math.max(0, expiry - view.nowMs);
-  if (leftMs === undefined && !view.timeouts.has(session))
+  const remainingMs = expiry === undefined ? view.timeouts.get(session) : Math.max(0, expiry - view.nowMs);
+  if (remainingMs === undefined && !view.timeouts.has(session))
     return view.hasAllSessions ? 'the session is over' : 'it has no connection';
-  return `disconnected, expires within ${leftMs === undefined || leftMs === null ? 'the session timeout' : formatDurationMs(leftMs)}`;
+  return `disconnected, expires within ${remainingMs === undefined || remainingMs === null ? 'the session timeout' : formatDurationMs(remainingMs)}`;
 }
 
 /**
  * Adds the client's own information where nothing was observed. If the two contradict each other, the observation wins.
  */
-function withDeclared(seen: Seen, declared: DeclaredOwner | null, clients: Clients | undefined): Seen {
+function withDeclared(
+  observed: Identification,
+  declared: DeclaredOwner | null,
+  clients: Clients | undefined,
+): Identification {
   const id = declared?.container ?? null;
-  if (seen.container !== null) {
-    if (id === null || id === seen.container.id || seen.certainty === 'shared-namespace') return seen;
-    return { ...seen, cause: `the client names another container, ${id.slice(0, 12)}` };
+  if (observed.container !== null) {
+    if (id === null || id === observed.container.id || observed.certainty === 'shared-namespace') return observed;
+    return { ...observed, cause: `the client names another container, ${id.slice(0, 12)}` };
   }
-  if (id === null) return seen.certainty === 'unknown' && declared ? { ...seen, certainty: 'declared' } : seen;
-  const container = clients?.containers.find((one) => one.id === id);
-  return { ...seen, container: container ? toOwner(container) : null, certainty: 'declared' };
+  if (id === null)
+    return observed.certainty === 'unknown' && declared ? { ...observed, certainty: 'declared' } : observed;
+  const container = clients?.containers.find((candidate) => candidate.id === id);
+  return { ...observed, container: container ? toOwner(container) : null, certainty: 'declared' };
 }
 
 const toOwner = ({ id, name, image, service, state }: ClientContainer): OwnerContainer => ({
@@ -108,4 +116,4 @@ export function hostOf(address: string): string {
   return host.replace(/^(0:0:0:0:0:ffff:|::ffff:)(?=\d+\.)/i, '');
 }
 
-const isHost = (ip: string, gateways: readonly string[]): boolean => isLoopback(ip) || gateways.includes(ip);
+const isHostAddress = (ip: string, gateways: readonly string[]): boolean => isLoopback(ip) || gateways.includes(ip);

@@ -3,12 +3,18 @@
  * this file.
  */
 export { readClients, type ClientContainer, type Clients } from './clients.js';
-export { declareSelf, newerDeclaration, readAtLeast, readDeclaration, readPermits } from './declared-owner.js';
+export {
+  declareSelf,
+  newerDeclarationError,
+  readMinimumHoldMs,
+  readDeclaration,
+  readPermits,
+} from './declared-owner.js';
 export { watchedPathsOf, type SessionEntry } from './list-sessions.js';
 export type { DeclaredOwner, Owner } from './owner.js';
 export { type SessionsView } from './read-sessions.js';
 export { readOwners, reportSessions, type LookupContext, type Owners, type SessionReport } from './lookup.js';
-export { readSessionWords, reportSessionWords, type SessionWords } from './child-watches.js';
-export { mayLackRoom } from './connection-limit.js';
+export { readServerSessionData, buildSessionReport, type ServerSessionData } from './child-watches.js';
+export { mayExceedConnectionLimit } from './connection-limit.js';
 export { measureSessions, type SessionActivity } from './measure-sessions.js';
 export { hostOf, identifyConnection } from './identify-owner.js';

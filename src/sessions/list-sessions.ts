@@ -32,7 +32,7 @@ export function listSessions(
   declared: ReadonlyMap<string, DeclaredOwner> = new Map(),
 ): SessionEntry[] {
   const ids = new Set([...view.timeouts.keys(), ...view.connections.keys()]);
-  return [...ids].sort(byNumber).map((id) => {
+  return [...ids].sort(compareSessionIds).map((id) => {
     const connection = view.connections.get(id);
     const owner = identifyOwner(id, declared.get(id) ?? null, view, clients);
     return {
@@ -71,4 +71,4 @@ function isContainerGone(declared: DeclaredOwner | undefined, clients: Clients |
   );
 }
 
-const byNumber = (one: string, other: string): number => one.length - other.length || compare(one, other);
+const compareSessionIds = (a: string, b: string): number => a.length - b.length || compare(a, b);

@@ -15,7 +15,7 @@ import { readDeclarations } from './read-declarations.js';
 import { readSessions, type SessionsView } from './read-sessions.js';
 
 /** How long to wait for a member that does not answer. */
-const PATIENCE_MS = 2000;
+const PROBE_TIMEOUT_MS = 2000;
 
 /** The owners of all sessions. */
 export interface Owners {
@@ -44,20 +44,20 @@ export async function readOwners(
   const inspector = new (await loadServerInspector()).ServerInspector(connection, lookup);
   const servers = await connection.findServers(signal);
   const view = await readSessions(servers, inspector, {
-    timeoutMs: PATIENCE_MS,
+    timeoutMs: PROBE_TIMEOUT_MS,
     signal,
     withWatches,
     now: () => Date.now(),
   });
   for (const name of view.balancers ?? []) warn(describeBalancer(name, 'all connections, or their members'));
   if (areSeveralEnsembles(servers)) warn('the servers are not one ensemble: "zkd doctor" shows which belong together');
-  const refusing = view.silent.filter(({ isRefusal }) => isRefusal).map(({ server }) => server);
-  if (refusing.length > 0)
+  const rejecting = view.failures.filter(({ isRejected }) => isRejected).map(({ server }) => server);
+  if (rejecting.length > 0)
     warn(
-      `the addresses of clients are unknown, because "cons" is not allowed on ${refusing.join(', ')}: add conf, cons and dump to 4lw.commands.whitelist, or give --admin-url`,
+      `the addresses of clients are unknown, because "cons" is not allowed on ${rejecting.join(', ')}: add conf, cons and dump to 4lw.commands.whitelist, or give --admin-url`,
     );
   const addresses = new Set(Array.from(view.connections.values(), ({ address }) => hostOf(address)));
-  const ids = new Set(declared.map((one) => one?.container));
+  const ids = new Set(declared.map((owner) => owner?.container));
   const clients = await queryEngine((engine) =>
     readClients(engine, ({ id, addresses: own }) => ids.has(id) || own.some((address) => addresses.has(address))),
   );
@@ -65,8 +65,8 @@ export async function readOwners(
 }
 
 function areSeveralEnsembles(servers: readonly DistinctServer[]): boolean {
-  const answering = servers.filter(({ states }) => states.length > 0);
-  const hasSeveral = answering.length > 1 || answering.some(({ isBalanced }) => isBalanced);
+  const responsive = servers.filter(({ states }) => states.length > 0);
+  const hasSeveral = responsive.length > 1 || responsive.some(({ isBalanced }) => isBalanced);
   const leaders = servers.filter(({ states, isBalanced }) => !isBalanced && states.join() === 'leader');
   return leaders.length > 1 || (hasSeveral && servers.some(({ states }) => states.includes('standalone')));
 }
@@ -87,11 +87,11 @@ export async function completeReport(
   withWatches: boolean,
 ): Promise<SessionReport> {
   const { session, warn, onPartial } = lookup;
-  const { view: asked, clients } = owners;
-  const view = asked.ephemerals ? asked : await withOwnersOfEphemerals(asked, lookup);
-  for (const { server, cause, isRefusal } of view.silent)
-    if (!isRefusal) warn(`${server} did not list its connections: ${cause}`);
-  if (!view.isComplete && view.silent.length === 0 && !view.balancers)
+  const { view: probedView, clients } = owners;
+  const view = probedView.ephemerals ? probedView : await withOwnersOfEphemerals(probedView, lookup);
+  for (const { server, cause, isRejected } of view.failures)
+    if (!isRejected) warn(`${server} did not list its connections: ${cause}`);
+  if (!view.isComplete && view.failures.length === 0 && !view.balancers)
     warn('not all members are named: the connections of the others are unknown');
   if (withWatches && view.watches === null) warn(`watches are unknown: ${explainUnknownWatches(view)}`);
   if (!view.isComplete) onPartial();
@@ -108,10 +108,10 @@ function explainUnknownWatches({ rejectsWatches, balancers }: SessionsView): str
 async function withOwnersOfEphemerals(view: SessionsView, { session, signal }: LookupContext): Promise<SessionsView> {
   const { walk } = await import('../znodes/index.js');
   const ephemerals = new Map<string, string[]>();
-  let isWhole = session.chroot === null;
+  let isTreeComplete = session.chroot === null;
   try {
     for await (const { path, stat, isDenied } of walk(session, '/', { signal })) {
-      isWhole &&= !isDenied;
+      isTreeComplete &&= !isDenied;
       const owner = stat?.ephemeralOwner;
       if (owner && !ephemerals.get(owner)?.push(path)) ephemerals.set(owner, [path]);
     }
@@ -120,5 +120,5 @@ async function withOwnersOfEphemerals(view: SessionsView, { session, signal }: L
     return view;
   }
   const found = [...ephemerals.keys()].map((id) => [id, null] as const);
-  return { ...view, timeouts: new Map([...found, ...view.timeouts]), ephemerals: isWhole ? ephemerals : null };
+  return { ...view, timeouts: new Map([...found, ...view.timeouts]), ephemerals: isTreeComplete ? ephemerals : null };
 }

@@ -5,9 +5,9 @@ import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { readDeclaration } from './declared-owner.js';
 import type { DeclaredOwner } from './owner.js';
 
-const AT_ONCE = 64;
+const MAX_CONCURRENT_READS = 64;
 /** Clients write it into all of their nodes, so a few are enough. */
-const NODES_EACH = 2;
+const MAX_NODES_PER_SESSION = 2;
 
 /** Returns the information by session. Skips nodes that no longer exist or may not be read. */
 export async function readDeclarations(
@@ -16,12 +16,12 @@ export async function readDeclarations(
 ): Promise<ReadonlyMap<string, DeclaredOwner>> {
   const declared = new Map<string, DeclaredOwner>();
   const nodes = Array.from(ephemerals, ([owner, paths]) =>
-    paths.slice(0, NODES_EACH).map((path) => ({ owner, path })),
+    paths.slice(0, MAX_NODES_PER_SESSION).map((path) => ({ owner, path })),
   ).flat();
-  await forEachConcurrently(nodes, AT_ONCE, async ({ owner, path }) => {
+  await forEachConcurrently(nodes, MAX_CONCURRENT_READS, async ({ owner, path }) => {
     try {
-      const found = readDeclaration((await session.get(path)).data);
-      if (found) declared.set(owner, found);
+      const declaration = readDeclaration((await session.get(path)).data);
+      if (declaration) declared.set(owner, declaration);
     } catch (error) {
       if (!(error instanceof ZkdError) || error.code === 'zookeeper-unavailable') throw error;
     }

@@ -30,7 +30,7 @@ export interface SessionsView {
   /** Whether a member does not allow the word that lists watches. */
   readonly rejectsWatches?: true;
   /** The servers that did not list their connections, with the cause. */
-  readonly silent: readonly { readonly server: string; readonly cause: string; readonly isRefusal?: true }[];
+  readonly failures: readonly { readonly server: string; readonly cause: string; readonly isRejected?: true }[];
   /** The addresses that reach another server with each connection. */
   readonly balancers?: readonly string[];
   /** Whether a member has listed all sessions of the ensemble. */
@@ -47,22 +47,26 @@ export interface ReadSessionsOptions {
   readonly now: () => number;
 }
 
-type Probes = Pick<ServerInspector, 'probe' | 'askAnyServer'>;
-type Answer = string | Error;
+type Probes = Pick<ServerInspector, 'probe' | 'probeAnyServer'>;
+type ProbeResult = string | Error;
 
-interface Answers extends Readonly<Record<'cons' | 'dump' | 'conf' | 'wchc', Answer>> {
+interface ServerResponses extends Readonly<Record<'cons' | 'dump' | 'conf' | 'wchc', ProbeResult>> {
   readonly server: DistinctServer;
 }
 
 /** Enough to reach each of a few servers behind a round-robin balancer. */
-const BALANCER_QUERIES = 7;
+const MAX_BALANCER_QUERIES = 7;
 
 /** Sends one word at a time, because each connection counts against `maxClientCnxns`. */
-async function queryServer(server: DistinctServer, probes: Probes, options: ReadSessionsOptions): Promise<Answers> {
+async function queryServer(
+  server: DistinctServer,
+  probes: Probes,
+  options: ReadSessionsOptions,
+): Promise<ServerResponses> {
   const { timeoutMs, signal, withWatches } = options;
-  const ask = server.isBalanced ? probes.askAnyServer : probes.probe;
-  const query = (word: string): Promise<Answer> =>
-    ask(server.address, word, { timeoutMs, signal }).catch((error: unknown) =>
+  const probe = server.isBalanced ? probes.probeAnyServer : probes.probe;
+  const query = (word: string): Promise<ProbeResult> =>
+    probe(server.address, word, { timeoutMs, signal }).catch((error: unknown) =>
       error instanceof Error ? error : new Error(messageOf(error)),
     );
   if (server.isBalanced) return { server, ...(await queryBalancer(query)) };
@@ -74,23 +78,23 @@ async function queryServer(server: DistinctServer, probes: Probes, options: Read
 }
 
 /** A connection or a session exists whoever lists it. But no answer can be attributed to a member. */
-async function queryBalancer(query: (word: string) => Promise<Answer>): Promise<Omit<Answers, 'server'>> {
-  const repeat = async (word: string, isEnough: (answer: string) => boolean): Promise<Answer[]> => {
-    const answers: Answer[] = [];
-    while (answers.length < BALANCER_QUERIES) {
-      const answer = await query(word);
-      answers.push(answer);
-      if (answer instanceof Error ? !hasReason(answer, 'not-serving') : isEnough(answer)) break;
+async function queryBalancer(query: (word: string) => Promise<ProbeResult>): Promise<Omit<ServerResponses, 'server'>> {
+  const repeat = async (word: string, isEnough: (response: string) => boolean): Promise<ProbeResult[]> => {
+    const responses: ProbeResult[] = [];
+    while (responses.length < MAX_BALANCER_QUERIES) {
+      const response = await query(word);
+      responses.push(response);
+      if (response instanceof Error ? !hasReason(response, 'not-serving') : isEnough(response)) break;
     }
-    return answers;
+    return responses;
   };
-  const unknown = new Error('it is unknown which server answers');
+  const unattributable = new Error('it is unknown which server answers');
   const lists = await repeat('cons', () => false);
-  const texts = lists.filter((answer) => typeof answer === 'string');
+  const texts = lists.filter((response) => typeof response === 'string');
   // The AdminServer of a follower lists no sessions.
-  const dumps = await repeat('dump', (answer) => parseDump(answer).timeouts.size > 0);
-  const cons = texts.length > 0 ? texts.join('\n') : (lists[0] ?? unknown);
-  return { cons, dump: dumps.at(-1) ?? unknown, conf: unknown, wchc: unknown };
+  const dumps = await repeat('dump', (response) => parseDump(response).timeouts.size > 0);
+  const cons = texts.length > 0 ? texts.join('\n') : (lists[0] ?? unattributable);
+  return { cons, dump: dumps.at(-1) ?? unattributable, conf: unattributable, wchc: unattributable };
 }
 
 /** Queries all servers in parallel. Does not reject if some do not answer: the view lists them. */
@@ -100,32 +104,33 @@ export async function readSessions(
   options: ReadSessionsOptions,
 ): Promise<SessionsView> {
   const { signal, withWatches = false, now } = options;
-  const answers = withoutUnusedAddresses(await Promise.all(servers.map((one) => queryServer(one, probes, options))));
+  const responses = withoutUnusedAddresses(await Promise.all(servers.map((one) => queryServer(one, probes, options))));
   signal.throwIfAborted();
   const connections = new Map<string, MemberConnection>();
-  for (const { cons, conf } of answers) {
-    const said = conf instanceof Error ? undefined : parseServerConfiguration(conf);
+  for (const { cons, conf } of responses) {
+    const configuration = conf instanceof Error ? undefined : parseServerConfiguration(conf);
     // A standalone server calls itself 0, and is member 1 in the status.
-    const member = said?.serverId === 0 && said.servers.size === 0 ? 1 : (said?.serverId ?? null);
+    const member =
+      configuration?.serverId === 0 && configuration.servers.size === 0 ? 1 : (configuration?.serverId ?? null);
     for (const connection of cons instanceof Error ? [] : parseConnections(cons))
-      connections.set(connection.session, newest({ ...connection, member }, connections));
+      connections.set(connection.session, newestConnection({ ...connection, member }, connections));
   }
-  const dumps = answers.flatMap(({ dump }) => (dump instanceof Error ? [] : parseDump(dump, now())));
-  const silent = answers.flatMap(({ server, cons }) =>
+  const dumps = responses.flatMap(({ dump }) => (dump instanceof Error ? [] : parseDump(dump, now())));
+  const failures = responses.flatMap(({ server, cons }) =>
     cons instanceof Error
       ? {
           server: server.name,
           cause: cons.message,
-          ...(hasReason(cons, 'not-whitelisted') && { isRefusal: true as const }),
+          ...(hasReason(cons, 'not-whitelisted') && { isRejected: true as const }),
         }
       : [],
   );
   const balancers = servers.filter(({ isBalanced }) => isBalanced).map(({ name }) => name);
-  const isComplete = silent.length === 0 && areAllAsked(answers.map(({ conf }) => conf));
+  const isComplete = failures.length === 0 && coversAllMembers(responses.map(({ conf }) => conf));
   // Only its own server knows a local session.
-  const hasLocalSessions = answers.some(({ dump }) => typeof dump === 'string' && /^Local Session/m.test(dump));
+  const hasLocalSessions = responses.some(({ dump }) => typeof dump === 'string' && /^Local Session/m.test(dump));
   const hasAllSessions = dumps.some(({ timeouts }) => timeouts.size > 0) && (isComplete || !hasLocalSessions);
-  const watches = answers.map(({ wchc }) => wchc);
+  const watches = responses.map(({ wchc }) => wchc);
   return {
     connections,
     ...mergeDumps(dumps, connections),
@@ -133,8 +138,8 @@ export async function readSessions(
       withWatches && watches.every((text) => typeof text === 'string')
         ? new Map(watches.flatMap((text) => [...parseWatches(text)]))
         : null,
-    ...(watches.some((answer) => hasReason(answer, 'not-whitelisted')) && { rejectsWatches: true }),
-    silent,
+    ...(watches.some((response) => hasReason(response, 'not-whitelisted')) && { rejectsWatches: true }),
+    failures,
     ...(balancers.length > 0 && { balancers }),
     ...(hasAllSessions && { hasAllSessions }),
     isComplete,
@@ -143,22 +148,25 @@ export async function readSessions(
 }
 
 /** Leaves out the addresses of a name that do not answer, if all members have answered at the others. */
-function withoutUnusedAddresses(answers: readonly Answers[]): readonly Answers[] {
-  const used = answers.filter(({ server, cons }) => !(server.mayBeUnused && cons instanceof Error));
-  return used.length > 0 && areAllAsked(used.map(({ conf }) => conf)) ? used : answers;
+function withoutUnusedAddresses(responses: readonly ServerResponses[]): readonly ServerResponses[] {
+  const used = responses.filter(({ server, cons }) => !(server.mayBeUnused && cons instanceof Error));
+  return used.length > 0 && coversAllMembers(used.map(({ conf }) => conf)) ? used : responses;
 }
 
 /**
  * Whether the given servers are all members: each member lists the whole ensemble, and a standalone server lists none.
  */
-function areAllAsked(answers: readonly (string | Error)[]): boolean {
-  const configurations = answers.map((conf) => (conf instanceof Error ? null : parseServerConfiguration(conf)));
-  const asked = new Set(configurations.map((conf) => conf?.serverId));
-  return configurations.every((conf) => conf !== null && [...conf.servers.keys()].every((id) => asked.has(id)));
+function coversAllMembers(responses: readonly (string | Error)[]): boolean {
+  const configurations = responses.map((conf) => (conf instanceof Error ? null : parseServerConfiguration(conf)));
+  const queriedIds = new Set(configurations.map((conf) => conf?.serverId));
+  return configurations.every((conf) => conf !== null && [...conf.servers.keys()].every((id) => queriedIds.has(id)));
 }
 
 /** A client may have moved to another server before the old one notices. */
-function newest(connection: MemberConnection, known: ReadonlyMap<string, MemberConnection>): MemberConnection {
+function newestConnection(
+  connection: MemberConnection,
+  known: ReadonlyMap<string, MemberConnection>,
+): MemberConnection {
   const other = known.get(connection.session);
   return other && (other.establishedAtMs ?? 0) > (connection.establishedAtMs ?? 0) ? other : connection;
 }

@@ -4,7 +4,7 @@ import { adviseWhitelist, extendWhitelist, WHITELIST_KEY } from '../zookeeper/in
 import type { Ensemble } from './targets.js';
 
 /** The suggested value keeps the words that the user has allowed before. */
-export async function suggestAllowing(words: readonly string[], { own }: Ensemble): Promise<Suggestion> {
+export async function suggestAllowingWords(words: readonly string[], { own }: Ensemble): Promise<Suggestion> {
   if (!own) return adviseWhitelist(words);
   const { inspectEnsemble } = await import('../cluster/index.js');
   const { document } = await inspectEnsemble(own.engine, own.name);

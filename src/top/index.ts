@@ -1,7 +1,7 @@
 /** `cluster top` and `cluster query`: what the servers report without a session. Others import only from this file. */
-export { suggestAllowing } from './allow-words.js';
+export { suggestAllowingWords } from './allow-words.js';
 export type { MemberLoad, PathLoad } from './measure.js';
-export { checkWord, isResettingWord, planQuery, type MemberAnswer } from './query.js';
+export { checkWord, isResettingWord, planQuery, type MemberResponse } from './query.js';
 export type { SessionLoad } from './session-owners.js';
 export { describeFailure, findTargets, identifySlowTargets, selectTargets, type Ensemble } from './targets.js';
 export { watchLoad, type Load } from './watch-load.js';

@@ -52,8 +52,9 @@ export interface PathLoad {
   readonly writtenBytesPerSecond: number;
 }
 
-const rounded = (value: number): number => Math.round(100 * value) / 100;
-const roundedOrNull = (value: number | undefined): number | null => (value === undefined ? null : rounded(value));
+const roundToHundredths = (value: number): number => Math.round(100 * value) / 100;
+const roundOrNull = (value: number | undefined): number | null =>
+  value === undefined ? null : roundToHundredths(value);
 
 export function measureFailure(target: Target, error: string): Measurement {
   return { target, sample: undefined, error, interval: undefined, requests: undefined, sessions: undefined };
@@ -90,12 +91,16 @@ function findBusySessions({ id }: Target, earlier: Sample, later: Sample): BusyS
   const seconds = Math.max(later.connectionsAtMs - earlier.connectionsAtMs, 1) / 1000;
   return measureSessions(earlier.connections, later.connections)
     .filter(({ requests }) => requests > 0)
-    .map((activity) => ({ ...activity, member: id, requestsPerSecond: rounded(activity.requests / seconds) }));
+    .map((activity) => ({
+      ...activity,
+      member: id,
+      requestsPerSecond: roundToHundredths(activity.requests / seconds),
+    }));
 }
 
 export function describeMember({ target, sample, error, interval, requests }: Measurement): MemberLoad {
   const rate = (count: number | undefined): number | null =>
-    count === undefined ? null : roundedOrNull(interval?.perSecond(count));
+    count === undefined ? null : roundOrNull(interval?.perSecond(count));
   return {
     id: target.id,
     address: target.address,
@@ -104,9 +109,9 @@ export function describeMember({ target, sample, error, interval, requests }: Me
     requestsPerSecond: rate(requests),
     readsPerSecond: rate(interval?.summary('readlatency')?.count),
     writesPerSecond: rate(interval?.summary('updatelatency')?.count),
-    readLatencyMs: roundedOrNull(interval?.average('readlatency')),
-    writeLatencyMs: roundedOrNull(interval?.average('updatelatency')),
-    fsyncMs: roundedOrNull(interval?.average('fsynctime')),
+    readLatencyMs: roundOrNull(interval?.average('readlatency')),
+    writeLatencyMs: roundOrNull(interval?.average('updatelatency')),
+    fsyncMs: roundOrNull(interval?.average('fsynctime')),
     outstanding: sample?.metrics.value('outstanding_requests') ?? null,
     connections: sample ? countConnections(sample) : null,
     error,
@@ -131,7 +136,7 @@ export function rankSessions(measurements: readonly Measurement[]): BusySession[
 /** The counters of paths appear with their first use. The release that added them also added this summary. */
 export const countsPaths = ({ metrics }: Sample): boolean => metrics.summary('readlatency') !== undefined;
 
-export const leads = (metrics: Metrics): boolean =>
+export const isLeader = (metrics: Metrics): boolean =>
   ['leader', 'standalone'].includes(metrics.text('server_state') ?? '');
 
 /** Returns the top-level paths in use, the busiest first; null if no server counts them. */
@@ -140,7 +145,7 @@ export function rankPaths(measurements: readonly Measurement[]): PathLoad[] | nu
   const intervals = counting.flatMap(({ interval }) => interval ?? []);
   if (intervals.length === 0) return null;
   // Each member serves its own reads, but applies every write. So one member has all writes: the leader has them first.
-  const leaders = intervals.filter(({ later }) => leads(later));
+  const leaders = intervals.filter(({ later }) => isLeader(later));
   const reads = sumRates(intervals, 'read_per_namespace');
   const writes = sumRates(leaders.length > 0 ? leaders : intervals.slice(0, 1), 'write_per_namespace');
   const names = new Set([...reads.keys(), ...writes.keys()]);
@@ -149,8 +154,8 @@ export function rankPaths(measurements: readonly Measurement[]): PathLoad[] | nu
     const written = writes.get(name) ?? NO_RATES;
     return {
       path: `/${name}`,
-      readsPerSecond: rounded(read.requests),
-      writesPerSecond: rounded(written.requests),
+      readsPerSecond: roundToHundredths(read.requests),
+      writesPerSecond: roundToHundredths(written.requests),
       readBytesPerSecond: Math.round(read.bytes),
       writtenBytesPerSecond: Math.round(written.bytes),
     };

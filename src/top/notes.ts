@@ -1,6 +1,6 @@
 /** Says what the samples of an interval do not show. Pure. */
 import { adviseWhitelist } from '../zookeeper/index.js';
-import { countsPaths, leads, type Measurement } from './measure.js';
+import { countsPaths, isLeader, type Measurement } from './measure.js';
 import { noteOtherMembers } from './other-members.js';
 import { nameOf } from './targets.js';
 
@@ -24,16 +24,20 @@ const NOTES: readonly (readonly [Condition, (servers: string) => string])[] = [
     (servers) => `The rates of ${servers} need another interval after a start, an election or a reset of the counters.`,
   ],
   [
-    (one) => forbids(one, 'mntr'),
+    (measurement) => forbids(measurement, 'mntr'),
     (servers) => `Latencies, fsync times and paths are missing: "mntr" is not allowed on ${servers}.`,
   ],
   [
-    (one) => one.sample !== undefined && !forbids(one, 'mntr') && !countsPaths(one.sample),
+    (measurement) =>
+      measurement.sample !== undefined && !forbids(measurement, 'mntr') && !countsPaths(measurement.sample),
     (servers) => `Latencies, fsync times and paths are missing: "mntr" has no such metrics on ${servers}.`,
   ],
-  [(one) => forbids(one, 'cons'), (servers) => `Sessions are missing: "cons" is not allowed on ${servers}.`],
   [
-    (one) => one.interval !== undefined && !one.sessions && !forbids(one, 'cons'),
+    (measurement) => forbids(measurement, 'cons'),
+    (servers) => `Sessions are missing: "cons" is not allowed on ${servers}.`,
+  ],
+  [
+    (measurement) => measurement.interval !== undefined && !measurement.sessions && !forbids(measurement, 'cons'),
     (servers) => `Sessions are missing: they need two answers to "cons" from ${servers}.`,
   ],
   [
@@ -61,14 +65,14 @@ const listNames = (measurements: readonly Measurement[]): string =>
   measurements.map(({ target }) => nameOf(target)).join(', ');
 
 function noteSeveralLeaders(measurements: readonly Measurement[]): string[] {
-  const leaders = measurements.filter(({ sample }) => sample !== undefined && leads(sample.metrics));
+  const leaders = measurements.filter(({ sample }) => sample !== undefined && isLeader(sample.metrics));
   if (leaders.length < 2) return [];
   return [`These servers are not one ensemble: each of ${listNames(leaders)} is a leader or standalone.`];
 }
 
 /** Members of zkd's own ensembles always allow these words. */
 function adviseOnForbiddenWords(measurements: readonly Measurement[]): string[] {
-  const words = ['mntr', 'cons'].filter((word) => measurements.some((one) => forbids(one, word)));
+  const words = ['mntr', 'cons'].filter((word) => measurements.some((measurement) => forbids(measurement, word)));
   if (words.length === 0) return [];
   const isKeeper = measurements.some(({ sample }) => sample?.isKeeper);
   return [`${adviseWhitelist(words, { isKeeper })}${isKeeper ? '' : ', or pass --admin-url'}.`];

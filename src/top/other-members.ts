@@ -1,7 +1,7 @@
 /** Says whether the ensemble has members that were not given to `--connect`. Pure. */
 import type { Measurement } from './measure.js';
 
-const ADVICE = 'Pass all servers to --connect.';
+const PASS_ALL_SERVERS = 'Pass all servers to --connect.';
 const MEMBER_MODES = ['leader', 'follower', 'observer', 'read-only'];
 
 const modeOf = ({ sample }: Measurement): string | undefined => sample?.metrics.text('server_state');
@@ -14,12 +14,12 @@ export function noteOtherMembers(measurements: readonly Measurement[]): string[]
   const others = [...listed].filter((id) => !ids.includes(id)).sort((a, b) => a - b);
   if (others.length > 0 && !ids.includes(null)) {
     const names = `member${others.length > 1 ? 's' : ''} ${others.join(', ')}`;
-    return [`The sessions and reads of ${names} are missing. ${ADVICE}`];
+    return [`The sessions and reads of ${names} are missing. ${PASS_ALL_SERVERS}`];
   }
   const size = Math.max(listed.size, ...measurements.map(countMembers));
-  if (size > measurements.length || lacksLeader(measurements))
-    return [`The sessions and reads of the ensemble's other members are missing. ${ADVICE}`];
-  const isEnsemble = measurements.some((one) => MEMBER_MODES.includes(modeOf(one) ?? ''));
+  if (size > measurements.length || isLeaderMissing(measurements))
+    return [`The sessions and reads of the ensemble's other members are missing. ${PASS_ALL_SERVERS}`];
+  const isEnsemble = measurements.some((measurement) => MEMBER_MODES.includes(modeOf(measurement) ?? ''));
   if (size > 0 || !isEnsemble) return [];
   return ['zkd cannot know whether there are other members, whose sessions and reads would be missing.'];
 }
@@ -31,5 +31,5 @@ function countMembers({ sample }: Measurement): number {
   return Math.max(voters, learners === undefined ? 0 : learners + 1);
 }
 
-const lacksLeader = (measurements: readonly Measurement[]): boolean =>
+const isLeaderMissing = (measurements: readonly Measurement[]): boolean =>
   measurements.map(modeOf).every((mode) => mode === 'follower' || mode === 'observer');

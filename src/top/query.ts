@@ -10,32 +10,32 @@ const CHEAP_WORDS = ['conf', 'cons', 'dirs', 'envi', 'gtmk', 'hash', 'isro', 'mn
 /** They list all watches or ephemeral znodes, which can stall a server. So only one server gets them at a time. */
 const EXPENSIVE_WORDS = ['dump', 'wchc', 'wchp'];
 /** The words that change a server, with what they reset. */
-const RESETS: ReadonlyMap<string, string> = new Map([
+const RESET_WORDS: ReadonlyMap<string, string> = new Map([
   ['crst', 'the counters of all connections'],
   ['srst', 'the request counters and latencies'],
 ]);
-const WORDS = [...CHEAP_WORDS, ...EXPENSIVE_WORDS, ...RESETS.keys()].toSorted();
-const SERVERS_AT_ONCE = 9;
+const SUPPORTED_WORDS = [...CHEAP_WORDS, ...EXPENSIVE_WORDS, ...RESET_WORDS.keys()].toSorted();
+const MAX_CONCURRENT_SERVERS = 9;
 
-export const isResettingWord = (word: string): boolean => RESETS.has(word);
+export const isResettingWord = (word: string): boolean => RESET_WORDS.has(word);
 
 /** Throws unless the word can be sent. ZooKeeper would log an unknown one as an oversized request. */
 export function checkWord(word: string, nextArgument = ''): void {
-  if (WORDS.includes(word)) return;
-  if (WORDS.includes(nextArgument))
+  if (SUPPORTED_WORDS.includes(word)) return;
+  if (SUPPORTED_WORDS.includes(nextArgument))
     throw new ZkdError('usage', `Put "${nextArgument}" before the name of the ensemble`);
   if (word === 'stmk') {
     throw new ZkdError('usage', 'zkd does not send "stmk": it needs a binary trace mask, and changes the server', {
       suggestions: ["Use the AdminServer's command set_trace_mask"],
     });
   }
-  const similar = findSimilarWords(word.toLowerCase(), WORDS).map((other) => `Did you mean ${other}?`);
+  const similar = findSimilarWords(word.toLowerCase(), SUPPORTED_WORDS).map((other) => `Did you mean ${other}?`);
   throw new ZkdError('usage', "The first argument is not one of ZooKeeper's four-letter words", {
-    suggestions: [...similar.slice(0, 1), `Use one of ${WORDS.join(', ')}`],
+    suggestions: [...similar.slice(0, 1), `Use one of ${SUPPORTED_WORDS.join(', ')}`],
   });
 }
 
-export interface MemberAnswer {
+export interface MemberResponse {
   /** Null if the server does not report its id. */
   readonly id: number | null;
   readonly address: string;
@@ -55,9 +55,9 @@ export interface Query {
 }
 
 /** Plans the query. Only a word that resets counters has steps and a question. */
-export function planQuery(query: Query): ChangePlan<MemberAnswer[]> {
+export function planQuery(query: Query): ChangePlan<MemberResponse[]> {
   const { word, targets } = query;
-  const counters = RESETS.get(word);
+  const counters = RESET_WORDS.get(word);
   return {
     ...(counters !== undefined && {
       steps: targets.map((target) => `Reset ${counters} of ${nameOf(target)}`),
@@ -68,18 +68,18 @@ export function planQuery(query: Query): ChangePlan<MemberAnswer[]> {
   };
 }
 
-async function queryAll(query: Query): Promise<MemberAnswer[]> {
-  const answers: MemberAnswer[] = [];
-  const atOnce = EXPENSIVE_WORDS.includes(query.word) ? 1 : SERVERS_AT_ONCE;
-  await forEachConcurrently([...query.targets.entries()], atOnce, async ([index, target]) => {
-    answers[index] = await queryOne(target, query);
+async function queryAll(query: Query): Promise<MemberResponse[]> {
+  const responses: MemberResponse[] = [];
+  const concurrency = EXPENSIVE_WORDS.includes(query.word) ? 1 : MAX_CONCURRENT_SERVERS;
+  await forEachConcurrently([...query.targets.entries()], concurrency, async ([index, target]) => {
+    responses[index] = await queryOne(target, query);
   });
-  return answers;
+  return responses;
 }
 
-async function queryOne(target: Target, { word, probe, timeoutMs, signal }: Query): Promise<MemberAnswer> {
-  const { id, address, server, obstacle } = target;
-  if (obstacle !== null) return { id, address, status: 'unavailable', answer: null, error: obstacle };
+async function queryOne(target: Target, { word, probe, timeoutMs, signal }: Query): Promise<MemberResponse> {
+  const { id, address, server, unavailableReason } = target;
+  if (unavailableReason !== null) return { id, address, status: 'unavailable', answer: null, error: unavailableReason };
   try {
     const answer = await probe(server, word, { timeoutMs, signal });
     return { id, address, status: 'answered', answer, error: null };

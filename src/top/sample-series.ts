@@ -4,10 +4,10 @@ import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import { WorkPool } from '../runtime/async/work-pool.js';
 import type { Measurement } from './measure.js';
 import { Sampler } from './sample.js';
-import { findTargets, patienceOf, type Ensemble, type Target } from './targets.js';
+import { findTargets, gracePeriodOf, type Ensemble, type Target } from './targets.js';
 import { WatchedServer } from './watched-server.js';
 
-const SERVERS_AT_ONCE = 9;
+const MAX_CONCURRENT_SERVERS = 9;
 
 export interface SeriesOptions extends InspectorOptions {
   /** The maximum time for each answer. */
@@ -15,10 +15,10 @@ export interface SeriesOptions extends InspectorOptions {
   readonly signal: AbortSignal;
 }
 
-export class Series {
+export class SampleSeries {
   /** When the latest samples were requested. */
   sampledAtMs = 0;
-  readonly #pool = new WorkPool(SERVERS_AT_ONCE);
+  readonly #pool = new WorkPool(MAX_CONCURRENT_SERVERS);
 
   private constructor(
     readonly ensemble: Ensemble,
@@ -26,15 +26,19 @@ export class Series {
   ) {}
 
   /** Finds the servers and takes their first samples. */
-  static async start(ensemble: Ensemble, options: SeriesOptions, previous: Series | undefined): Promise<Series> {
+  static async start(
+    ensemble: Ensemble,
+    options: SeriesOptions,
+    previous: SampleSeries | undefined,
+  ): Promise<SampleSeries> {
     const { timeoutMs, signal } = options;
     const { ServerInspector } = await loadServerInspector();
     const { probe } = new ServerInspector(ensemble.connection, options);
     const watch = (target: Target): WatchedServer =>
       new WatchedServer(target, new Sampler((word) => probe(target.server, word, { timeoutMs, signal })));
     const found = await findTargets(ensemble, probe, signal);
-    const servers = found.map((target) => (previous ? previous.#follow(target, watch) : watch(target)));
-    const series = new Series(ensemble, servers);
+    const servers = found.map((target) => (previous ? previous.#carryOver(target, watch) : watch(target)));
+    const series = new SampleSeries(ensemble, servers);
     await series.#sample(servers.filter((server) => !previous?.servers.includes(server)));
     return series;
   }
@@ -56,7 +60,7 @@ export class Series {
   /** Returns the next interval. A late server appears in a later one, so only the last interval waits for it. */
   async measure(isLast: boolean): Promise<Measurement[]> {
     await this.#sample(this.servers);
-    if (isLast) await Promise.all(this.servers.map((server) => this.#complete(server)));
+    if (isLast) await Promise.all(this.servers.map((server) => this.#completeInterval(server)));
     return this.servers.map((server) => server.report());
   }
 
@@ -67,13 +71,13 @@ export class Series {
     if (servers.length === 0) return;
     for (const server of servers) server.request(this.#pool);
     await Promise.race(pendingOf(servers));
-    const patienceMs = patienceOf(this.ensemble);
-    const limitMs = performance.now() - startedAtMs + patienceMs;
-    const punctual = servers.filter(({ requestedAtMs, tookMs }) => requestedAtMs >= startedAtMs && tookMs < limitMs);
-    await waitAtMost(patienceMs, Promise.all(pendingOf(punctual)));
+    const gracePeriodMs = gracePeriodOf(this.ensemble);
+    const limitMs = performance.now() - startedAtMs + gracePeriodMs;
+    const fastServers = servers.filter(({ requestedAtMs, tookMs }) => requestedAtMs >= startedAtMs && tookMs < limitMs);
+    await waitAtMost(gracePeriodMs, Promise.all(pendingOf(fastServers)));
   }
 
-  async #complete(server: WatchedServer): Promise<void> {
+  async #completeInterval(server: WatchedServer): Promise<void> {
     if (server.hasFailed) return;
     await server.pending;
     const { measurement, requestedAtMs } = server;
@@ -84,11 +88,11 @@ export class Series {
   }
 
   /** Returns the server of the next series. A slow one is kept, or it might never have two samples to compare. */
-  #follow(target: Target, watch: (target: Target) => WatchedServer): WatchedServer {
+  #carryOver(target: Target, watch: (target: Target) => WatchedServer): WatchedServer {
     const earlier = this.servers.find((server) => server.target.address === target.address);
     if (!earlier) return watch(target);
-    const isSlow = earlier.pending !== undefined || earlier.tookMs >= patienceOf(this.ensemble);
-    if (isSlow && target.obstacle === null) return earlier;
+    const isSlow = earlier.pending !== undefined || earlier.tookMs >= gracePeriodOf(this.ensemble);
+    if (isSlow && target.unavailableReason === null) return earlier;
     // A server that is down cannot report its id, but its row should keep its name.
     return watch(target.isServing === false ? { ...target, id: earlier.target.id } : target);
   }

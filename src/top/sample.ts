@@ -35,14 +35,14 @@ export class Sampler {
 
   /** Returns the error if the server gives no metrics. */
   async take(): Promise<Sample | ZkdError> {
-    const counters = await this.#readCounters().catch(asOutage);
+    const counters = await this.#readCounters().catch(catchOutage);
     if (counters instanceof ZkdError) {
       // The server may come back with other settings.
       this.#forbidden.clear();
       return counters;
     }
     const ownPackets = this.#ownPackets;
-    const listing = await this.#sendIfAllowed('cons').catch(asOutage);
+    const listing = await this.#sendIfAllowed('cons').catch(catchOutage);
     return {
       ...counters,
       ownPackets,
@@ -54,19 +54,19 @@ export class Sampler {
 
   async #readCounters(): Promise<Counters> {
     const requestedAtMs = performance.now();
-    const answer = await this.#sendIfAllowed('mntr');
-    if (answer === undefined) return this.#readStatus();
-    const metrics = new Metrics(answer, { requestedAtMs, receivedAtMs: performance.now() });
-    if (metrics.names.length === 0) throw notZooKeeper('mntr');
+    const response = await this.#sendIfAllowed('mntr');
+    if (response === undefined) return this.#readStatus();
+    const metrics = new Metrics(response, { requestedAtMs, receivedAtMs: performance.now() });
+    if (metrics.names.length === 0) throw notZooKeeperError('mntr');
     // Keeper's versions look like v24.3.1.1-stable.
     return { metrics, status: undefined, isKeeper: metrics.text('version')?.startsWith('v') === true };
   }
 
   async #readStatus(): Promise<Counters> {
     const requestedAtMs = performance.now();
-    const answer = await this.#send('srvr');
-    const status = parseServerStatus(answer);
-    if (status.received === undefined) throw notZooKeeper('srvr');
+    const response = await this.#send('srvr');
+    const status = parseServerStatus(response);
+    if (status.received === undefined) throw notZooKeeperError('srvr');
     const lines = [
       `zk_server_state\t${status.isReadOnly ? 'read-only' : (status.mode ?? 'unknown')}`,
       `zk_packets_received\t${status.received}`,
@@ -74,7 +74,7 @@ export class Sampler {
       `zk_num_alive_connections\t${status.connections}`,
     ];
     const metrics = new Metrics(lines.join('\n'), { requestedAtMs, receivedAtMs: performance.now() });
-    return { metrics, status, isKeeper: KEEPER_VERSION.test(answer) };
+    return { metrics, status, isKeeper: KEEPER_VERSION.test(response) };
   }
 
   async #sendIfAllowed(word: string): Promise<string | undefined> {
@@ -95,12 +95,12 @@ export class Sampler {
 }
 
 /** Returns an error that means that the server has not answered, and throws any other. */
-function asOutage(error: unknown): ZkdError {
+function catchOutage(error: unknown): ZkdError {
   if (error instanceof ZkdError && error.code === 'zookeeper-unavailable') return error;
   throw error;
 }
 
 type Counters = Pick<Sample, 'metrics' | 'status' | 'isKeeper'>;
 
-const notZooKeeper = (word: string): ZkdError =>
+const notZooKeeperError = (word: string): ZkdError =>
   new ZkdError('zookeeper-unavailable', `its answer to "${word}" is not that of a ZooKeeper`);

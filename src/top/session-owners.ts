@@ -19,7 +19,7 @@ export interface SessionLoad {
 
 /** A slow engine must not hold up the view. */
 const ENGINE_TIMEOUT_MS = 1000;
-const RETRY_ENGINE_MS = 10_000;
+const ENGINE_RETRY_DELAY_MS = 10_000;
 const MAX_KNOWN_OWNERS = 10_000;
 
 const keyOf = ({ session, address }: BusySession): string => `${session} ${address}`;
@@ -48,7 +48,7 @@ export class SessionOwners {
   }
 
   async #readClients(sessions: readonly BusySession[]): Promise<Clients | undefined> {
-    if (sessions.length === 0 || performance.now() < this.#engineFailedAtMs + RETRY_ENGINE_MS) return undefined;
+    if (sessions.length === 0 || performance.now() < this.#engineFailedAtMs + ENGINE_RETRY_DELAY_MS) return undefined;
     const hosts = new Set(sessions.map(({ address }) => hostOf(address)));
     const reading = this.queryEngine((engine) =>
       readClients(engine, ({ addresses }) => addresses.some((address) => hosts.has(address))),

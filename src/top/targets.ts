@@ -23,7 +23,7 @@ export interface Target {
   readonly address: string;
   readonly server: Address;
   /** Why nothing may be sent to the address; null if it can be queried. */
-  readonly obstacle: string | null;
+  readonly unavailableReason: string | null;
   /** Successive connections reach different servers. */
   readonly isBalanced?: boolean;
   /** Whether it had a quorum when it was found. Only set for a server that was found by its address. */
@@ -31,24 +31,25 @@ export interface Target {
   /** The members that it lists, which are none without `conf`. Only set for a server that was found by its address. */
   readonly memberIds?: readonly number[];
   /** The error with which the question for its id has failed. */
-  readonly whyNoId?: string;
+  readonly idError?: string;
 }
 
-const PATIENCE_MS = 2000;
-const TLS_PATIENCE_MS = 4000;
+const GRACE_PERIOD_MS = 2000;
+const TLS_GRACE_PERIOD_MS = 4000;
 
 /** Returns how long one server may hold up the others. */
-export const patienceOf = ({ connection }: Ensemble): number =>
-  connection.addresses.some(({ tls }) => tls) ? TLS_PATIENCE_MS : PATIENCE_MS;
+export const gracePeriodOf = ({ connection }: Ensemble): number =>
+  connection.addresses.some(({ tls }) => tls) ? TLS_GRACE_PERIOD_MS : GRACE_PERIOD_MS;
 
-export async function findTargets(ensemble: Ensemble, ask: FourLetterProbe, signal: AbortSignal): Promise<Target[]> {
+export async function findTargets(ensemble: Ensemble, probe: FourLetterProbe, signal: AbortSignal): Promise<Target[]> {
   const { connection, own } = ensemble;
   if (own) return findMembers(own.engine, own.name);
-  const options = { timeoutMs: patienceOf(ensemble), signal };
+  const options = { timeoutMs: gracePeriodOf(ensemble), signal };
   const identify = async (server: DistinctServer): Promise<FoundServer> => {
     const isServing = server.states.some((state) => state !== 'not-serving');
-    const answer = isServing && !server.isBalanced ? await ask(server.address, 'conf', options).catch(() => '') : '';
-    return { ...server, isServing, ...parseIds(answer) };
+    const response =
+      isServing && !server.isBalanced ? await probe(server.address, 'conf', options).catch(() => '') : '';
+    return { ...server, isServing, ...parseIds(response) };
   };
   const servers = await Promise.all((await connection.findServers(signal)).map(identify));
   return withoutSharedIds(withoutUnusedAddresses(servers).map(toTarget));
@@ -57,16 +58,16 @@ export async function findTargets(ensemble: Ensemble, ask: FourLetterProbe, sign
 /** Asks the servers without an id once more, because the search does not wait for slow ones. */
 export async function identifySlowTargets(
   targets: readonly Target[],
-  ask: FourLetterProbe,
+  probe: FourLetterProbe,
   options: Parameters<FourLetterProbe>[2],
 ): Promise<Target[]> {
   const identify = async (target: Target): Promise<Target> => {
     if (target.id !== null || target.isBalanced) return target;
     try {
-      return { ...target, ...parseIds(await ask(target.server, 'conf', options)) };
+      return { ...target, ...parseIds(await probe(target.server, 'conf', options)) };
     } catch (error) {
       if (!(error instanceof ZkdError)) throw error;
-      return { ...target, whyNoId: explainError(error) };
+      return { ...target, idError: explainError(error) };
     }
   };
   return withoutSharedIds(await Promise.all(targets.map(identify)));
@@ -101,7 +102,7 @@ function withoutUnusedAddresses(servers: readonly FoundServer[]): readonly Found
 }
 
 function toTarget({ id, name, address, isBalanced, isServing, memberIds }: FoundServer): Target {
-  return { id, address: name, server: address, obstacle: null, isBalanced, isServing, memberIds };
+  return { id, address: name, server: address, unavailableReason: null, isBalanced, isServing, memberIds };
 }
 
 async function findMembers(engine: Engine, name: string): Promise<Target[]> {
@@ -110,23 +111,23 @@ async function findMembers(engine: Engine, name: string): Promise<Target[]> {
   return members.flatMap(({ id, address, state }) => {
     // The port of a stopped member may lead to any other server. That of a lost host is still its own.
     const hasPort = state === 'running' || state === 'unavailable';
-    const obstacle = hasPort ? null : `its container is ${state}`;
-    return parseConnectString(address).servers.map((server) => ({ id, address, server, obstacle }));
+    const unavailableReason = hasPort ? null : `its container is ${state}`;
+    return parseConnectString(address).servers.map((server) => ({ id, address, server, unavailableReason }));
   });
 }
 
 /** Returns the targets with these ids, or all if there is no id. */
 export function selectTargets(targets: readonly Target[], ids: readonly number[]): readonly Target[] {
   const missing = ids.find((id) => !targets.some((target) => target.id === id));
-  if (missing !== undefined) throw noSuchMember(targets, missing);
+  if (missing !== undefined) throw noSuchMemberError(targets, missing);
   return targets.filter(({ id }) => ids.length === 0 || (id !== null && ids.includes(id)));
 }
 
-function noSuchMember(targets: readonly Target[], member: number): ZkdError {
+function noSuchMemberError(targets: readonly Target[], member: number): ZkdError {
   const unidentified = targets.filter(({ id }) => id === null).map(({ address }) => address);
   if (unidentified.length > 0) {
     const message = `zkd cannot know which server is member ${member}: there is no id from ${unidentified.join(', ')}`;
-    const reasons = targets.flatMap(({ whyNoId }) => whyNoId ?? []);
+    const reasons = targets.flatMap(({ idError }) => idError ?? []);
     return new ZkdError('usage', [message, ...reasons].join('\n'), {
       suggestions: ['Omit --member, and pass only that server to --connect'],
     });

@@ -12,7 +12,7 @@ import {
   type PathLoad,
 } from './measure.js';
 import { findNotes } from './notes.js';
-import { Series, type SeriesOptions } from './sample-series.js';
+import { SampleSeries, type SeriesOptions } from './sample-series.js';
 import { SessionOwners, type SessionLoad } from './session-owners.js';
 import { describeFailure, type Ensemble } from './targets.js';
 
@@ -43,7 +43,7 @@ const SEARCH_INTERVAL_MS = 30_000;
 /** A member that does not answer may be back at another address. */
 const SEARCH_INTERVAL_IN_OUTAGE_MS = 4000;
 /** An ensemble has no container while its only member is being replaced, so one search is no proof that it is gone. */
-const SEARCHES_UNTIL_GONE = 2;
+const MAX_FAILED_SEARCHES = 2;
 
 /**
  * Takes the first samples, and rejects if no server answers. After that, outages are part of the result. The caller
@@ -62,12 +62,12 @@ export async function watchLoad(request: LoadRequest): Promise<AsyncIterable<Loa
   throw new ZkdError('zookeeper-unavailable', message, { suggestions });
 }
 
-function startSeries(request: LoadRequest, previous?: Series): Promise<Series> {
-  const starting = request.findEnsemble().then((ensemble) => Series.start(ensemble, request, previous));
+function startSeries(request: LoadRequest, previous?: SampleSeries): Promise<SampleSeries> {
+  const starting = request.findEnsemble().then((ensemble) => SampleSeries.start(ensemble, request, previous));
   return unlessAborted(starting, request.signal);
 }
 
-async function* measureIntervals(first: Series, request: LoadRequest): AsyncGenerator<Load, void, undefined> {
+async function* measureIntervals(first: SampleSeries, request: LoadRequest): AsyncGenerator<Load, void, undefined> {
   const { intervalMs, count, signal } = request;
   const owners = new SessionOwners(request.queryEngine);
   let series = first;
@@ -81,7 +81,7 @@ async function* measureIntervals(first: Series, request: LoadRequest): AsyncGene
       } catch (error) {
         signal.throwIfAborted();
         failedSearches = hasCode(error, 'not-found') ? failedSearches + 1 : 0;
-        if (!(error instanceof ZkdError) || failedSearches >= SEARCHES_UNTIL_GONE) throw error;
+        if (!(error instanceof ZkdError) || failedSearches >= MAX_FAILED_SEARCHES) throw error;
       }
       searchedAtMs = performance.now();
     }
@@ -93,7 +93,7 @@ async function* measureIntervals(first: Series, request: LoadRequest): AsyncGene
   }
 }
 
-function isSearchDue({ hasOutage }: Series, searchedAtMs: number): boolean {
+function isSearchDue({ hasOutage }: SampleSeries, searchedAtMs: number): boolean {
   return performance.now() - searchedAtMs >= (hasOutage ? SEARCH_INTERVAL_IN_OUTAGE_MS : SEARCH_INTERVAL_MS);
 }
 

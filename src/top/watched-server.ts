@@ -6,7 +6,7 @@ import { measureFailure, measureServer, type Measurement } from './measure.js';
 import type { Sampler } from './sample.js';
 import { explainError, type Target } from './targets.js';
 
-const BALANCED = "it leads to several servers in turn. Pass each server's own address to --connect";
+const BALANCER_MESSAGE = "it leads to several servers in turn. Pass each server's own address to --connect";
 
 export class WatchedServer {
   /** The result of the last sample that has ended. */
@@ -16,7 +16,7 @@ export class WatchedServer {
   /** When the current or last sample was requested. */
   requestedAtMs = 0;
   /** Whether `measurement` has not been reported yet. */
-  hasNews = false;
+  hasUnreportedResult = false;
   /** The sample that is in flight. */
   pending: Promise<void> | undefined;
 
@@ -40,8 +40,8 @@ export class WatchedServer {
 
   /** Returns each measurement once. A failure stays until the server answers again. */
   report(): Measurement {
-    const isCurrent = this.hasNews || this.hasFailed;
-    this.hasNews = false;
+    const isCurrent = this.hasUnreportedResult || this.hasFailed;
+    this.hasUnreportedResult = false;
     if (this.measurement && isCurrent) return this.measurement;
     const waited = formatDurationMs(Math.round(performance.now() - this.requestedAtMs));
     return measureFailure(this.target, `no complete answer after ${waited}; zkd waits up to --timeout`);
@@ -49,8 +49,8 @@ export class WatchedServer {
 
   async #measure(): Promise<Measurement> {
     const { target } = this;
-    const obstacle = target.isBalanced ? BALANCED : target.obstacle;
-    if (obstacle !== null) return measureFailure(target, obstacle);
+    const unavailableReason = target.isBalanced ? BALANCER_MESSAGE : target.unavailableReason;
+    if (unavailableReason !== null) return measureFailure(target, unavailableReason);
     const sample = await this.sampler.take();
     if (sample instanceof ZkdError) return measureFailure(target, explainError(sample));
     return measureServer(target, this.measurement?.sample, sample);
@@ -59,7 +59,7 @@ export class WatchedServer {
   #record(measurement: Measurement): void {
     this.measurement = measurement;
     this.tookMs = performance.now() - this.requestedAtMs;
-    this.hasNews = true;
+    this.hasUnreportedResult = true;
     this.pending = undefined;
   }
 }

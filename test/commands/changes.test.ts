@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { useFakeHostPorts } from '../fakes/fake-host-ports.js';
-import { haveLastZxid, loseData } from '../support/stories/lost-members.js';
+import { setLastZxid, loseData } from '../support/stories/lost-members.js';
 import { createChangeWorld, type ChangeWorld } from '../support/worlds/change-world.js';
 
 useFakeHostPorts();
@@ -79,7 +79,7 @@ const WITH_DRY_RUN: Readonly<Record<string, Scenario>> = {
     asks: true,
     async prepare(world) {
       await loseData(world, [2, 3]);
-      haveLastZxid(world, 1, '0x100000007');
+      setLastZxid(world, 1, '0x100000007');
     },
   },
   'cluster:restore': {

@@ -7,7 +7,7 @@ import { it, onTestFinished, vi } from 'vitest';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../src/zookeeper/index.js';
 import { useFolder } from '../support/worlds/backup-world.js';
 import { changeFiles, damage, DAMAGE } from '../support/damage.js';
-import { drill, type DrillGround } from '../support/stories/drill.js';
+import { drill, type DrillEnvironment } from '../support/stories/drill.js';
 import { Audit } from '../support/stories/drill-audits.js';
 import { addressOf, cutOff } from '../support/machines/network-cut.js';
 import {
@@ -88,7 +88,7 @@ async function divergeLeader(leader: Member, all: readonly Member[]): Promise<vo
 
 const succeedsSoon = (work: () => Promise<unknown>): Promise<unknown> => vi.waitFor(work, { timeout: 60_000 });
 
-function realGround(name: string): DrillGround {
+function realEnvironment(name: string): DrillEnvironment {
   const cuts: (() => Promise<unknown>)[] = [];
   const backupFile = fileOf('drill.tar.gz');
   const childrenOf = async (session: ZooKeeperSession): Promise<readonly string[]> =>
@@ -113,7 +113,7 @@ function realGround(name: string): DrillGround {
       for (const address of addresses) if (!writers.has(address)) writers.set(address, keepWriting(address));
       return result;
     },
-    async harm(fault, member, all) {
+    async injectFault(fault, member, all) {
       const { container, id } = member;
       // These fail if an earlier fault has ended the container, or the quorum.
       const ignore = (): undefined => undefined;
@@ -160,7 +160,7 @@ function realGround(name: string): DrillGround {
 }
 
 it('no mix of faults and commands makes zkd lie or lose a write', async () => {
-  const ground = realGround(ensembles.name());
+  const ground = realEnvironment(ensembles.name());
   // Frequent snapshots and small logs stand for an ensemble that has run for long.
   const files = ['snapCount=1000', 'preAllocSize=512', 'autopurge.snapRetainCount=30'].flatMap((one) => ['--set', one]);
   await up(ground.name, '--image', IMAGE, '--client-port', 'auto', '--tick-time', '500ms', ...WITHOUT_SYNC, ...files);

@@ -94,11 +94,11 @@ export function inChunks(content: Buffer, size: number): Buffer[] {
 
 export function sourceWith(files: Files, chunkBytes = 50): DataSource {
   const folders = new Map([['.', new Map(Object.entries(files).map(([name, { length }]) => [name, length]))]]);
-  const place = {
+  const location = {
     folders,
     read: (name: string) => Readable.from(inChunks(files[name] ?? Buffer.alloc(0), chunkBytes)),
   };
-  return sourceOf({ data: { place, path: '.' }, datalog: { place, path: '.' } });
+  return sourceOf({ data: { location, path: '.' }, datalog: { location, path: '.' } });
 }
 
 /** Returns the folder. */

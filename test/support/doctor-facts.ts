@@ -29,16 +29,16 @@ export const CONTAINER = {
   memoryBytes: 0,
   outOfMemory: false,
 } as const;
-export const at = (value: number) => ({ path: '/a', value });
+export const peakOf = (value: number) => ({ path: '/a', value });
 export const TREE: TreeFacts = {
   bytes: 1,
-  largestData: at(1),
-  largestList: at(1),
-  highestCounter: at(1),
+  largestData: peakOf(1),
+  largestList: peakOf(1),
+  highestCounter: peakOf(1),
   exhaustedParents: [],
-  largestSubtree: at(1),
+  largestSubtree: peakOf(1),
   ephemeralBytes: new Map(),
-  isWhole: true,
+  isComplete: true,
 };
 
 const mapOf = (values: object) => new Map(Object.entries(values).map(([key, value]) => [key, String(value)]));
@@ -68,7 +68,7 @@ function metricsAt(atMs: number, values: object): Metrics {
 }
 
 /** Two answers to `mntr` a second apart. Both have `always`, and only the later one has `later`. */
-export function monitor(always: object = {}, later: object = {}) {
+export function metricsWith(always: object = {}, later: object = {}) {
   const before = { ...METRICS, ...always };
   const after = { ...before, uptime: before.uptime + 1000, ...later };
   const metrics = metricsAt(1000, after);
@@ -118,9 +118,9 @@ export const HEALTHY: ServerFacts = {
   disks: [DISK],
   log: { state: 'serving', findings: [] },
   isExposed: false,
-  admitsStrangers: undefined,
+  allowsAnonymousWrites: undefined,
   ...status(),
-  ...monitor(),
+  ...metricsWith(),
   ...settings(),
   ...clients(1),
 };
@@ -153,7 +153,7 @@ export const factsWith = (first: Partial<ServerFacts>, more: Partial<Facts> = {}
   ephemeralBytes: new Map(),
   orphans: [],
   tree: TREE,
-  nonMembers: { count: 0, cure: 'Stop it' },
+  nonMembers: { count: 0, fix: 'Stop it' },
   security: undefined,
   certificates: undefined,
   ...more,

@@ -44,7 +44,7 @@ function decode(type: number, body: PacketReader, session: bigint): LoggedChange
     case OP.create2:
     case OP.createContainer:
     case OP.createTtl:
-      return [creation(type, body, session)];
+      return [decodeCreation(type, body, session)];
     case OP.set:
     case OP.reconfig:
       return [{ type: 'changed', path: body.string(), data: body.buffer() }];
@@ -54,9 +54,9 @@ function decode(type: number, body: PacketReader, session: bigint): LoggedChange
     case OP.deleteContainer:
       return [{ type: 'deleted', path: body.string() }];
     case OP.multi:
-      return steps(body, session);
+      return decodeMulti(body, session);
     case OP.close:
-      return ephemeralsOf(body);
+      return decodeSessionClose(body);
     case OP.open:
     case OP.check:
     case OP.error:
@@ -66,7 +66,7 @@ function decode(type: number, body: PacketReader, session: bigint): LoggedChange
   }
 }
 
-function creation(type: number, body: PacketReader, session: bigint): LoggedChange {
+function decodeCreation(type: number, body: PacketReader, session: bigint): LoggedChange {
   const path = body.string();
   const data = body.buffer();
   const acl = body.aclEntries();
@@ -84,9 +84,9 @@ function readKind(type: number, body: PacketReader): NodeKind {
 }
 
 /** If one step has failed, those before it are in the log too, but were not carried out. */
-function steps(body: PacketReader, session: bigint): LoggedChange[] {
+function decodeMulti(body: PacketReader, session: bigint): LoggedChange[] {
   const changes: LoggedChange[] = [];
-  for (let left = body.int(); left > 0; left -= 1) {
+  for (let remaining = body.int(); remaining > 0; remaining -= 1) {
     const type = body.int();
     if (type === OP.error) return [];
     changes.push(...decode(type, new PacketReader(body.buffer()), session));
@@ -95,10 +95,10 @@ function steps(body: PacketReader, session: bigint): LoggedChange[] {
 }
 
 /** ZooKeeper 3.5 does not list them, nor does a later one with `closeSessionTxn.enabled=false`. */
-function ephemeralsOf(body: PacketReader): LoggedChange[] {
-  const left = body.length - body.offset;
-  const count = left === 0 ? 0 : body.int();
+function decodeSessionClose(body: PacketReader): LoggedChange[] {
+  const remaining = body.length - body.offset;
+  const count = remaining === 0 ? 0 : body.int();
   // Only the tree's digest follows: its version 2, and 8 bytes.
-  if (left === 12 && count === 2) return [];
+  if (remaining === 12 && count === 2) return [];
   return Array.from({ length: count }, () => ({ type: 'deleted', path: body.string() }));
 }

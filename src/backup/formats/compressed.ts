@@ -8,16 +8,16 @@ import { MIB } from '../../runtime/bytes.js';
 const SNAPPY_HEADER_BYTES = 16;
 
 /** The content of a file is wrong, as opposed to a failure of reading it. */
-export class Damage extends Error {}
+export class DamageError extends Error {}
 
 /** For `catch`: returns damage, and throws other errors. */
-export function onlyDamage(error: unknown): Damage {
-  if (error instanceof Damage) return error;
+export function catchDamage(error: unknown): DamageError {
+  if (error instanceof DamageError) return error;
   throw error;
 }
 
 /** Knows gzip, and the stream format of snappy-java. Other bytes stay as they are. */
-export async function* unpacked(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
+export async function* decompress(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   const chunks = joinChunks(bytes, SNAPPY_HEADER_BYTES);
   try {
     const next = await chunks.next();
@@ -28,23 +28,23 @@ export async function* unpacked(bytes: Bytes): AsyncGenerator<Uint8Array, void, 
       yield* chunks;
     }
     const magic = Buffer.from(first.subarray(0, 7)).toString('latin1');
-    if (magic === '\x82SNAPPY') yield* snappyBlocks(from(SNAPPY_HEADER_BYTES));
+    if (magic === '\x82SNAPPY') yield* decompressSnappy(from(SNAPPY_HEADER_BYTES));
     else yield* magic.startsWith('\x1f\x8b') ? gunzip(from(0)) : from(0);
   } catch (error) {
-    throw /^Z_/.test(String((error as NodeJS.ErrnoException).code)) ? new Damage(messageOf(error)) : error;
+    throw /^Z_/.test(String((error as NodeJS.ErrnoException).code)) ? new DamageError(messageOf(error)) : error;
   } finally {
     await chunks.return();
   }
 }
 
-async function* snappyBlocks(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
+async function* decompressSnappy(bytes: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   const { default: snappy } = await import('snappyjs');
   const cutter = new PacketSplitter();
   for await (const chunk of bytes) {
     try {
       for (const block of cutter.cut(Buffer.from(chunk))) yield snappy.uncompress(block, 16 * MIB);
     } catch (error) {
-      throw new Damage(messageOf(error));
+      throw new DamageError(messageOf(error));
     }
   }
 }

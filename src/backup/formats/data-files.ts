@@ -16,16 +16,18 @@ export const VERSION_FOLDER = 'version-2';
 /** The znode with the list of members. */
 export const CONFIG_NODE = '/zookeeper/config';
 
-const SNAPSHOT = /^snapshot\.([0-9a-f]{1,16})(?:\.(?:gz|snappy))?$/;
-const LOG = /^log\.([0-9a-f]{1,16})$/;
+const SNAPSHOT_NAME = /^snapshot\.([0-9a-f]{1,16})(?:\.(?:gz|snappy))?$/;
+const LOG_NAME = /^log\.([0-9a-f]{1,16})$/;
 
 /** Whether ZooKeeper would read this file of a folder. */
-export const isDataFile = (folder: Folder, name: string): boolean => (folder === 'data' ? SNAPSHOT : LOG).test(name);
+export const isDataFile = (folder: Folder, name: string): boolean =>
+  (folder === 'data' ? SNAPSHOT_NAME : LOG_NAME).test(name);
 
 export const isAnyDataFile = (name: string): boolean => FOLDERS.some((folder) => isDataFile(folder, name));
 
 /** The zxid in a file's name: the tree's at the beginning of a snapshot, the first one in a log. */
-export const zxidIn = (name: string): bigint => BigInt(`0x${(SNAPSHOT.exec(name) ?? LOG.exec(name))?.[1] ?? '0'}`);
+export const zxidIn = (name: string): bigint =>
+  BigInt(`0x${(SNAPSHOT_NAME.exec(name) ?? LOG_NAME.exec(name))?.[1] ?? '0'}`);
 
 const byZxid = (a: string, b: string): number => compare(zxidIn(a), zxidIn(b));
 
@@ -43,8 +45,8 @@ export const snapshotZxids = (listing: ReadonlyMap<string, number>): bigint[] =>
 /** The logs with the transactions after a zxid: the last one that starts at or before it, and all later ones. */
 export function logsSince(names: readonly string[], zxid: bigint): string[] {
   const logs = names.filter((name) => isDataFile('datalog', name)).sort(byZxid);
-  const later = logs.filter((name) => zxidIn(name) > zxid).length;
-  return logs.slice(Math.max(logs.length - later - 1, 0));
+  const laterCount = logs.filter((name) => zxidIn(name) > zxid).length;
+  return logs.slice(Math.max(logs.length - laterCount - 1, 0));
 }
 
 /** The last bytes of a snapshot that was written to its end: the text "/" with its length. */
@@ -52,8 +54,8 @@ const SEAL = Buffer.from([0, 0, 0, 1, 0x2f]);
 export const SEAL_BYTES = SEAL.length;
 
 /** Whether a snapshot is complete, by its last bytes; null if they do not tell, because it is compressed. */
-export const isSealed = (name: string, end: Uint8Array): boolean | null =>
-  /\.(gz|snappy)$/.test(name) ? null : SEAL.equals(end);
+export const isSealed = (name: string, lastBytes: Uint8Array): boolean | null =>
+  /\.(gz|snappy)$/.test(name) ? null : SEAL.equals(lastBytes);
 
 /** The name of a file in an archive. */
 export const archivePath = (folder: Folder, name: string): string => `${folder}/${VERSION_FOLDER}/${name}`;

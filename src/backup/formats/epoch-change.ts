@@ -27,9 +27,9 @@ export function rateEpochChange(last: Predecessor, next: Transaction, snapshots:
   if (counterOf(next.zxid) !== 1n || between.some((zxid) => counterOf(zxid) !== 0n)) return CONFIDENCE.none;
   const isSameTree = compareTrees(last, next);
   // Snapshots are purged oldest first. So while an older one exists, a received one would exist too.
-  const receivedNone = between.length === 0 && snapshots.some((zxid) => zxid <= last.zxid);
+  const receivedNoSnapshot = between.length === 0 && snapshots.some((zxid) => zxid <= last.zxid);
   // The trees also differ if the new leader had diverged, or if a log file was deleted.
-  if (receivedNone) return isSameTree === false ? CONFIDENCE.plausible : CONFIDENCE.certain;
+  if (receivedNoSnapshot) return isSameTree === false ? CONFIDENCE.plausible : CONFIDENCE.certain;
   if (isSameTree !== undefined) return isSameTree ? CONFIDENCE.sameTree : CONFIDENCE.none;
   return between.length === 0 ? CONFIDENCE.plausible : CONFIDENCE.none;
 }

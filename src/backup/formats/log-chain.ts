@@ -18,7 +18,7 @@ export const isChange = (zxid: bigint): boolean => counterOf(zxid) !== 0n;
 
 export class LogChain {
   /** Of the last log. It does not count if the next one goes on with the very next zxid. */
-  #suspected: LogFault | undefined;
+  #suspectedFault: LogFault | undefined;
   #previous: Transaction | undefined;
 
   constructor(
@@ -41,21 +41,21 @@ export class LogChain {
   add(transaction: Transaction, snapshots?: readonly bigint[]): LogFault | undefined {
     const { zxid: last } = this;
     const isNext = last !== undefined && transaction.zxid === last + 1n;
-    const fault = isNext ? undefined : this.#faultBefore(transaction, snapshots);
+    const fault = isNext ? undefined : this.#findFaultBefore(transaction, snapshots);
     this.zxid = transaction.zxid;
     this.#previous = transaction;
-    this.#suspected = undefined;
+    this.#suspectedFault = undefined;
     return fault;
   }
 
-  #faultBefore(next: Transaction, snapshots: readonly bigint[] | undefined): LogFault | undefined {
+  #findFaultBefore(next: Transaction, snapshots: readonly bigint[] | undefined): LogFault | undefined {
     const { zxid: last } = this;
-    if (last === undefined) return this.#suspected;
-    if (this.committed?.follows(last, next.zxid)) return restoreFault(last, next);
-    const suspected = this.#suspected;
+    if (last === undefined) return this.#suspectedFault;
+    if (this.committed?.follows(last, next.zxid)) return findRestoreFault(last, next);
+    const suspected = this.#suspectedFault;
     if (suspected?.kind === 'loss') return suspected;
     const gap = this.#describeGap(last, next, snapshots);
-    if (gap === undefined) return restoreFault(last, next) ?? suspected;
+    if (gap === undefined) return findRestoreFault(last, next) ?? suspected;
     const endsEpoch = this.#previous !== undefined && epochOf(last) !== epochOf(next.zxid);
     const message = endsEpoch ? `${gap}, and the last ones before the gap may never have been committed` : gap;
     return { kind: 'loss', message: suspected ? `${suspected.message}, and ${message}` : message };
@@ -76,23 +76,23 @@ export class LogChain {
   }
 
   endLog({ file, usedBytes }: LogReader, end: LogEnd): void {
-    if (this.#suspected?.kind === 'loss') return;
+    if (this.#suspectedFault?.kind === 'loss') return;
     if (end.kind === 'damaged')
-      this.#suspected = { kind: 'loss', message: `${file} is damaged at byte ${usedBytes}: ${end.why}` };
+      this.#suspectedFault = { kind: 'loss', message: `${file} is damaged at byte ${usedBytes}: ${end.reason}` };
     if (end.kind === 'torn')
-      this.#suspected = { kind: 'torn', message: `${file} ends within a record, at byte ${usedBytes}` };
+      this.#suspectedFault = { kind: 'torn', message: `${file} ends within a record, at byte ${usedBytes}` };
   }
 
   /** What is wrong after the last transaction. */
   finish(snapshots: readonly bigint[] = []): LogFault | undefined {
     const { zxid } = this;
-    if (zxid === undefined || this.#suspected?.kind === 'loss') return this.#suspected;
+    if (zxid === undefined || this.#suspectedFault?.kind === 'loss') return this.#suspectedFault;
     const ending = `the logs end at ${formatHex(zxid)}`;
     const [reached] = this.#knownAfter(zxid);
     if (reached !== undefined)
       return { kind: 'loss', message: `${ending}, but the server had reached ${formatHex(reached)}` };
     const received = snapshots.find((snapshot) => snapshot > zxid);
-    if (received === undefined) return this.#suspected;
+    if (received === undefined) return this.#suspectedFault;
     return { kind: 'loss', message: `${ending}, and the server received the snapshot ${formatHex(received)} later` };
   }
 
@@ -101,7 +101,7 @@ export class LogChain {
   }
 }
 
-function restoreFault(last: bigint, next: Transaction): LogFault | undefined {
+function findRestoreFault(last: bigint, next: Transaction): LogFault | undefined {
   if (!isRestoreStart(next)) return undefined;
   const when = `${formatHex(next.zxid)} (${new Date(next.timeMs).toISOString()})`;
   const message = `the data was restored or rescued at ${when}, which discarded any changes after ${formatHex(last)}`;

@@ -3,9 +3,9 @@ import type { Settings } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 
-export const MANIFEST = 'manifest.json';
+export const MANIFEST_NAME = 'manifest.json';
 /** Only backups of secure ensembles have version 2: an older zkd would restore them as plain ones. */
-const FORMAT = 2;
+const FORMAT_VERSION = 2;
 
 export interface BackupFile {
   /** The path in the archive, such as `data/version-2/snapshot.100000000`. */
@@ -40,18 +40,19 @@ export interface BackupManifest {
 }
 
 export const formatManifest = (manifest: Omit<BackupManifest, 'version'>): Buffer =>
-  Buffer.from(`${JSON.stringify({ version: manifest.settings.secure ? FORMAT : 1, ...manifest }, null, 2)}\n`);
+  Buffer.from(`${JSON.stringify({ version: manifest.settings.secure ? FORMAT_VERSION : 1, ...manifest }, null, 2)}\n`);
 
 /** Rejects with `refused` if a newer zkd wrote it, and with `usage` if it is no manifest. */
 export function parseManifest(text: Uint8Array, file: string): BackupManifest {
   const fields = parseStoredObject(text);
-  const newer = fields && newerFormatError(`Backup "${file}"`, { version: fields['version'], known: FORMAT });
-  if (newer) throw newer;
-  if (typeof fields?.['cluster'] !== 'string' || !Array.isArray(fields['files'])) throw notABackup(file);
+  const versionError =
+    fields && newerFormatError(`Backup "${file}"`, { version: fields['version'], known: FORMAT_VERSION });
+  if (versionError) throw versionError;
+  if (typeof fields?.['cluster'] !== 'string' || !Array.isArray(fields['files'])) throw notABackupError(file);
   return fields as unknown as BackupManifest;
 }
 
-export const notABackup = (file: string): ZkdError =>
+export const notABackupError = (file: string): ZkdError =>
   new ZkdError('usage', `"${file}" is not a backup made by "zkd cluster backup"`, {
     suggestions: ["If it has a server's files, unpack it, and give the folder with --from-dir"],
     details: { file },

@@ -12,18 +12,18 @@ const EPOCHS_AHEAD = 1000;
  * It grows with the time since the last change in the data, too. Else clients of an ensemble that was restored,
  * removed and restored again would be refused by the second one. No restore takes less time than this.
  */
-const EPOCH_MS = 5000;
+const AGE_PER_EPOCH_MS = 5000;
 
 /** Returns an epoch that the ensemble cannot have reached, for data of the epoch `last` that has this age. */
 export const epochAfter = (last: number, ageMs: number): number =>
-  last + EPOCHS_AHEAD + Math.max(Math.floor(ageMs / EPOCH_MS), 0);
+  last + EPOCHS_AHEAD + Math.max(Math.floor(ageMs / AGE_PER_EPOCH_MS), 0);
 
 /**
  * Begins an epoch, because servers refuse clients that have seen a higher zxid than their own. Ends all sessions,
  * because their clients know of another state. Empties the list of members, which a single server would keep, and
  * Curator follow.
  */
-export function restoreLog(
+export function createRestoreLog(
   epoch: number,
   sessions: Iterable<bigint>,
   timeMs: number,

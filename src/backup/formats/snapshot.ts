@@ -6,15 +6,15 @@ import type { Bytes } from '../../runtime/streams/tar.js';
 import { PacketReader, type RawAclEntry } from '../../zookeeper/jute/index.js';
 import { adler32 } from './adler32.js';
 import type { StoredNode } from './changes.js';
-import { Damage, unpacked } from './compressed.js';
+import { DamageError, decompress } from './compressed.js';
 import { CONFIG_NODE } from './data-files.js';
 import { isChange } from './log-chain.js';
-import { LARGEST_BYTES } from './transaction-log.js';
+import { MAX_RECORD_BYTES } from './transaction-log.js';
 import { STAT_BYTES, type TreeDigest } from './tree-digest.js';
 
 export interface Snapshot {
   /** The last change that it may contain: it was written while the tree changed. */
-  readonly reach: bigint;
+  readonly maxZxid: bigint;
   readonly sessions: ReadonlySet<bigint>;
   /** Without compression. */
   readonly sizeBytes: number;
@@ -25,49 +25,49 @@ export interface Snapshot {
 /** "ZKSN" */
 const MAGIC = 0x5a4b534e;
 const SEAL_RECORD_BYTES = 13;
-const CONTAINER = 1n << 63n;
+const CONTAINER_OWNER = 1n << 63n;
 const TTL_MARK = 0xff0000n;
-const OPEN: readonly RawAclEntry[] = [{ permissions: 31, scheme: 'world', id: 'anyone' }];
+const OPEN_ACL: readonly RawAclEntry[] = [{ permissions: 31, scheme: 'world', id: 'anyone' }];
 
-/** Rejects with {@link Damage}; what `onNode` has got is then worthless. Adds the znodes to `computed`. */
+/** Rejects with {@link DamageError}; what `onNode` has got is then worthless. Adds the znodes to `treeDigest`. */
 export async function readSnapshot(
   bytes: Bytes,
   onNode?: (node: StoredNode) => void,
-  computed?: TreeDigest,
+  treeDigest?: TreeDigest,
 ): Promise<Snapshot> {
-  const chunks = unpacked(bytes);
+  const chunks = decompress(bytes);
   const input = new RecordInput(chunks);
   try {
-    const [magic] = await input.one((record) => [record.int(), record.int(), record.long()]);
-    if (magic !== MAGIC) throw new Damage('it does not begin as a snapshot does');
+    const [magic] = await input.readOne((record) => [record.int(), record.int(), record.long()]);
+    if (magic !== MAGIC) throw new DamageError('it does not begin as a snapshot does');
     const sessions = new Set((await input.map((record) => record.int())).keys());
     const acls = await input.map((record) => record.aclEntries());
-    let reach = 0n;
-    await input.each((record, held) => {
+    let maxZxid = 0n;
+    await input.readEach((record, buffered) => {
       const path = record.string();
       if (path === '/') return false;
       const { data, aclId, owner, zxid, nextSequence } = readNode(record);
-      computed?.add(path, data, held.subarray(record.offset - STAT_BYTES, record.offset));
+      treeDigest?.add(path, data, buffered.subarray(record.offset - STAT_BYTES, record.offset));
       // Its zxid is the version of the list of members.
-      if (path !== CONFIG_NODE && zxid > reach) reach = zxid;
+      if (path !== CONFIG_NODE && zxid > maxZxid) maxZxid = zxid;
       const kind = kindOfOwner(owner, sessions);
       if (kind.owner !== null) sessions.add(kind.owner);
-      const acl = aclId === -1n ? OPEN : (acls.get(aclId) ?? []);
+      const acl = aclId === -1n ? OPEN_ACL : (acls.get(aclId) ?? []);
       onNode?.({ path: path || '/', data, acl, nextSequence, ...kind });
       return true;
     });
-    await input.seal();
+    await input.verifySeal();
     let digest: bigint | undefined;
-    for (let left = await input.fill(64); left > 0; left = await input.fill(64)) {
-      const hasDigest = left !== 8 + SEAL_RECORD_BYTES;
-      const zxid = await input.one((record) => record.long());
-      const [, value] = hasDigest ? await input.one((record) => [record.int(), record.long()] as const) : [];
+    for (let remaining = await input.fill(64); remaining > 0; remaining = await input.fill(64)) {
+      const hasDigest = remaining !== 8 + SEAL_RECORD_BYTES;
+      const zxid = await input.readOne((record) => record.long());
+      const [, value] = hasDigest ? await input.readOne((record) => [record.int(), record.long()] as const) : [];
       // A server that has applied no transaction since its start writes zeros.
       if (zxid !== 0n) digest ??= value;
-      await input.seal();
-      if (isChange(zxid) && zxid > reach) reach = zxid;
+      await input.verifySeal();
+      if (isChange(zxid) && zxid > maxZxid) maxZxid = zxid;
     }
-    return { reach, sessions, sizeBytes: input.offset, digest };
+    return { maxZxid, sessions, sizeBytes: input.offset, digest };
   } finally {
     await chunks.return();
   }
@@ -86,7 +86,7 @@ function readNode(record: PacketReader): NodeRecord {
   record.number();
   const mzxid = record.long();
   // Two times and the version of the data.
-  for (let word = 0; word < 5; word += 1) record.int();
+  for (let field = 0; field < 5; field += 1) record.int();
   // Unlike the `cversion` that clients get, the stored one does not count deletions.
   const nextSequence = record.int();
   // The version of the ACL.
@@ -98,7 +98,7 @@ function readNode(record: PacketReader): NodeRecord {
 
 function kindOfOwner(owner: bigint, sessions: ReadonlySet<bigint>): Pick<StoredNode, 'kind' | 'ttlMs' | 'owner'> {
   if (owner === 0n) return { kind: 'persistent', ttlMs: null, owner: null };
-  if (owner === CONTAINER) return { kind: 'container', ttlMs: null, owner: null };
+  if (owner === CONTAINER_OWNER) return { kind: 'container', ttlMs: null, owner: null };
   // Sessions of a server with the id 255 can have the same mark.
   return owner >> 40n === TTL_MARK && !sessions.has(owner)
     ? { kind: 'ttl', ttlMs: Number(BigInt.asUintN(40, owner)), owner: null }
@@ -108,23 +108,23 @@ function kindOfOwner(owner: bigint, sessions: ReadonlySet<bigint>): Pick<StoredN
 /** Reads records whose length is not known in advance, and keeps the checksum of all that was read. */
 class RecordInput {
   offset = 0;
-  #held = Buffer.alloc(0);
+  #buffered = Buffer.alloc(0);
   #checksum = 1;
 
   constructor(private readonly chunks: AsyncIterator<Uint8Array>) {}
 
   /** Calls `read` until it returns false. If it reads past the bytes at hand, it is called again with more. */
-  async each(read: (record: PacketReader, held: Buffer) => boolean): Promise<void> {
-    while (!this.#readHeld(read)) {
-      const { length } = this.#held;
-      if (length > LARGEST_BYTES || (await this.fill(2 * length + 1)) === length)
-        throw new Damage(`the record at byte ${this.offset} has no end`);
+  async readEach(read: (record: PacketReader, buffered: Buffer) => boolean): Promise<void> {
+    while (!this.#readBuffered(read)) {
+      const { length } = this.#buffered;
+      if (length > MAX_RECORD_BYTES || (await this.fill(2 * length + 1)) === length)
+        throw new DamageError(`the record at byte ${this.offset} has no end`);
     }
   }
 
-  async one<T>(read: (record: PacketReader) => T): Promise<T> {
+  async readOne<T>(read: (record: PacketReader) => T): Promise<T> {
     let value: T | undefined;
-    await this.each((record) => {
+    await this.readEach((record) => {
       value = read(record);
       return false;
     });
@@ -133,51 +133,51 @@ class RecordInput {
 
   /** A count, and so many ids with their values. */
   async map<T>(read: (record: PacketReader) => T): Promise<Map<bigint, T>> {
-    const found = new Map<bigint, T>();
-    let left = await this.one((record) => record.int());
-    if (left > 0)
-      await this.each((record) => {
-        found.set(BigInt.asUintN(64, record.long()), read(record));
-        return (left -= 1) > 0;
+    const entries = new Map<bigint, T>();
+    let remaining = await this.readOne((record) => record.int());
+    if (remaining > 0)
+      await this.readEach((record) => {
+        entries.set(BigInt.asUintN(64, record.long()), read(record));
+        return (remaining -= 1) > 0;
       });
-    return found;
+    return entries;
   }
 
-  async seal(): Promise<void> {
+  async verifySeal(): Promise<void> {
     const expected = this.#checksum;
     const at = this.offset;
-    if (!(await this.one((record) => record.number() === expected && record.string() === '/')))
-      throw new Damage(`the checksum at byte ${at} is wrong`);
+    if (!(await this.readOne((record) => record.number() === expected && record.string() === '/')))
+      throw new DamageError(`the checksum at byte ${at} is wrong`);
   }
 
-  /** Returns how many bytes are at hand: fewer than `wanted` only at the end. */
-  async fill(wanted: number): Promise<number> {
-    const parts: Uint8Array[] = [this.#held];
-    for (let { length } = this.#held; length < wanted;) {
+  /** Returns how many bytes are at hand: fewer than `minBytes` only at the end. */
+  async fill(minBytes: number): Promise<number> {
+    const parts: Uint8Array[] = [this.#buffered];
+    for (let { length } = this.#buffered; length < minBytes;) {
       const next = await this.chunks.next();
       if (next.done) break;
       parts.push(next.value);
       length += next.value.length;
     }
-    this.#held = Buffer.concat(parts);
-    return this.#held.length;
+    this.#buffered = Buffer.concat(parts);
+    return this.#buffered.length;
   }
 
-  #readHeld(read: (record: PacketReader, held: Buffer) => boolean): boolean {
-    const record = new PacketReader(this.#held);
-    let used = 0;
-    let goesOn = true;
+  #readBuffered(read: (record: PacketReader, buffered: Buffer) => boolean): boolean {
+    const record = new PacketReader(this.#buffered);
+    let usedBytes = 0;
+    let hasMore = true;
     try {
-      while (goesOn) {
-        goesOn = read(record, this.#held);
-        used = record.offset;
+      while (hasMore) {
+        hasMore = read(record, this.#buffered);
+        usedBytes = record.offset;
       }
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
     }
-    this.#checksum = adler32(this.#held, 0, used, this.#checksum);
-    this.#held = this.#held.subarray(used);
-    this.offset += used;
-    return !goesOn;
+    this.#checksum = adler32(this.#buffered, 0, usedBytes, this.#checksum);
+    this.#buffered = this.#buffered.subarray(usedBytes);
+    this.offset += usedBytes;
+    return !hasMore;
   }
 }

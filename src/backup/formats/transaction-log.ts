@@ -32,24 +32,24 @@ export interface Transaction extends TransactionHeader {
  */
 export type LogEnd =
   | { readonly kind: 'reserve' | 'bare' | 'torn' }
-  | { readonly kind: 'damaged'; readonly why: string };
+  | { readonly kind: 'damaged'; readonly reason: string };
 
 /** The magic number, version 2, and an id that ZooKeeper does not use. */
 export const LOG_HEADER = Buffer.from('ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0');
-const HEAD_BYTES = 12;
+const RECORD_HEADER_BYTES = 12;
 export const TRANSACTION_HEADER_BYTES = 32;
 const END_OF_RECORD = 0x42;
 /** Far more than any transaction or znode has. */
-export const LARGEST_BYTES = 256 * MIB;
+export const MAX_RECORD_BYTES = 256 * MIB;
 
-const damaged = (why: string): LogEnd => ({ kind: 'damaged', why });
+const damaged = (reason: string): LogEnd => ({ kind: 'damaged', reason });
 const WRONG_LENGTH = damaged('a record has a wrong length');
 
-export const isZeros = (bytes: Uint8Array): boolean =>
+export const isAllZeros = (bytes: Uint8Array): boolean =>
   bytes.length === 0 || (bytes[0] === 0 && Buffer.compare(bytes.subarray(1), bytes.subarray(0, -1)) === 0);
 
 /** Returns where the record of a transaction starts in its file. */
-export const startOf = ({ end, bytes }: Transaction): number => end - 1 - bytes.length - HEAD_BYTES;
+export const startOf = ({ end, bytes }: Transaction): number => end - 1 - bytes.length - RECORD_HEADER_BYTES;
 
 /** Takes a log piece by piece, and keeps no more than one record. */
 export class LogReader {
@@ -57,55 +57,58 @@ export class LogReader {
   usedBytes = 0;
   /** Set when no record can follow. Anything but zeros after that makes it `damaged`. */
   end: LogEnd | undefined;
-  #held: Uint8Array[] = [];
-  #heldBytes = 0;
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
   #largestBytes = 0;
-  #wanted = LOG_HEADER.length;
+  #neededBytes = LOG_HEADER.length;
 
   constructor(readonly file: string) {}
 
   /** Returns the transactions that are whole now. */
   push(chunk: Uint8Array): Transaction[] {
-    let found: Transaction[] = [];
-    let left = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    while (left.length > 0 && !this.end) {
+    let transactions: Transaction[] = [];
+    let remaining = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+    while (remaining.length > 0 && !this.end) {
       // Only the record that has begun in an earlier chunk is copied.
-      const part = this.#heldBytes === 0 ? left : left.subarray(0, this.#wanted - this.#heldBytes);
-      left = left.subarray(part.length);
-      this.#held.push(part);
-      this.#heldBytes += part.length;
-      if (this.#heldBytes >= this.#wanted)
-        found = found.concat(this.#read(this.#heldBytes === part.length ? part : Buffer.concat(this.#held)));
+      const part =
+        this.#bufferedBytes === 0 ? remaining : remaining.subarray(0, this.#neededBytes - this.#bufferedBytes);
+      remaining = remaining.subarray(part.length);
+      this.#buffered.push(part);
+      this.#bufferedBytes += part.length;
+      if (this.#bufferedBytes >= this.#neededBytes)
+        transactions = transactions.concat(
+          this.#readRecords(this.#bufferedBytes === part.length ? part : Buffer.concat(this.#buffered)),
+        );
     }
-    this.#expectZeros(left);
-    return found;
+    this.#expectZeros(remaining);
+    return transactions;
   }
 
   finish(): LogEnd {
     if (this.end) return this.end;
     if (this.usedBytes === 0) return { kind: 'torn' };
-    return this.#heldBytes === 0 ? { kind: 'bare' } : endOfUnfinished(Buffer.concat(this.#held));
+    return this.#bufferedBytes === 0 ? { kind: 'bare' } : classifyUnfinishedRecord(Buffer.concat(this.#buffered));
   }
 
-  #read(data: Buffer): Transaction[] {
-    const found: Transaction[] = [];
+  #readRecords(data: Buffer): Transaction[] {
+    const transactions: Transaction[] = [];
     let at = 0;
     if (this.usedBytes === 0) {
       if (LOG_HEADER.compare(data, 0, 8, 0, 8) !== 0) {
-        this.end = isZeros(data) ? { kind: 'torn' } : damaged('it does not begin as a transaction log does');
-        return found;
+        this.end = isAllZeros(data) ? { kind: 'torn' } : damaged('it does not begin as a transaction log does');
+        return transactions;
       }
       at = this.usedBytes = LOG_HEADER.length;
     }
-    for (let bytes = wholeBytes(data, at); bytes > 0; bytes = wholeBytes(data, at)) {
-      const content = data.subarray(at + HEAD_BYTES, at + bytes - 1);
+    for (let bytes = completeRecordLength(data, at); bytes > 0; bytes = completeRecordLength(data, at)) {
+      const content = data.subarray(at + RECORD_HEADER_BYTES, at + bytes - 1);
       const body = new PacketReader(content);
       const session = BigInt.asUintN(64, body.long());
       body.int();
       at += bytes;
       const end = (this.usedBytes += bytes);
       const largestBytes = (this.#largestBytes = Math.max(this.#largestBytes, body.length));
-      found.push({
+      transactions.push({
         session,
         zxid: body.long(),
         timeMs: body.number(),
@@ -117,36 +120,36 @@ export class LogReader {
         body,
       });
     }
-    this.#keep(data.subarray(at));
-    return found;
+    this.#bufferPartialRecord(data.subarray(at));
+    return transactions;
   }
 
   /** Waits for the rest of a record, or finds out why it is not whole. */
-  #keep(rest: Buffer): void {
-    this.#held = [rest];
-    this.#heldBytes = rest.length;
-    this.#wanted = HEAD_BYTES;
-    if (rest.length < HEAD_BYTES) return;
-    const bytes = HEAD_BYTES + rest.readUInt32BE(8) + 1;
-    if (bytes > LARGEST_BYTES || endsEarlier(rest.subarray(0, bytes - 1))) this.end = WRONG_LENGTH;
+  #bufferPartialRecord(rest: Buffer): void {
+    this.#buffered = [rest];
+    this.#bufferedBytes = rest.length;
+    this.#neededBytes = RECORD_HEADER_BYTES;
+    if (rest.length < RECORD_HEADER_BYTES) return;
+    const bytes = RECORD_HEADER_BYTES + rest.readUInt32BE(8) + 1;
+    if (bytes > MAX_RECORD_BYTES || endsEarlier(rest.subarray(0, bytes - 1))) this.end = WRONG_LENGTH;
     // In steps, so that a wrong length is found before it fills the memory.
-    else if (rest.length < bytes) this.#wanted = Math.min(bytes, 2 * rest.length);
+    else if (rest.length < bytes) this.#neededBytes = Math.min(bytes, 2 * rest.length);
     else if (rest[bytes - 1] === END_OF_RECORD) this.end = damaged('a record has a wrong checksum');
     else {
-      this.end = endOfUnfinished(rest.subarray(0, bytes - 1));
+      this.end = classifyUnfinishedRecord(rest.subarray(0, bytes - 1));
       this.#expectZeros(rest.subarray(bytes - 1));
     }
   }
 
   #expectZeros(bytes: Uint8Array): void {
-    if (this.end?.kind !== 'damaged' && !isZeros(bytes))
+    if (this.end?.kind !== 'damaged' && !isAllZeros(bytes))
       this.end = damaged('its records break off, and more data follows');
   }
 }
 
 /** The length of the record at this place; 0 if it is not whole. */
-function wholeBytes(data: Buffer, at: number): number {
-  const start = at + HEAD_BYTES;
+function completeRecordLength(data: Buffer, at: number): number {
+  const start = at + RECORD_HEADER_BYTES;
   if (start > data.length) return 0;
   const end = start + data.readUInt32BE(at + 8);
   if (end < start + TRANSACTION_HEADER_BYTES || end >= data.length || data[end] !== END_OF_RECORD) return 0;
@@ -155,7 +158,7 @@ function wholeBytes(data: Buffer, at: number): number {
 
 function* possibleEnds(record: Buffer): Generator<number> {
   for (
-    let at = record.indexOf(END_OF_RECORD, HEAD_BYTES + TRANSACTION_HEADER_BYTES);
+    let at = record.indexOf(END_OF_RECORD, RECORD_HEADER_BYTES + TRANSACTION_HEADER_BYTES);
     at !== -1;
     at = record.indexOf(END_OF_RECORD, at + 1)
   )
@@ -165,21 +168,21 @@ function* possibleEnds(record: Buffer): Generator<number> {
 /** Whether the checksum fits a shorter record than the length says. */
 function endsEarlier(record: Buffer): boolean {
   let sum = 1;
-  let start = HEAD_BYTES;
+  let start = RECORD_HEADER_BYTES;
   for (const end of possibleEnds(record)) {
     sum = adler32(record, start, end, sum);
     start = end;
     // The next record begins with four zeros.
-    if (sum === record.readUInt32BE(4) && isZeros(record.subarray(end + 1, end + 5))) return true;
+    if (sum === record.readUInt32BE(4) && isAllZeros(record.subarray(end + 1, end + 5))) return true;
   }
   return false;
 }
 
 /** A length that is too large looks like a write that was cut short, and would hide all later records. */
-function endOfUnfinished(record: Buffer): LogEnd {
-  if (isZeros(record)) return { kind: 'reserve' };
-  if (!isZeros(record.subarray(0, 4))) return damaged('no record begins there');
-  for (const end of possibleEnds(record)) if (wholeBytes(record, end + 1) > 0) return WRONG_LENGTH;
+function classifyUnfinishedRecord(record: Buffer): LogEnd {
+  if (isAllZeros(record)) return { kind: 'reserve' };
+  if (!isAllZeros(record.subarray(0, 4))) return damaged('no record begins there');
+  for (const end of possibleEnds(record)) if (completeRecordLength(record, end + 1) > 0) return WRONG_LENGTH;
   return endsEarlier(record) ? WRONG_LENGTH : { kind: 'torn' };
 }
 

@@ -17,11 +17,11 @@ interface EpochChange {
 /** `servers` are the members that have the ensemble's data, the one with the oldest logs first. */
 export async function combineMembers(
   servers: readonly DataSource[],
-  wholeUntil: NonNullable<DataSource['wholeUntil']>,
+  completeUntil: NonNullable<DataSource['completeUntil']>,
   unread?: string,
 ): Promise<DataSource> {
-  const members = servers.map((server) => ({ ...server, wholeUntil }));
-  const committed = new CommittedRange(wholeUntil.zxid, await findPredecessors(members, wholeUntil.zxid));
+  const members = servers.map((server) => ({ ...server, completeUntil }));
+  const committed = new CommittedRange(completeUntil.zxid, await findPredecessors(members, completeUntil.zxid));
   const snapshots = new Map<string, number>();
   for (const member of members)
     for (const [name, size] of member.files.data)
@@ -32,7 +32,7 @@ export async function combineMembers(
       const owner = members.find(({ files }) => files[folder].has(name));
       if (owner) yield* owner.read(folder, name);
     },
-    wholeUntil,
+    completeUntil,
     ensemble: { members, committed, unread },
   };
 }

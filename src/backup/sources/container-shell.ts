@@ -6,18 +6,18 @@ import { randomBytes } from 'node:crypto';
 import type { AttachedExec, Engine, OutputChunk } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 
-const END_BYTES = 32;
+const END_MARKER_BYTES = 32;
 
 export class ContainerShell {
   readonly #exec: AttachedExec;
   readonly #signal: AbortSignal;
   readonly #output: AsyncIterator<OutputChunk>;
   /** Follows what a command prints. */
-  readonly #end = Buffer.from(randomBytes(END_BYTES / 2).toString('hex'));
+  readonly #endMarker = Buffer.from(randomBytes(END_MARKER_BYTES / 2).toString('hex'));
   /** The last bytes, which may be a part of the end. */
-  #held: Buffer = Buffer.alloc(0);
+  #tail: Buffer = Buffer.alloc(0);
   /** Commands whose output has not ended. */
-  #running = 0;
+  #runningCommands = 0;
 
   /** The caller has to close it. */
   static async open(
@@ -39,10 +39,10 @@ export class ContainerShell {
 
   /** Yields what a command prints to stdout. The caller may stop reading early. */
   async *run(command: string): AsyncGenerator<Uint8Array, void, undefined> {
-    while (this.#running > 0) await this.#read();
-    this.#running += 1;
-    await this.#exec.write(Buffer.from(`${command}\nprintf ${this.#end.toString()}\n`));
-    while (this.#running > 0) yield* await this.#read();
+    while (this.#runningCommands > 0) await this.#read();
+    this.#runningCommands += 1;
+    await this.#exec.write(Buffer.from(`${command}\nprintf ${this.#endMarker.toString()}\n`));
+    while (this.#runningCommands > 0) yield* await this.#read();
   }
 
   close(): void {
@@ -54,14 +54,14 @@ export class ContainerShell {
     if (next.done) throw new ZkdError('failure', 'The data cannot be read: the shell in the container has ended');
     const { stream, data } = next.value;
     if (stream === 'stderr') return [];
-    const isShort = data.length < END_BYTES;
-    const before = isShort ? [] : [this.#held];
-    const last = isShort ? Buffer.concat([this.#held, data]) : data;
-    this.#held = last.subarray(-END_BYTES);
-    if (this.#held.equals(this.#end)) {
-      this.#running -= 1;
-      this.#held = Buffer.alloc(0);
+    const isShort = data.length < END_MARKER_BYTES;
+    const before = isShort ? [] : [this.#tail];
+    const last = isShort ? Buffer.concat([this.#tail, data]) : data;
+    this.#tail = last.subarray(-END_MARKER_BYTES);
+    if (this.#tail.equals(this.#endMarker)) {
+      this.#runningCommands -= 1;
+      this.#tail = Buffer.alloc(0);
     }
-    return [...before, last.subarray(0, -END_BYTES)];
+    return [...before, last.subarray(0, -END_MARKER_BYTES)];
   }
 }

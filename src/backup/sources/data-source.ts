@@ -14,7 +14,7 @@ export interface DataSource {
   /** Yields a file as far as it went when it was listed. The caller may stop early. */
   read(folder: Folder, name: string): Bytes;
   /** Known of a backup and of a running member: up to this time, the files have all changes, and at least this one. */
-  readonly wholeUntil?: { readonly timeMs: number; readonly zxid: bigint };
+  readonly completeUntil?: { readonly timeMs: number; readonly zxid: bigint };
   /** What is doubtful about the state in these files, although loading them shows no fault. */
   readonly warning?: string | undefined;
   /** Set for an ensemble. `files` then has the snapshots of all members, and the logs of the first. */
@@ -30,39 +30,41 @@ export interface EnsembleLogs {
 }
 
 /** Where files of servers may be, at any depth: a folder, a volume or a container. */
-export interface DataPlace {
+export interface DataLocation {
   /** By their paths. */
   readonly folders: ReadonlyMap<string, Listing>;
   read(path: string, size: number): Bytes;
 }
 
-export interface FolderInPlace {
-  readonly place: DataPlace;
+export interface LocatedFolder {
+  readonly location: DataLocation;
   readonly path: string;
 }
 
-export function sourceOf(found: Readonly<Record<Folder, FolderInPlace | undefined>>): DataSource {
+export function sourceOf(folders: Readonly<Record<Folder, LocatedFolder | undefined>>): DataSource {
   const list = (folder: Folder): Listing =>
     new Map(
-      [...(found[folder]?.place.folders.get(found[folder].path) ?? [])].filter(([name]) => isDataFile(folder, name)),
+      [...(folders[folder]?.location.folders.get(folders[folder].path) ?? [])].filter(([name]) =>
+        isDataFile(folder, name),
+      ),
     );
   const files = { data: list('data'), datalog: list('datalog') };
   return {
     files,
     async *read(folder, name) {
-      const within = found[folder];
+      const located = folders[folder];
       const size = files[folder].get(name);
-      if (within && size) yield* beginningOf(within.place.read(posix.join(within.path, name), size), size);
+      if (located && size) yield* takeBytes(located.location.read(posix.join(located.path, name), size), size);
     },
   };
 }
 
-export async function* beginningOf(content: Bytes, length: number): AsyncGenerator<Uint8Array, void, undefined> {
-  let left = length;
+export async function* takeBytes(content: Bytes, length: number): AsyncGenerator<Uint8Array, void, undefined> {
+  let remaining = length;
   for await (const chunk of content) {
-    yield chunk.subarray(0, left);
-    left -= chunk.length;
-    if (left <= 0) return;
+    yield chunk.subarray(0, remaining);
+    remaining -= chunk.length;
+    if (remaining <= 0) return;
   }
 }
 
@@ -72,14 +74,14 @@ export interface ReadContext {
 }
 
 /** Reading ends at an interruption, and reports how far it has come. */
-export function watchedSource(source: DataSource, signal: AbortSignal, onProgress: (note: string) => void): DataSource {
+export function withProgress(source: DataSource, signal: AbortSignal, onProgress: (note: string) => void): DataSource {
   let bytes = 0;
   let reportedAt = performance.now();
-  const watch = (one: DataSource): DataSource => ({
-    ...one,
-    ...(one.ensemble && { ensemble: { ...one.ensemble, members: one.ensemble.members.map(watch) } }),
+  const watch = (inner: DataSource): DataSource => ({
+    ...inner,
+    ...(inner.ensemble && { ensemble: { ...inner.ensemble, members: inner.ensemble.members.map(watch) } }),
     async *read(folder, name) {
-      for await (const chunk of one.read(folder, name)) {
+      for await (const chunk of inner.read(folder, name)) {
         signal.throwIfAborted();
         bytes += chunk.length;
         if (performance.now() - reportedAt > 1000) {

@@ -8,10 +8,10 @@ import type { Defer } from '../../runtime/async/clean-up.js';
 import type { ServerProbe } from '../../zookeeper/index.js';
 import { isAnyDataFile } from '../formats/data-files.js';
 import { ContainerShell } from './container-shell.js';
-import type { DataPlace, ReadContext } from './data-source.js';
-import { shellPlace } from './shell-files.js';
-import { LIFETIME_MS, temporaryImage, temporaryLabels } from './temporary-containers.js';
-import { TemporaryPlace } from './temporary-store.js';
+import type { DataLocation, ReadContext } from './data-source.js';
+import { openThroughShell } from './shell-files.js';
+import { MAX_LIFETIME_MS, chooseTemporaryImage, temporaryLabels } from './temporary-containers.js';
+import { TemporaryStore } from './temporary-store.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 export interface SourceContext extends ReadContext {
@@ -26,16 +26,16 @@ export interface SourceContext extends ReadContext {
 export const VOLUME_ROOT = '/source';
 
 /** Reads a volume through a container that does nothing. */
-export async function volumePlace(volume: string, root: string, context: SourceContext): Promise<DataPlace> {
+export async function openVolume(volume: string, root: string, context: SourceContext): Promise<DataLocation> {
   const { signal, defer, reader } = context;
   const engine = await context.openEngine();
   if (!(await engine.listVolumes({ names: [volume] })).some(({ name }) => name === volume))
     throw new ZkdError('not-found', `Volume "${volume}" does not exist`, { suggestions: [cmd`docker volume ls`] });
   const container = await engine.createContainer({
     name: `${readerPrefix(reader?.name)}${randomBytes(4).toString('hex')}`,
-    image: await temporaryImage(engine, reader ?? { image: undefined, pull: 'missing' }, context),
+    image: await chooseTemporaryImage(engine, reader ?? { image: undefined, pull: 'missing' }, context),
     user: '0:0',
-    command: ['sleep', String(LIFETIME_MS / 1000)],
+    command: ['sleep', String(MAX_LIFETIME_MS / 1000)],
     labels: temporaryLabels(reader?.name ?? ''),
     network: 'none',
     mounts: [{ volume, target: VOLUME_ROOT, readOnly: true }],
@@ -44,27 +44,27 @@ export async function volumePlace(volume: string, root: string, context: SourceC
   await engine.startContainer(container);
   const shell = await ContainerShell.open(engine, container, signal);
   defer(() => shell.close());
-  return shellPlace(shell, [root]);
+  return openThroughShell(shell, [root]);
 }
 
 export const readerPrefix = (cluster?: string): string => `zkd-${cluster === undefined ? '' : `${cluster}-`}source-`;
 
 /** Copies the files out, because the container may be stopped, or have no shell. */
-export async function containerPlace(name: string, root: string, context: SourceContext): Promise<DataPlace> {
+export async function openContainer(name: string, root: string, context: SourceContext): Promise<DataLocation> {
   const { observer, signal, defer } = context;
   const engine = await context.openEngine();
   const container = await engine.findContainer(name);
   if (!container)
     throw new ZkdError('not-found', `There is no container "${name}"`, { suggestions: [cmd`docker ps --all`] });
-  const place = await TemporaryPlace.open(defer);
+  const location = await TemporaryStore.open(defer);
   const step = `search container "${name}" for data`;
   observer.start(step);
   for await (const { path, content } of engine.streamFiles(container.id, root)) {
     signal.throwIfAborted();
     if (!isAnyDataFile(posix.basename(path))) continue;
     observer.update(step, path);
-    await place.add(path, content);
+    await location.add(path, content);
   }
   observer.end(step, 'done');
-  return place;
+  return location;
 }

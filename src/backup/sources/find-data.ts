@@ -3,88 +3,91 @@ import { join, posix } from 'node:path';
 import { ZkdError } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import { FOLDERS, isDataFile, logsSince, snapshotsIn, VERSION_FOLDER, type Folder } from '../formats/data-files.js';
-import { sourceOf, type DataPlace, type DataSource, type FolderInPlace } from './data-source.js';
-import { containerPlace, readerPrefix, VOLUME_ROOT, volumePlace, type SourceContext } from './engine-locations.js';
-import { folderPlace } from './local-files.js';
-import { removeAbandoned } from './temporary-containers.js';
+import { sourceOf, type DataLocation, type DataSource, type LocatedFolder } from './data-source.js';
+import { openContainer, readerPrefix, VOLUME_ROOT, openVolume, type SourceContext } from './engine-locations.js';
+import { openFolder } from './local-files.js';
+import { removeAbandonedContainers } from './temporary-containers.js';
 
-export interface NamedPlace {
+export interface NamedLocation {
   readonly kind: 'dir' | 'volume' | 'container';
   /** A volume or container may be followed by a colon and a path in it. */
   readonly name: string;
 }
 
-interface OpenPlace extends NamedPlace {
-  readonly place: DataPlace;
+interface OpenLocation extends NamedLocation {
+  readonly location: DataLocation;
   readonly root: string;
   /** How the user names one of its folders. */
   readonly nameOf: (path: string) => string;
 }
 
-const placeFlag = ({ kind, name }: NamedPlace): string => `--from-${kind} ${asShellWord(name)}`;
-const inWords = ({ kind, name }: NamedPlace): string => `${kind === 'dir' ? 'folder' : kind} "${name}"`;
-const WHAT = { data: 'snapshot', datalog: 'transaction log' } as const;
+const formatFlag = ({ kind, name }: NamedLocation): string => `--from-${kind} ${asShellWord(name)}`;
+const describeLocation = ({ kind, name }: NamedLocation): string => `${kind === 'dir' ? 'folder' : kind} "${name}"`;
+const FILE_KINDS = { data: 'snapshot', datalog: 'transaction log' } as const;
 
 /**
- * Takes one place, or two: one with the snapshots and one with the logs. Rejects with `usage` if what is `needed` is
+ * Takes one place, or two: one with the snapshots and one with the logs. Rejects with `usage` if what is `requiredFolders` is
  * missing, or is there several times: ZooKeeper would start with old data.
  */
 export async function findData(
-  named: readonly NamedPlace[],
-  needed: readonly Folder[],
+  named: readonly NamedLocation[],
+  requiredFolders: readonly Folder[],
   context: SourceContext,
 ): Promise<DataSource> {
-  const distinct = [...new Map(named.map((one) => [placeFlag(one), one])).values()];
+  const distinct = [...new Map(named.map((one) => [formatFlag(one), one])).values()];
   // One that is left would keep the volumes from being removed. Two restores cannot make the same ensemble.
   if (named.some(({ kind }) => kind === 'volume'))
-    await removeAbandoned(await context.openEngine(), context.reader && readerPrefix(context.reader.name));
-  const places: OpenPlace[] = [];
-  for (const one of distinct) places.push(await openPlace(one, context));
-  const ofSnapshots = places.find((one) => candidates(one, 'data').length > 0);
-  const others = places.filter((one) => places.length === 1 || one !== ofSnapshots);
-  const ofLogs = others.findLast((one) => candidates(one, 'datalog').length > 0);
-  if (!ofSnapshots && needed.includes('data')) throw missing('data', places);
+    await removeAbandonedContainers(await context.openEngine(), context.reader && readerPrefix(context.reader.name));
+  const locations: OpenLocation[] = [];
+  for (const one of distinct) locations.push(await openLocation(one, context));
+  const snapshotLocation = locations.find((one) => findCandidates(one, 'data').length > 0);
+  const others = locations.filter((one) => locations.length === 1 || one !== snapshotLocation);
+  const logLocation = others.findLast((one) => findCandidates(one, 'datalog').length > 0);
+  if (!snapshotLocation && requiredFolders.includes('data')) throw missingFilesError('data', locations);
   // The same place given twice means that no place for the logs was forgotten.
-  const mayLackLogs = distinct.length < named.length && needed.includes('data');
-  if (!ofLogs && !mayLackLogs) throw missing('datalog', others);
-  return sourceOf({ data: ofSnapshots && choose(ofSnapshots, 'data'), datalog: ofLogs && choose(ofLogs, 'datalog') });
+  const areLogsOptional = distinct.length < named.length && requiredFolders.includes('data');
+  if (!logLocation && !areLogsOptional) throw missingFilesError('datalog', others);
+  return sourceOf({
+    data: snapshotLocation && chooseFolder(snapshotLocation, 'data'),
+    datalog: logLocation && chooseFolder(logLocation, 'datalog'),
+  });
 }
 
-async function openPlace(named: NamedPlace, context: SourceContext): Promise<OpenPlace> {
+async function openLocation(named: NamedLocation, context: SourceContext): Promise<OpenLocation> {
   if (named.kind === 'dir') {
     const root = join(named.name, '.');
-    return { ...named, root, place: await folderPlace(root), nameOf: (path) => path };
+    return { ...named, root, location: await openFolder(root), nameOf: (path) => path };
   }
   const [name = '', ...rest] = named.name.split(':');
   const top = named.kind === 'volume' ? VOLUME_ROOT : '';
   const root = posix.resolve(`${top}${posix.resolve('/', rest.join(':'))}`);
-  const place = await (named.kind === 'volume' ? volumePlace : containerPlace)(name, root, context);
-  return { ...named, root, place, nameOf: (path) => `${name}:${path.slice(top.length)}` };
+  const location = await (named.kind === 'volume' ? openVolume : openContainer)(name, root, context);
+  return { ...named, root, location, nameOf: (path) => `${name}:${path.slice(top.length)}` };
 }
 
 /** The folder that is named counts before those below it, and ZooKeeper's own folders before others. */
-function candidates({ place, root }: OpenPlace, folder: Folder): string[] {
-  const all = [...place.folders]
+function findCandidates({ location, root }: OpenLocation, folder: Folder): string[] {
+  const all = [...location.folders]
     .filter(([, files]) => [...files.keys()].some((name) => isDataFile(folder, name)))
     .map(([path]) => path);
   const direct = [posix.join(root, VERSION_FOLDER), root].find((path) => all.includes(path));
-  const usual = all.filter((path) => posix.basename(path) === VERSION_FOLDER);
-  return direct === undefined ? (usual.length > 0 ? usual : all).sort() : [direct];
+  const versionFolders = all.filter((path) => posix.basename(path) === VERSION_FOLDER);
+  return direct === undefined ? (versionFolders.length > 0 ? versionFolders : all).sort() : [direct];
 }
 
-function choose(within: OpenPlace, folder: Folder): FolderInPlace {
-  const { kind, place, nameOf } = within;
-  const [path, ...others] = candidates(within, folder);
-  if (path !== undefined && others.length === 0) return { place, path };
-  const paths = [...new Set(FOLDERS.flatMap((one) => candidates(within, one)))].sort();
+function chooseFolder(opened: OpenLocation, folder: Folder): LocatedFolder {
+  const { kind, location, nameOf } = opened;
+  const [path, ...others] = findCandidates(opened, folder);
+  if (path !== undefined && others.length === 0) return { location, path };
+  const paths = [...new Set(FOLDERS.flatMap((one) => findCandidates(opened, one)))].sort();
   const lines = paths.map((one) => {
-    const names = [...(place.folders.get(one)?.keys() ?? [])];
+    const names = [...(location.folders.get(one)?.keys() ?? [])];
     const newest = [snapshotsIn(names)[0], logsSince(names, 0n).at(-1)].filter(Boolean).join(' and ');
-    return `  ${placeFlag({ kind, name: nameOf(one) })}: up to ${newest}`;
+    return `  ${formatFlag({ kind, name: nameOf(one) })}: up to ${newest}`;
   });
   throw new ZkdError(
     'usage',
-    [`There are ${WHAT[folder]}s in several places of ${inWords(within)}:`, ...lines].join('\n'),
+    [`There are ${FILE_KINDS[folder]}s in several places of ${describeLocation(opened)}:`, ...lines].join('\n'),
     {
       suggestions: ['Name the snapshots and the logs of one server'],
       details: { candidates: paths.map(nameOf) },
@@ -92,10 +95,10 @@ function choose(within: OpenPlace, folder: Folder): FolderInPlace {
   );
 }
 
-function missing(folder: Folder, places: readonly NamedPlace[]): ZkdError {
-  const what = `There is no ${WHAT[folder]} of ZooKeeper in ${places.map(inWords).join(' or ')}`;
-  if (folder === 'data') return new ZkdError('usage', what, { suggestions: ["Name the server's dataDir too"] });
-  return new ZkdError('usage', `${what}, so the latest changes would be missing`, {
+function missingFilesError(folder: Folder, locations: readonly NamedLocation[]): ZkdError {
+  const message = `There is no ${FILE_KINDS[folder]} of ZooKeeper in ${locations.map(describeLocation).join(' or ')}`;
+  if (folder === 'data') return new ZkdError('usage', message, { suggestions: ["Name the server's dataDir too"] });
+  return new ZkdError('usage', `${message}, so the latest changes would be missing`, {
     suggestions: ["Name the server's dataLogDir too", 'To restore without logs, name the place of the snapshots twice'],
   });
 }

@@ -2,7 +2,7 @@
 import { epochOf } from '../../zookeeper/index.js';
 import { zxidIn } from '../formats/data-files.js';
 import { LOG_HEADER, startOf, type Transaction } from '../formats/transaction-log.js';
-import { beginningOf, type DataSource, type Listing } from './data-source.js';
+import { takeBytes, type DataSource, type Listing } from './data-source.js';
 
 /** Consecutive records of one file. */
 interface Excerpt {
@@ -48,7 +48,7 @@ export class LogExcerpts {
     const isFromStart = start === LOG_HEADER.length;
     if (!isFromStart) yield LOG_HEADER;
     let toSkip = isFromStart ? 0 : start;
-    for await (const chunk of beginningOf(server.read('datalog', file), end)) {
+    for await (const chunk of takeBytes(server.read('datalog', file), end)) {
       if (toSkip < chunk.length) yield chunk.subarray(toSkip);
       toSkip = Math.max(toSkip - chunk.length, 0);
     }

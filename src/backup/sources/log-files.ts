@@ -15,7 +15,7 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
     for await (const chunk of server.read('datalog', name)) {
       yield { server, transactions: reader.push(chunk) };
       // Where the last zxid is known, it shows a log that ends too early, and its 64 MB of zeros need not be read.
-      if (reader.end && (server.wholeUntil || reader.end.kind === 'damaged')) break;
+      if (reader.end && (server.completeUntil || reader.end.kind === 'damaged')) break;
     }
     const end = reader.finish();
     const isLast = name === names.at(-1);
@@ -26,10 +26,10 @@ export async function* readLogFiles(server: DataSource, from: bigint): AsyncGene
 
 /** A log looks torn or damaged if its server has written to it while it was read. */
 async function hasGrown(server: DataSource, { file, usedBytes }: LogReader): Promise<boolean> {
-  const again = new LogReader(file);
+  const secondReader = new LogReader(file);
   for await (const chunk of server.read('datalog', file)) {
-    again.push(chunk);
-    if (again.end || again.usedBytes > usedBytes) break;
+    secondReader.push(chunk);
+    if (secondReader.end || secondReader.usedBytes > usedBytes) break;
   }
-  return again.usedBytes > usedBytes;
+  return secondReader.usedBytes > usedBytes;
 }

@@ -7,15 +7,15 @@ import { combineMembers } from './combine-members.js';
 import { ContainerShell } from './container-shell.js';
 import type { DataSource } from './data-source.js';
 import type { SourceContext } from './engine-locations.js';
-import { findData, type NamedPlace } from './find-data.js';
-import { snapshotSource } from './local-files.js';
+import { findData, type NamedLocation } from './find-data.js';
+import { openSnapshotFile } from './local-files.js';
 import { backupSource, readBackup } from './read-backup.js';
-import { memberSource } from './shell-files.js';
+import { openMemberFiles } from './shell-files.js';
 
 /** A backup or a snapshot, the places of a server's files, or a running ensemble. */
 export type DataOrigin =
   | { readonly file: string }
-  | { readonly places: readonly NamedPlace[] }
+  | { readonly places: readonly NamedLocation[] }
   | { readonly cluster: string };
 
 export type EnsembleFacts = Pick<
@@ -23,21 +23,25 @@ export type EnsembleFacts = Pick<
   'cluster' | 'zookeeper' | 'settings' | 'firstPort' | 'hasDisputedDigests'
 >;
 
-export interface OpenData {
+export interface OpenedData {
   readonly source: DataSource;
   /** Unknown for the data of other servers. */
   readonly ensemble?: EnsembleFacts;
   readonly backup?: BackupManifest;
 }
 
-export async function openData(from: DataOrigin, needed: readonly Folder[], context: SourceContext): Promise<OpenData> {
+export async function openData(
+  from: DataOrigin,
+  requiredFolders: readonly Folder[],
+  context: SourceContext,
+): Promise<OpenedData> {
   if ('cluster' in from) return openEnsemble(from.cluster, context);
   if ('places' in from) {
     const [only, ...others] = from.places;
-    const snapshot = only?.kind === 'dir' && others.length === 0 && (await snapshotSource(only.name));
-    return { source: snapshot || (await findData(from.places, needed, context)) };
+    const snapshot = only?.kind === 'dir' && others.length === 0 && (await openSnapshotFile(only.name));
+    return { source: snapshot || (await findData(from.places, requiredFolders, context)) };
   }
-  const snapshot = await snapshotSource(from.file);
+  const snapshot = await openSnapshotFile(from.file);
   if (snapshot) return { source: snapshot };
   const backup = await readBackup(from.file);
   return { source: backupSource(from.file, backup), ensemble: backup, backup };
@@ -51,7 +55,7 @@ export const factsOf = ({ record, version, hasDisputedDigests }: BackupMember): 
   firstPort: firstPort(record),
 });
 
-async function openEnsemble(name: string, context: SourceContext): Promise<OpenData> {
+async function openEnsemble(name: string, context: SourceContext): Promise<OpenedData> {
   const timeMs = Date.now();
   const engine = await context.openEngine();
   const members = await findBackupMembers(engine, name, context);
@@ -72,7 +76,7 @@ function describeUnread(members: readonly [BackupMember, ...BackupMember[]]): st
   return `zkd reads only ${limit}, and did not read ${formatMemberIds(unread)}`;
 }
 
-interface OpenMember {
+interface OpenedMember {
   readonly member: BackupMember;
   readonly source: DataSource;
 }
@@ -82,12 +86,12 @@ export async function openMembers(
   engine: Engine,
   members: readonly BackupMember[],
   { signal, defer }: Pick<SourceContext, 'signal' | 'defer'>,
-): Promise<OpenMember[]> {
+): Promise<OpenedMember[]> {
   const opened = await Promise.all(
     members.map(async (member) => {
       const shell = await ContainerShell.open(engine, member.containerId, signal);
       defer(() => shell.close());
-      const source = await memberSource(shell);
+      const source = await openMemberFiles(shell);
       const [oldest] = logsSince([...source.files.datalog.keys()], 0n);
       return { member, source, since: oldest === undefined ? member.zxid : zxidIn(oldest) };
     }),

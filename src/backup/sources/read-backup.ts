@@ -5,86 +5,89 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import { readTar, type Bytes } from '../../runtime/streams/tar.js';
-import { unpacked } from '../formats/compressed.js';
+import { decompress } from '../formats/compressed.js';
 import { archivePath, type Folder } from '../formats/data-files.js';
-import { MANIFEST, notABackup, parseManifest, type BackupManifest } from '../formats/manifest.js';
-import { sourceOf, type DataSource, type FolderInPlace } from './data-source.js';
+import { MANIFEST_NAME, notABackupError, parseManifest, type BackupManifest } from '../formats/manifest.js';
+import { sourceOf, type DataSource, type LocatedFolder } from './data-source.js';
 
 /** Whatever folder it was packed in. */
-const OWN_NAME = /(?<=^|\/)(manifest\.json|data(log)?\/version-2\/[^/]+)$/;
+const BACKUP_ENTRY_NAME = /(?<=^|\/)(manifest\.json|data(log)?\/version-2\/[^/]+)$/;
 
 /**
  * Reads a whole backup and compares every file with the manifest. Rejects with `usage` if the file cannot be read, is
  * no backup, or is damaged or incomplete.
  */
 export async function readBackup(file: string): Promise<BackupManifest> {
-  const found = new Map<string, string>();
+  const checksums = new Map<string, string>();
   let manifest: BackupManifest | undefined;
-  for await (const { name, read } of explained(file, entriesOf(file))) {
-    if (found.has(name)) throw unreadable(file, `it has ${name} twice`);
+  for await (const { name, read } of withReadErrors(file, readEntries(file))) {
+    if (checksums.has(name)) throw unreadableError(file, `it has ${name} twice`);
     const hash = createHash('sha256');
     const text: Uint8Array[] = [];
-    for await (const chunk of explained(file, read())) {
+    for await (const chunk of withReadErrors(file, read())) {
       hash.update(chunk);
-      if (name === MANIFEST) text.push(chunk);
+      if (name === MANIFEST_NAME) text.push(chunk);
     }
-    found.set(name, hash.digest('hex'));
-    if (name === MANIFEST) manifest = parseManifest(Buffer.concat(text), file);
+    checksums.set(name, hash.digest('hex'));
+    if (name === MANIFEST_NAME) manifest = parseManifest(Buffer.concat(text), file);
   }
-  if (!manifest) throw notABackup(file);
-  const damaged = manifest.files.find(({ path, sha256 }) => found.get(path) !== sha256);
+  if (!manifest) throw notABackupError(file);
+  const damaged = manifest.files.find(({ path, sha256 }) => checksums.get(path) !== sha256);
   if (!damaged) return manifest;
-  const why = found.has(damaged.path) ? 'has another checksum than its manifest says' : 'is missing';
-  throw unreadable(file, `${damaged.path} ${why}`);
+  const reason = checksums.has(damaged.path) ? 'has another checksum than its manifest says' : 'is missing';
+  throw unreadableError(file, `${damaged.path} ${reason}`);
 }
 
 export function backupSource(file: string, { files, createdAt, zxid }: BackupManifest): DataSource {
   async function* read(path: string): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const entry of entriesOf(file)) {
+    for await (const entry of readEntries(file)) {
       if (entry.name !== path) continue;
       yield* entry.read();
       return;
     }
   }
-  const within = (folder: Folder): FolderInPlace => {
+  const locateFolder = (folder: Folder): LocatedFolder => {
     const path = archivePath(folder, '');
     const sizes = files
-      .filter((one) => one.path.startsWith(path))
-      .map((one) => [one.path.slice(path.length), one.usedBytes] as const);
-    return { path, place: { folders: new Map([[path, new Map(sizes)]]), read: (name) => explained(file, read(name)) } };
+      .filter((backupFile) => backupFile.path.startsWith(path))
+      .map((backupFile) => [backupFile.path.slice(path.length), backupFile.usedBytes] as const);
+    return {
+      path,
+      location: { folders: new Map([[path, new Map(sizes)]]), read: (name) => withReadErrors(file, read(name)) },
+    };
   };
-  const wholeUntil = { timeMs: Date.parse(createdAt), zxid: BigInt(zxid) };
-  return { ...sourceOf({ data: within('data'), datalog: within('datalog') }), wholeUntil };
+  const completeUntil = { timeMs: Date.parse(createdAt), zxid: BigInt(zxid) };
+  return { ...sourceOf({ data: locateFolder('data'), datalog: locateFolder('datalog') }), completeUntil };
 }
 
-async function* entriesOf(file: string): AsyncGenerator<{ name: string; read: () => Bytes }, void, undefined> {
-  if (existsSync(join(file, MANIFEST))) {
+async function* readEntries(file: string): AsyncGenerator<{ name: string; read: () => Bytes }, void, undefined> {
+  if (existsSync(join(file, MANIFEST_NAME))) {
     for (const name of await readdir(file, { recursive: true }))
-      if (OWN_NAME.exec(name)?.[0] === name) yield { name, read: () => createReadStream(join(file, name)) };
+      if (BACKUP_ENTRY_NAME.exec(name)?.[0] === name) yield { name, read: () => createReadStream(join(file, name)) };
     return;
   }
-  for await (const { name: path, type, content } of readTar(unpacked(createReadStream(file)))) {
-    const name = OWN_NAME.exec(path)?.[0];
+  for await (const { name: path, type, content } of readTar(decompress(createReadStream(file)))) {
+    const name = BACKUP_ENTRY_NAME.exec(path)?.[0];
     if (type === 'file' && name !== undefined) yield { name, read: () => content };
   }
 }
 
 /** Errors that say nothing about the content of a file. */
-const NOT_DAMAGED: ReadonlyMap<string, string> = new Map([
+const SYSTEM_ERROR_REASONS: ReadonlyMap<string, string> = new Map([
   ['ENOENT', 'there is no such file'],
   ['EISDIR', 'it is a folder'],
   ['EACCES', 'you have no permission'],
 ]);
 
 /** Says which file cannot be read, and why. */
-async function* explained<T>(file: string, parts: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
+async function* withReadErrors<T>(file: string, parts: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
   try {
     yield* parts;
   } catch (error) {
-    const known = NOT_DAMAGED.get((error as NodeJS.ErrnoException).code ?? '');
-    throw unreadable(file, known ?? `it is damaged or incomplete (${messageOf(error)})`, error);
+    const known = SYSTEM_ERROR_REASONS.get((error as NodeJS.ErrnoException).code ?? '');
+    throw unreadableError(file, known ?? `it is damaged or incomplete (${messageOf(error)})`, error);
   }
 }
 
-const unreadable = (file: string, why: string, cause?: unknown): ZkdError =>
-  new ZkdError('usage', `Backup "${file}" cannot be read: ${why}`, { cause, details: { file } });
+const unreadableError = (file: string, reason: string, cause?: unknown): ZkdError =>
+  new ZkdError('usage', `Backup "${file}" cannot be read: ${reason}`, { cause, details: { file } });

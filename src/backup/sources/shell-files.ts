@@ -3,26 +3,26 @@ import { ZkdError } from '../../errors.js';
 import { asShellWord } from '../../runtime/text/encode-text.js';
 import { VERSION_FOLDER } from '../formats/data-files.js';
 import type { ContainerShell } from './container-shell.js';
-import { sourceOf, type DataPlace, type DataSource, type Listing } from './data-source.js';
+import { sourceOf, type DataLocation, type DataSource, type Listing } from './data-source.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /** So much is read for nothing at most if the caller does not need the rest of a file. */
-const MOST_AT_ONCE = 8;
+const MAX_BLOCKS_PER_READ = 8;
 
 /** Lists all that is below `roots`. One that does not exist is empty. */
-export async function shellPlace(shell: ContainerShell, roots: readonly string[]): Promise<DataPlace> {
+export async function openThroughShell(shell: ContainerShell, roots: readonly string[]): Promise<DataLocation> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of shell.run(`ls -lnR ${roots.map(asShellWord).join(' ')} 2>&1`)) chunks.push(chunk);
   const text = Buffer.concat(chunks).toString();
-  const refusal = text.split('\n').find((line) => line.startsWith('ls: ') && !/No such file/i.test(line));
-  if (refusal !== undefined) throw new ZkdError('failure', `Cannot list the files of ZooKeeper: ${refusal}`);
+  const errorLine = text.split('\n').find((line) => line.startsWith('ls: ') && !/No such file/i.test(line));
+  if (errorLine !== undefined) throw new ZkdError('failure', `Cannot list the files of ZooKeeper: ${errorLine}`);
   return {
     folders: parseListing(text),
     async *read(path, size) {
       const blocks = Math.ceil(size / MIB);
       for (let first = 0; first < blocks;) {
         // Most logs are short and followed by zeros, so the first request is small.
-        const count = Math.min(blocks - first, first === 0 ? 1 : MOST_AT_ONCE);
+        const count = Math.min(blocks - first, first === 0 ? 1 : MAX_BLOCKS_PER_READ);
         yield* shell.run(`dd if=${asShellWord(path)} bs=${MIB} skip=${first} count=${count} 2>/dev/null`);
         first += count;
       }
@@ -31,11 +31,11 @@ export async function shellPlace(shell: ContainerShell, roots: readonly string[]
 }
 
 /** The data of a member of an ensemble. */
-export async function memberSource(shell: ContainerShell): Promise<DataSource> {
+export async function openMemberFiles(shell: ContainerShell): Promise<DataSource> {
   const data = `/data/${VERSION_FOLDER}`;
   const datalog = `/datalog/${VERSION_FOLDER}`;
-  const place = await shellPlace(shell, [data, datalog]);
-  return sourceOf({ data: { place, path: data }, datalog: { place, path: datalog } });
+  const location = await openThroughShell(shell, [data, datalog]);
+  return sourceOf({ data: { location, path: data }, datalog: { location, path: datalog } });
 }
 
 /** Returns the regular files by folder. Each folder begins with a line that has its path and a colon. */

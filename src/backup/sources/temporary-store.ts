@@ -5,8 +5,8 @@ import { join, posix } from 'node:path';
 import { messageOf, ZkdError } from '../../errors.js';
 import type { Defer } from '../../runtime/async/clean-up.js';
 import { joinChunks, type Bytes } from '../../runtime/streams/tar.js';
-import { isZeros } from '../formats/transaction-log.js';
-import type { DataPlace } from './data-source.js';
+import { isAllZeros } from '../formats/transaction-log.js';
+import type { DataLocation } from './data-source.js';
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -17,17 +17,17 @@ function failToWrite(cause: unknown): never {
   });
 }
 
-export class TemporaryPlace implements DataPlace {
+export class TemporaryStore implements DataLocation {
   readonly folders = new Map<string, Map<string, number>>();
   readonly #starts = new Map<string, number>();
   #size = 0;
 
-  static async open(defer: Defer): Promise<TemporaryPlace> {
+  static async open(defer: Defer): Promise<TemporaryStore> {
     const folder = await mkdtemp(join(tmpdir(), 'zkd-restore-')).catch(failToWrite);
     try {
       const file = await open(join(folder, 'data'), 'a+', 0o600).catch(failToWrite);
       defer(() => file.close());
-      return new TemporaryPlace(file);
+      return new TemporaryStore(file);
     } finally {
       await rm(folder, { recursive: true, force: true });
     }
@@ -40,7 +40,7 @@ export class TemporaryPlace implements DataPlace {
     for await (const chunk of joinChunks(content, CHUNK_BYTES)) {
       this.#size += chunk.length;
       // The zeros at the end of a log take no space.
-      await (isZeros(chunk) ? this.file.truncate(this.#size) : this.file.appendFile(chunk)).catch(failToWrite);
+      await (isAllZeros(chunk) ? this.file.truncate(this.#size) : this.file.appendFile(chunk)).catch(failToWrite);
     }
     const { dir, base } = posix.parse(path);
     this.folders.set(dir, (this.folders.get(dir) ?? new Map<string, number>()).set(base, this.#size - start));

@@ -1,12 +1,12 @@
 /** The base of the commands that report the sessions of an ensemble. */
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import {
-  mayLackRoom,
-  readSessionWords,
-  reportSessionWords,
+  mayExceedConnectionLimit,
+  readServerSessionData,
+  buildSessionReport,
   type LookupContext,
   type SessionReport,
-  type SessionWords,
+  type ServerSessionData,
 } from '../../sessions/index.js';
 import type { Flags } from './selecting-command.js';
 import { SessionCommand } from './session-command.js';
@@ -20,18 +20,18 @@ export abstract class SessionListCommand<Result extends object> extends SessionC
     const connection = await this.connection(flags);
     const inspectorOptions = this.inspectorOptions(flags, 'cannot tell which containers they are');
     const probeLookup = { connection, ...inspectorOptions, signal, onPartial: () => this.setExitCode('partial') };
-    if (!(await mayLackRoom(probeLookup))) {
-      return this.withLookup(flags, async (lookup) => report(lookup, await readSessionWords(lookup, withWatches)));
+    if (!(await mayExceedConnectionLimit(probeLookup))) {
+      return this.withLookup(flags, async (lookup) => report(lookup, await readServerSessionData(lookup, withWatches)));
     }
     const reportWithOneConnection = async (): Promise<OwnReport> => {
-      const words = await readSessionWords(probeLookup, withWatches);
+      const serverData = await readServerSessionData(probeLookup, withWatches);
       const { session } = await this.sessions.open(connection, { signal, isProbe: true });
-      return report({ ...probeLookup, session }, words);
+      return report({ ...probeLookup, session }, serverData);
     };
     return unlessAborted(reportWithOneConnection(), signal);
   }
 }
 
-async function report(lookup: LookupContext, words: SessionWords): Promise<OwnReport> {
-  return { ...(await reportSessionWords(lookup, words)), ownId: lookup.session.id };
+async function report(lookup: LookupContext, serverData: ServerSessionData): Promise<OwnReport> {
+  return { ...(await buildSessionReport(lookup, serverData)), ownId: lookup.session.id };
 }

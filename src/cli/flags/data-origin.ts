@@ -1,6 +1,6 @@
 /** Flags that say where ZooKeeper's files are. */
 import { string } from '@oclif/core/flags';
-import type { DataOrigin, NamedPlace } from '../../backup/index.js';
+import type { DataOrigin, NamedLocation } from '../../backup/index.js';
 import { ZkdError } from '../../errors.js';
 import { repeatedValues } from './repeated.js';
 
@@ -39,7 +39,9 @@ export const filesFlags = {
   ...locationFlags(),
 };
 
-type LocationFlagValues = { readonly [Kind in NamedPlace['kind'] as `from-${Kind}`]?: readonly string[] | undefined };
+type LocationFlagValues = {
+  readonly [Kind in NamedLocation['kind'] as `from-${Kind}`]?: readonly string[] | undefined;
+};
 
 export function dataOriginOf(
   flags: LocationFlagValues & { readonly backup?: string | undefined },

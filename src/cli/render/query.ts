@@ -1,11 +1,11 @@
 /** Formats the answers of several servers to a four-letter word. */
-import type { MemberAnswer } from '../../top/index.js';
+import type { MemberResponse } from '../../top/index.js';
 import type { Style } from '../terminal/style.js';
 
-const labelOf = ({ id, address }: MemberAnswer): string => (id === null ? address : `member-${id}`);
+const labelOf = ({ id, address }: MemberResponse): string => (id === null ? address : `member-${id}`);
 
 /** Starts each line with its server, as `cluster logs` does, so that `grep` keeps the two together. */
-export function renderAnswers(members: readonly MemberAnswer[], style: Style): string[] {
+export function renderAnswers(members: readonly MemberResponse[], style: Style): string[] {
   const width = Math.max(...members.map((member) => labelOf(member).length));
   return members.flatMap((member, index) => {
     if (member.answer === null) return [];

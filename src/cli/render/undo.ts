@@ -10,15 +10,15 @@ export interface UndoAdvice {
   readonly next?: Advice;
 }
 
-export function renderUndo({ deletion, rivals, omitted }: UndoChoice, path: string): UndoAdvice {
+export function renderUndo({ deletion, alternatives, omitted }: UndoChoice, path: string): UndoAdvice {
   const { first, best, count } = deletion;
   const restore = ({ zxid }: UndoPoint): Advice => cmd`zkd znode restore ${path} --before ${formatHex(zxid)}`;
-  if (rivals.length > 0 || best !== first) {
+  if (alternatives.length > 0 || best !== first) {
     const option = (point: UndoPoint): Suggestion =>
       point.isRestorable
-        ? advice`    to bring back ${point.restores} of them: ${restore(point)}`
+        ? advice`    to bring back ${point.restoredCount} of them: ${restore(point)}`
         : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
-    const lines = [...rivals, deletion]
+    const lines = [...alternatives, deletion]
       .sort((a, b) => Number(b.first.zxid - a.first.zxid))
       .flatMap((candidate) => [
         `  ${describe(candidate)}`,
@@ -31,7 +31,7 @@ export function renderUndo({ deletion, rivals, omitted }: UndoChoice, path: stri
   const summary = describe(deletion);
   if (!first.isRestorable) return { notes: [summary, 'No snapshot is old enough to undo that; a backup may be.'] };
   if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore(first)}`] };
-  const newer = count - first.restores;
+  const newer = count - first.restoredCount;
   const notes = [summary];
   if (newer > 0) notes.push(`Created after that point, and so not restored: ${formatNodeCount(newer)} of these.`);
   if (deletion.isFollowedByWrites)

@@ -20,18 +20,18 @@ export interface QueryOptions {
 export type Presence = 'new' | 'old' | 'none';
 
 /** After this many short sessions, a client is taken for one that keeps opening them. */
-const LOOP_SESSIONS = 3;
+const MIN_SHORT_SESSIONS = 3;
 
-export class Application {
+export class ApplicationMonitor {
   readonly #query: MemberQuery;
   readonly #writers: Pick<Writers, 'sessions' | 'isQuietSince'>;
-  readonly #old = new Set<string>();
-  readonly #known = new Set<string>();
-  readonly #duringFault = new Set<string>();
+  readonly #oldSessions = new Set<string>();
+  readonly #knownSessions = new Set<string>();
+  readonly #sessionsDuringFault = new Set<string>();
   #lastPoll: readonly string[] = [];
   #samples = new Map<number, Metrics>();
   /** Sessions that the servers have counted. A poll misses those that last only milliseconds. */
-  readonly #opened = { before: 0, during: 0, after: 0 };
+  readonly #openedCounts = { before: 0, during: 0, after: 0 };
 
   constructor(query: MemberQuery, writers: Pick<Writers, 'sessions' | 'isQuietSince'>) {
     this.#query = query;
@@ -39,19 +39,19 @@ export class Application {
   }
 
   get hasOldSessions(): boolean {
-    return this.#old.size > 0;
+    return this.#oldSessions.size > 0;
   }
 
   /** Whether a client has opened sessions before the fault. */
   get hasConnected(): boolean {
-    return this.#opened.before > 0;
+    return this.#openedCounts.before > 0;
   }
 
   /** Which sessions existed during the fault. */
   get presence(): Presence {
     // A writer learns its id after the server has listed it, so own sessions are removed only now.
-    const sessions = [...this.#duringFault].filter((session) => !this.#writers.sessions.has(session));
-    if (this.#opened.during > 0 || sessions.some((session) => !this.#old.has(session))) return 'new';
+    const sessions = [...this.#sessionsDuringFault].filter((session) => !this.#writers.sessions.has(session));
+    if (this.#openedCounts.during > 0 || sessions.some((session) => !this.#oldSessions.has(session))) return 'new';
     return sessions.length > 0 ? 'old' : 'none';
   }
 
@@ -59,18 +59,18 @@ export class Application {
   async recordOldSessions(): Promise<void> {
     for (const { text } of await this.#query('cons'))
       for (const { session } of parseConnections(text))
-        if (!this.#writers.sessions.has(session)) this.#old.add(session);
-    for (const session of this.#old) this.#known.add(session);
+        if (!this.#writers.sessions.has(session)) this.#oldSessions.add(session);
+    for (const session of this.#oldSessions) this.#knownSessions.add(session);
     await this.restartCount();
   }
 
   /** Returns whether a new session has lasted since the last poll, or a client keeps opening short ones. */
   async pollBeforeFault(): Promise<boolean> {
     const sessions = await this.#listSessions();
-    const isLasting = sessions.some((session) => !this.#old.has(session) && this.#lastPoll.includes(session));
+    const isLasting = sessions.some((session) => !this.#oldSessions.has(session) && this.#lastPoll.includes(session));
     this.#lastPoll = sessions;
-    this.#opened.before += await this.#countOpened();
-    return isLasting || this.#opened.before >= LOOP_SESSIONS;
+    this.#openedCounts.before += await this.#countOpened();
+    return isLasting || this.#openedCounts.before >= MIN_SHORT_SESSIONS;
   }
 
   /** Must be called right before the fault. Afterwards, members that are paused or elect a leader list no session. */
@@ -81,18 +81,18 @@ export class Application {
 
   async pollDuringFault(options: QueryOptions): Promise<void> {
     this.addSessions(await this.#listSessions(options));
-    this.#opened.during += await this.#countOpened(options);
+    this.#openedCounts.during += await this.#countOpened(options);
   }
 
   /** Records sessions that are known to have existed during the fault. */
   addSessions(sessions: readonly string[]): void {
-    for (const session of sessions) this.#duringFault.add(session);
+    for (const session of sessions) this.#sessionsDuringFault.add(session);
   }
 
   /** Returns whether a client keeps opening short sessions after the fault. */
   async pollAfterFault(): Promise<boolean> {
-    this.#opened.after += await this.#countOpened();
-    return this.#opened.after >= LOOP_SESSIONS;
+    this.#openedCounts.after += await this.#countOpened();
+    return this.#openedCounts.after >= MIN_SHORT_SESSIONS;
   }
 
   /** Ignores the sessions that were opened since the last poll, because zkd's probes are among them. */
@@ -104,20 +104,20 @@ export class Application {
     const connections = (await this.#query('cons', options)).flatMap(({ text }) => parseConnections(text));
     const sessions = connections
       // A connection without an operation has either reconnected, or still waits for its session.
-      .filter(({ session, lastOperation }) => lastOperation !== null || this.#known.has(session))
+      .filter(({ session, lastOperation }) => lastOperation !== null || this.#knownSessions.has(session))
       .filter(({ session, lastOperation }) => lastOperation !== 'CLOS' && !this.#writers.sessions.has(session))
       .map(({ session }) => session);
-    for (const session of sessions) this.#known.add(session);
+    for (const session of sessions) this.#knownSessions.add(session);
     return sessions;
   }
 
   /** Returns how many sessions were requested since the last call, on members to which no writer has connected. */
   async #countOpened(options?: QueryOptions): Promise<number> {
     const requestedAtMs = performance.now();
-    const answers = await this.#query('mntr', options);
+    const responses = await this.#query('mntr', options);
     const time = { requestedAtMs, receivedAtMs: performance.now() };
     const earlierSamples = this.#samples;
-    this.#samples = new Map(answers.map(({ member, text }) => [member, new Metrics(text, time)]));
+    this.#samples = new Map(responses.map(({ member, text }) => [member, new Metrics(text, time)]));
     let opened = 0;
     for (const [member, sample] of this.#samples) {
       const earlier = earlierSamples.get(member);

@@ -4,7 +4,7 @@ import { pause } from '../../runtime/async/pause.js';
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { FaultContext } from '../faults/targets.js';
-import type { Application } from './application-monitor.js';
+import type { ApplicationMonitor } from './application-monitor.js';
 import type { Scenario } from './scenarios.js';
 import type { RunningCommand } from './tested-command.js';
 
@@ -22,14 +22,14 @@ export interface CommandOutcome {
   readonly causes: readonly string[];
 }
 
-const POLL_MS = 200;
+const POLL_INTERVAL_MS = 200;
 /** After this time, zkd explains what it is waiting for. */
-const HINT_MS = 30_000;
+const HINT_DELAY_MS = 30_000;
 /** How long a client with short sessions may take to resume after an outage. */
-const RESUME_MS = 10_000;
+const RESUME_TIMEOUT_MS = 10_000;
 
 export class CommandTest {
-  readonly application: Application;
+  readonly application: ApplicationMonitor;
   readonly #command: RunningCommand;
   readonly #options: TestOptions;
   readonly #context: Pick<FaultContext, 'signal' | 'observer'>;
@@ -38,7 +38,7 @@ export class CommandTest {
 
   constructor(
     command: RunningCommand,
-    application: Application,
+    application: ApplicationMonitor,
     options: TestOptions,
     context: Pick<FaultContext, 'signal' | 'observer'>,
   ) {
@@ -54,8 +54,8 @@ export class CommandTest {
    */
   async waitForStart(): Promise<CommandOutcome | undefined> {
     const { timeoutMs, waitsForReady, program } = this.#options;
-    const hint = setTimeout(() => this.#explainWait(), HINT_MS);
-    const options = { timeoutMs, intervalMs: POLL_MS, signal: this.#context.signal };
+    const hint = setTimeout(() => this.#explainWait(), HINT_DELAY_MS);
+    const options = { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal: this.#context.signal };
     const isReady = await retryUntil(() => this.#pollReadiness(), options).finally(() => clearTimeout(hint));
     this.#hasTimedOut = isReady === undefined;
     const end = this.#command.getEnd();
@@ -75,18 +75,18 @@ export class CommandTest {
 
   /** Looks for a new session while `hold` lasts. `skipped` are members that cannot answer. */
   async watchDuring(hold: Promise<void>, skipped: readonly number[]): Promise<void> {
-    const over = new AbortController();
-    const { signal } = over;
+    const holdEnded = new AbortController();
+    const { signal } = holdEnded;
     const watch = async (): Promise<void> => {
       while (!signal.aborted && this.application.presence !== 'new') {
         await this.application.pollDuringFault({ skipped, signal });
-        await pause(POLL_MS, signal);
+        await pause(POLL_INTERVAL_MS, signal);
       }
     };
     const watching = watch().catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
-    await Promise.all([hold.finally(() => over.abort()), watching]);
+    await Promise.all([hold.finally(() => holdEnded.abort()), watching]);
   }
 
   /** Tells the command that the ensemble is healed, and waits for it. The writers must have stopped. */
@@ -156,7 +156,7 @@ export class CommandTest {
       if (await this.application.pollAfterFault()) return true;
       return this.#command.getEnd() ? false : undefined;
     };
-    const options = { timeoutMs: RESUME_MS, intervalMs: POLL_MS, signal: this.#context.signal };
+    const options = { timeoutMs: RESUME_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, signal: this.#context.signal };
     return (await retryUntil(poll, options)) ?? false;
   }
 

@@ -1,18 +1,18 @@
-/** `drill`: runs scenarios one after the other, and leaves the ensemble healed and without its znodes. */
+/** `runDrill`: runs scenarios one after the other, and leaves the ensemble healed and without its znodes. */
 import type { Engine } from '../../engine/index.js';
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import type { Address, OpenSession } from '../../zookeeper/index.js';
 import { heal } from '../actions/heal.js';
-import { demandPerl } from '../faults/partition.js';
+import { requirePerl } from '../faults/partition.js';
 import type { FaultContext } from '../faults/targets.js';
 import { DRILL_LABEL, drillVolumeName, LABEL } from '../model/names.js';
 import { readEnvironment } from '../observe/environment.js';
 import { observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { describeCurrentProcess, isCertainlyDead } from '../observe/process-owner.js';
 import { addressOf, membersOf, assertReachable } from '../observe/addresses.js';
-import { runScenario, type Ground } from './run-scenario.js';
-import { hasHadFault, notRun, needsSeveralVoters, type Scenario, type ScenarioResult } from './scenarios.js';
+import { runScenario, type DrillSetup } from './run-scenario.js';
+import { hasHadFault, notRunResult, needsSeveralVoters, type Scenario, type ScenarioResult } from './scenarios.js';
 import { Writers } from './writers.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { ChangePlan } from '../../runtime/change.js';
@@ -20,7 +20,7 @@ import { rollBack } from '../../runtime/rollback.js';
 import { checkStart } from '../actions/start.js';
 import type { UpContext } from '../gather/up-context.js';
 
-interface DrillRequest extends Pick<Ground, 'timeoutMs' | 'maxOutageMs' | 'tested' | 'waitsForReady'> {
+interface DrillRequest extends Pick<DrillSetup, 'timeoutMs' | 'maxOutageMs' | 'testedCommand' | 'waitsForReady'> {
   readonly name: string;
   readonly scenarios: readonly Scenario[];
   readonly holdMs: number | undefined;
@@ -54,53 +54,54 @@ export async function planDrill(request: DrillRequest, context: DrillContext): P
   const { engine } = context;
   const observed = await observeForFault(engine, name);
   assertReachable(engine, observed);
-  await refuseOtherDrill(engine, name);
+  await rejectOtherDrill(engine, name);
   await checkStart(observed, [], context);
-  const harm = `A drill takes members of ensemble "${name}" away, and its clients may lose their sessions`;
+  const impact = `A drill takes members of ensemble "${name}" away, and its clients may lose their sessions`;
   const question = {
-    text: `${harm}. Begin?`,
-    noTerminalError: new ZkdError('usage', `${harm}: confirm that with --yes`, { suggestions: ['--yes'] }),
+    text: `${impact}. Begin?`,
+    noTerminalError: new ZkdError('usage', `${impact}: confirm that with --yes`, { suggestions: ['--yes'] }),
     declinedError: new ZkdError('refused', 'The drill was not confirmed'),
   };
   return {
     questions: [question],
     preview: () => ({ cluster: name, passed: false, scenarios: [], dryRun: true, tookMs: 0 }),
-    apply: (onProgress) => drill({ ...request, onProgress }, context),
+    apply: (onProgress) => runDrill({ ...request, onProgress }, context),
   };
 }
 
-async function drill(request: DrillRequest, context: DrillContext): Promise<DrillResult> {
+async function runDrill(request: DrillRequest, context: DrillContext): Promise<DrillResult> {
   const startedAt = performance.now();
   const { name } = request;
-  const scenarios = await withCleanUp((defer) => runAll(request, context, defer));
-  const has = (wanted: ScenarioResult['status']): boolean => scenarios.some(({ status }) => status === wanted);
+  const scenarios = await withCleanUp((defer) => runScenarios(request, context, defer));
+  const hasStatus = (expected: ScenarioResult['status']): boolean =>
+    scenarios.some(({ status }) => status === expected);
   return {
     cluster: name,
-    passed: has('passed') && !has('failed'),
+    passed: hasStatus('passed') && !hasStatus('failed'),
     scenarios,
     dryRun: false,
     tookMs: Math.round(performance.now() - startedAt),
   };
 }
 
-async function runAll(request: DrillRequest, context: DrillContext, defer: Defer): Promise<ScenarioResult[]> {
+async function runScenarios(request: DrillRequest, context: DrillContext, defer: Defer): Promise<ScenarioResult[]> {
   const { engine, observer } = context;
   const warn = (error: unknown): void => observer.warn(messageOf(error));
-  await claim(engine, request.name);
+  await acquireDrillLock(engine, request.name);
   defer(() => engine.removeVolume(drillVolumeName(request.name)).catch(warn));
   await heal(request, context);
-  const ground = await prepare(request, context);
-  await ground.writers.clear();
-  defer(() => ground.writers.clear().catch(warn));
-  const inner = { ...context, ownSessions: ground.writers.sessions };
+  const setup = await prepareSetup(request, context);
+  await setup.writers.clear();
+  defer(() => setup.writers.clear().catch(warn));
+  const faultContext = { ...context, ownSessions: setup.writers.sessions };
   const results: ScenarioResult[] = [];
   try {
     for (const scenario of request.scenarios) {
       observer.start(scenario.name, { title: `run scenario ${scenario.name}` });
       const isBroken = results.some((result) => hasHadFault(result) && result.wholeAfterMs === null);
       const result = isBroken
-        ? notRun(scenario, 'the ensemble is not whole')
-        : await runWithWarnings(scenario, ground, inner);
+        ? notRunResult(scenario, 'the ensemble is not whole')
+        : await runWithWarnings(scenario, setup, faultContext);
       observer.end(scenario.name, result.status === 'failed' ? 'failed' : 'done', result.status.replace('-', ' '));
       results.push(result);
       await request.onProgress?.(results);
@@ -120,20 +121,23 @@ async function runAll(request: DrillRequest, context: DrillContext, defer: Defer
   return results;
 }
 
-async function prepare(request: DrillRequest, context: DrillContext): Promise<Ground> {
-  const { name, tested } = request;
+async function prepareSetup(request: DrillRequest, context: DrillContext): Promise<DrillSetup> {
+  const { name, testedCommand } = request;
   const { engine } = context;
   const observed = await observeForFault(engine, name);
   return {
     ...request,
     observed,
-    writers: new Writers(await addressesOf(engine, observed), context),
+    writers: new Writers(await findMemberAddresses(engine, observed), context),
     holdMs: request.holdMs ?? HOLD_TICKS * observed.record.settings.tickTimeMs,
-    tested: tested && { ...tested, env: { ...tested.env, ...(await readEnvironment(engine, name)) } },
+    testedCommand: testedCommand && {
+      ...testedCommand,
+      env: { ...testedCommand.env, ...(await readEnvironment(engine, name)) },
+    },
   };
 }
 
-async function addressesOf(engine: Engine, observed: LocalEnsemble): Promise<Map<number, Address>> {
+async function findMemberAddresses(engine: Engine, observed: LocalEnsemble): Promise<Map<number, Address>> {
   const addresses = new Map<number, Address>();
   for (const member of membersOf(observed)) {
     const address = await addressOf(engine, observed, member);
@@ -143,7 +147,7 @@ async function addressesOf(engine: Engine, observed: LocalEnsemble): Promise<Map
 }
 
 /** Hides the steps of the scenario, and keeps its warnings for the result. */
-async function runWithWarnings(scenario: Scenario, ground: Ground, context: FaultContext): Promise<ScenarioResult> {
+async function runWithWarnings(scenario: Scenario, setup: DrillSetup, context: FaultContext): Promise<ScenarioResult> {
   const warnings: string[] = [];
   const warn = (text: Suggestion): void => {
     warnings.push(String(text));
@@ -151,48 +155,48 @@ async function runWithWarnings(scenario: Scenario, ground: Ground, context: Faul
   };
   const ignore = (): void => undefined;
   const observer = { start: ignore, end: ignore, update: ignore, warn };
-  const result = await tryScenario(scenario, ground, { ...context, observer });
+  const result = await tryScenario(scenario, setup, { ...context, observer });
   return { ...result, warnings };
 }
 
 async function tryScenario(
   scenario: Scenario,
-  ground: Ground,
+  setup: DrillSetup,
   context: FaultContext,
 ): Promise<Omit<ScenarioResult, 'warnings'>> {
-  const { observed } = ground;
+  const { observed } = setup;
   if (observed.record.settings.size === 1 && needsSeveralVoters(scenario))
-    return notRun(scenario, 'the ensemble has one voting member');
+    return notRunResult(scenario, 'the ensemble has one voting member');
   try {
-    if (scenario.kind === 'isolate' || scenario.kind === 'expire') await demandPerl(context.engine, observed);
-    return await runScenario(scenario, ground, context);
+    if (scenario.kind === 'isolate' || scenario.kind === 'expire') await requirePerl(context.engine, observed);
+    return await runScenario(scenario, setup, context);
   } catch (error) {
     if (!hasReason(error, 'unsupported', 'no-session')) throw error;
-    return notRun(scenario, messageOf(error));
+    return notRunResult(scenario, messageOf(error));
   }
 }
 
 /** Two drills would heal each other's faults. A volume that exists keeps its labels, so one of them gets it. */
-async function claim(engine: Engine, name: string): Promise<void> {
+async function acquireDrillLock(engine: Engine, name: string): Promise<void> {
   const self = JSON.stringify(await describeCurrentProcess(engine));
-  const isAbandoned = await refuseOtherDrill(engine, name);
+  const isAbandoned = await rejectOtherDrill(engine, name);
   if (isAbandoned) await engine.removeVolume(drillVolumeName(name));
   await engine.createVolume(drillVolumeName(name), { [LABEL.cluster]: name, [DRILL_LABEL]: self });
-  if ((await readOwner(engine, name)) !== self) throw otherDrill(name);
+  if ((await readLockOwner(engine, name)) !== self) throw otherDrillError(name);
 }
 
 /** Rejects if another drill may be running. Returns whether one that has ended has left its volume. */
-async function refuseOtherDrill(engine: Engine, name: string): Promise<boolean> {
-  const owner = await readOwner(engine, name);
+async function rejectOtherDrill(engine: Engine, name: string): Promise<boolean> {
+  const owner = await readLockOwner(engine, name);
   if (owner === undefined) return false;
   if (await isCertainlyDead(owner, await describeCurrentProcess(engine), engine)) return true;
-  throw otherDrill(name);
+  throw otherDrillError(name);
 }
 
-const readOwner = async (engine: Engine, name: string): Promise<string | undefined> =>
+const readLockOwner = async (engine: Engine, name: string): Promise<string | undefined> =>
   (await engine.listVolumes({ names: [drillVolumeName(name)] }))[0]?.labels[DRILL_LABEL];
 
-const otherDrill = (name: string): ZkdError =>
+const otherDrillError = (name: string): ZkdError =>
   new ZkdError('conflict', `Another drill of ensemble "${name}" may be running`, {
     suggestions: [advice`If it has ended: ${cmd`docker volume rm ${drillVolumeName(name)}`}`],
     details: { cluster: name, reason: 'claimed' },

@@ -4,64 +4,64 @@ import { withCleanUp, type Defer } from '../../runtime/async/clean-up.js';
 import { retryUntil, systemClock } from '../../runtime/async/retry-until.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { heal } from '../actions/heal.js';
-import { askMembers } from '../faults/clients.js';
+import { queryMembers } from '../faults/clients.js';
 import { expireSessions } from '../faults/expire.js';
-import { hitMembers } from '../faults/inject-fault.js';
+import { injectFault } from '../faults/inject-fault.js';
 import type { FaultContext } from '../faults/targets.js';
 import { quorumOf } from '../model/members.js';
 import type { LocalEnsemble } from '../observe/faults.js';
 import { readStatus } from '../health/status/status.js';
-import { Application, type MemberQuery } from './application-monitor.js';
+import { ApplicationMonitor, type MemberQuery } from './application-monitor.js';
 import { CommandTest } from './command-test.js';
-import { longestGap, notRun, type Scenario, type ScenarioResult } from './scenarios.js';
-import { startTested, type TestedCommand } from './tested-command.js';
-import type { Round, Writers } from './writers.js';
+import { longestGap, notRunResult, type Scenario, type ScenarioResult } from './scenarios.js';
+import { startTestedCommand, type TestedCommand } from './tested-command.js';
+import type { WriteLog, Writers } from './writers.js';
 
-export interface Ground {
+export interface DrillSetup {
   readonly observed: LocalEnsemble;
   readonly writers: Writers;
   readonly holdMs: number;
   readonly timeoutMs: number;
   readonly maxOutageMs: number | undefined;
-  readonly tested: TestedCommand | undefined;
+  readonly testedCommand: TestedCommand | undefined;
   readonly waitsForReady: boolean;
 }
 
 type Outcome = Pick<ScenarioResult, 'members' | 'outageMs' | 'wholeAfterMs' | 'causes'>;
 
 /** How long an isolation outlives its hold if zkd is killed. */
-const SPARE_MS = 30_000;
+const ISOLATION_MARGIN_MS = 30_000;
 
 export const runScenario = (
   scenario: Scenario,
-  ground: Ground,
+  setup: DrillSetup,
   context: FaultContext,
 ): Promise<Omit<ScenarioResult, 'warnings'>> =>
   withCleanUp(async (defer) => {
     const startedAt = performance.now();
-    const { observed, writers, tested } = ground;
+    const { observed, writers, testedCommand } = setup;
     const readLeader = async () => (await readStatus(context.engine, observed.name, context.probe)).cluster.leader;
     const leaderBefore = await readLeader();
-    const test = tested && (await startTest(tested, scenario, ground, context, defer));
+    const test = testedCommand && (await startTest(testedCommand, scenario, setup, context, defer));
     const failure = await test?.waitForStart();
     if (failure) {
       const { causes, exitCode: commandExitCode } = failure;
       const tookMs = Math.round(performance.now() - startedAt);
-      return { ...notRun(scenario, ''), status: 'failed', causes, commandExitCode, tookMs };
+      return { ...notRunResult(scenario, ''), status: 'failed', causes, commandExitCode, tookMs };
     }
-    const round: Round = { moments: [], unknown: 0 };
+    const writeLog: WriteLog = { acknowledgedAt: [], unknown: 0 };
     const outcome = await (scenario.kind === 'expire'
-      ? expire(round, ground, test, context)
-      : writers.during(round, () => hitAndHeal(scenario, round, ground, test, context)));
+      ? runExpiry(writeLog, setup, test, context)
+      : writers.writeDuring(writeLog, () => injectAndHeal(scenario, writeLog, setup, test, context)));
     const command = await test?.finish();
-    const [found, leaderAfter] = await Promise.all([writers.readBack(), readLeader()]);
-    const lost = new Set(found.flatMap(({ missing }) => missing ?? [])).size;
+    const [readResults, leaderAfter] = await Promise.all([writers.findMissingWrites(), readLeader()]);
+    const lost = new Set(readResults.flatMap(({ missing }) => missing ?? [])).size;
     const causes = [
-      ...found.flatMap(({ member, missing }) => {
+      ...readResults.flatMap(({ member, missing }) => {
         if (!missing) return [`member ${member} cannot be read, so its writes are not checked`];
         return missing.length > 0 ? [`member ${member} lacks ${missing.length} of the acknowledged writes`] : [];
       }),
-      ...(round.moments.length === 0 ? ['no write was acknowledged'] : []),
+      ...(writeLog.acknowledgedAt.length === 0 ? ['no write was acknowledged'] : []),
       ...outcome.causes,
       ...(command?.causes ?? []),
     ];
@@ -72,73 +72,81 @@ export const runScenario = (
       causes,
       leaderBefore,
       leaderAfter,
-      acknowledged: round.moments.length,
-      unknown: round.unknown,
-      lost: lost === 0 && found.some(({ missing }) => !missing) ? null : lost,
+      acknowledged: writeLog.acknowledgedAt.length,
+      unknown: writeLog.unknown,
+      lost: lost === 0 && readResults.some(({ missing }) => !missing) ? null : lost,
       commandExitCode: command?.exitCode ?? null,
       tookMs: Math.round(performance.now() - startedAt),
     };
   });
 
 async function startTest(
-  tested: TestedCommand,
+  testedCommand: TestedCommand,
   scenario: Scenario,
-  { observed, writers, timeoutMs, waitsForReady }: Ground,
+  { observed, writers, timeoutMs, waitsForReady }: DrillSetup,
   context: FaultContext,
   defer: Defer,
 ): Promise<CommandTest> {
   const query: MemberQuery = (word, { skipped, signal = context.signal } = {}) =>
-    askMembers(observed, word, { ...context, signal }, skipped);
-  const application = new Application(query, writers);
+    queryMembers(observed, word, { ...context, signal }, skipped);
+  const application = new ApplicationMonitor(query, writers);
   await application.recordOldSessions();
-  const command = await startTested(tested, scenario.name, context, defer);
-  const options = { scenario, program: tested.command[0], timeoutMs, waitsForReady };
+  const command = await startTestedCommand(testedCommand, scenario.name, context, defer);
+  const options = { scenario, program: testedCommand.command[0], timeoutMs, waitsForReady };
   return new CommandTest(command, application, options, context);
 }
 
 /** Waits for about two writes of each writer. */
-async function awaitWrites({ moments }: Round, { observed }: Ground, { signal }: FaultContext): Promise<void> {
-  const wanted = moments.length + 2 * observed.members.size;
-  await retryUntil(async () => moments.length >= wanted || undefined, { timeoutMs: 10_000, intervalMs: 20, signal });
+async function waitForWrites(
+  { acknowledgedAt }: WriteLog,
+  { observed }: DrillSetup,
+  { signal }: FaultContext,
+): Promise<void> {
+  const expectedCount = acknowledgedAt.length + 2 * observed.members.size;
+  await retryUntil(async () => acknowledgedAt.length >= expectedCount || undefined, {
+    timeoutMs: 10_000,
+    intervalMs: 20,
+    signal,
+  });
 }
 
-async function hitAndHeal(
+async function injectAndHeal(
   scenario: Exclude<Scenario, { kind: 'expire' }>,
-  round: Round,
-  ground: Ground,
+  writeLog: WriteLog,
+  setup: DrillSetup,
   test: CommandTest | undefined,
   context: FaultContext,
 ): Promise<Outcome> {
-  const { observed, holdMs, maxOutageMs = Infinity } = ground;
-  await awaitWrites(round, ground, context);
-  const hitAt = performance.now();
-  const fault = { ...scenario, name: observed.name, forMs: holdMs + SPARE_MS };
-  const { members } = await hitMembers(fault, { ...context, beforeFault: test && (() => test.recordStartOfFault()) });
+  const { observed, holdMs, maxOutageMs = Infinity } = setup;
+  await waitForWrites(writeLog, setup, context);
+  const faultAt = performance.now();
+  const fault = { ...scenario, name: observed.name, forMs: holdMs + ISOLATION_MARGIN_MS };
+  const { members } = await injectFault(fault, { ...context, beforeFault: test && (() => test.recordStartOfFault()) });
   const hold = systemClock.sleep(holdMs, context.signal);
   await (test?.watchDuring(hold, scenario.kind === 'isolate' ? [] : members) ?? hold);
   const healedAt = performance.now();
-  const { wholeAfterMs, causes } = await makeWhole(ground, context);
-  await awaitWrites(round, ground, context);
-  const outageMs = longestGap(round.moments, hitAt, performance.now());
+  const { wholeAfterMs, causes } = await healEnsemble(setup, context);
+  await waitForWrites(writeLog, setup, context);
+  const outageMs = longestGap(writeLog.acknowledgedAt, faultAt, performance.now());
   const { size } = observed.record.settings;
   // Without a quorum the outage lasts as long as the fault, whatever the ensemble does.
   const hadQuorum = size - members.length >= quorumOf(size);
-  const judgedMs = hadQuorum ? outageMs : longestGap(round.moments, healedAt, performance.now());
-  const tooLong = `no write for ${formatDurationMs(judgedMs)}${hadQuorum ? '' : ' after the fault'}, which is more than --max-outage`;
-  return { members, outageMs, wholeAfterMs, causes: judgedMs > maxOutageMs ? [...causes, tooLong] : causes };
+  const evaluatedMs = hadQuorum ? outageMs : longestGap(writeLog.acknowledgedAt, healedAt, performance.now());
+  const tooLong = `no write for ${formatDurationMs(evaluatedMs)}${hadQuorum ? '' : ' after the fault'}, which is more than --max-outage`;
+  return { members, outageMs, wholeAfterMs, causes: evaluatedMs > maxOutageMs ? [...causes, tooLong] : causes };
 }
 
 /** The writers may have the address of the clients, so they rest meanwhile. */
-async function expire(
-  round: Round,
-  ground: Ground,
+async function runExpiry(
+  writeLog: WriteLog,
+  setup: DrillSetup,
   test: CommandTest | undefined,
   context: FaultContext,
 ): Promise<Outcome> {
-  const write = () => ground.writers.during(round, () => awaitWrites(round, ground, context));
+  const write = () => setup.writers.writeDuring(writeLog, () => waitForWrites(writeLog, setup, context));
   await write();
   await test?.recordStartOfFault();
-  const fault = await expireSessions({ name: ground.observed.name }, context).catch((error: unknown) => {
+  const fault = await expireSessions({ name: setup.observed.name }, context).catch((error: unknown) => {
     // A command without a session fails the scenario. In other cases the scenario cannot be run.
     if (hasReason(error, 'no-session') && test?.application.presence === 'none') return undefined;
     throw error;
@@ -146,13 +154,13 @@ async function expire(
   if (fault === undefined) return { members: [], outageMs: null, wholeAfterMs: null, causes: [] };
   const { members, sessions } = fault;
   test?.application.addSessions(sessions);
-  const whole = await makeWhole(ground, context);
-  if (whole.wholeAfterMs !== null) await write();
-  return { members, outageMs: null, ...whole };
+  const recovery = await healEnsemble(setup, context);
+  if (recovery.wholeAfterMs !== null) await write();
+  return { members, outageMs: null, ...recovery };
 }
 
-async function makeWhole(
-  { observed: { name }, timeoutMs }: Ground,
+async function healEnsemble(
+  { observed: { name }, timeoutMs }: DrillSetup,
   context: FaultContext,
 ): Promise<Pick<Outcome, 'wholeAfterMs' | 'causes'>> {
   try {

@@ -13,7 +13,7 @@ const SCENARIOS: readonly Scenario[] = [
 ];
 
 /** Kills come last: a write that a member has not logged is missed only after its restart. */
-const USUAL = [
+const DEFAULT_SCENARIOS = [
   'pause-leader',
   'isolate-follower',
   'isolate-leader',
@@ -24,14 +24,16 @@ const USUAL = [
 ];
 
 export function chooseScenarios(names: readonly string[], hasCommand: boolean): Scenario[] {
-  return (names.length > 0 ? names : USUAL.filter((name) => hasCommand || name !== 'expire')).map((name) => {
-    const scenario = SCENARIOS.find((one) => one.name === name);
-    if (scenario) return scenario;
-    const known = SCENARIOS.map((one) => one.name);
-    throw new ZkdError('usage', `Scenario ${JSON.stringify(name)} is not known: choose from ${known.join(', ')}`, {
-      details: { known },
-    });
-  });
+  return (names.length > 0 ? names : DEFAULT_SCENARIOS.filter((name) => hasCommand || name !== 'expire')).map(
+    (name) => {
+      const scenario = SCENARIOS.find((candidate) => candidate.name === name);
+      if (scenario) return scenario;
+      const known = SCENARIOS.map((candidate) => candidate.name);
+      throw new ZkdError('usage', `Scenario ${JSON.stringify(name)} is not known: choose from ${known.join(', ')}`, {
+        details: { known },
+      });
+    },
+  );
 }
 
 /** Returns whether the scenario cannot run on an ensemble with one voting member. */
@@ -64,7 +66,7 @@ export interface ScenarioResult {
   readonly tookMs: number;
 }
 
-export const notRun = ({ name }: Scenario, cause: string): ScenarioResult => ({
+export const notRunResult = ({ name }: Scenario, cause: string): ScenarioResult => ({
   name,
   status: 'not-run',
   causes: [cause],
@@ -84,7 +86,7 @@ export const notRun = ({ name }: Scenario, cause: string): ScenarioResult => ({
 export const hasHadFault = ({ members }: ScenarioResult): boolean => members.length > 0;
 
 /** The longest part of the time between `from` and `to` that has none of these ascending moments. */
-export function longestGap(moments: readonly number[], from: number, to: number): number {
-  const ends = [...moments.filter((moment) => moment > from && moment < to), to];
+export function longestGap(timestamps: readonly number[], from: number, to: number): number {
+  const ends = [...timestamps.filter((timestamp) => timestamp > from && timestamp < to), to];
   return Math.round(ends.reduce((longest, end, index) => Math.max(longest, end - (ends[index - 1] ?? from)), 0));
 }

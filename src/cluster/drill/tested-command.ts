@@ -21,10 +21,10 @@ export interface RunningCommand {
   readonly finish: (timeoutMs: number) => Promise<number | null>;
 }
 
-const GRACE_MS = 5000;
+const STOP_GRACE_MS = 5000;
 
 /** Starts the command. `defer` stops it if it is still running. */
-export async function startTested(
+export async function startTestedCommand(
   { command, env }: TestedCommand,
   scenario: string,
   { signal, observer }: Pick<FaultContext, 'signal' | 'observer'>,
@@ -32,14 +32,14 @@ export async function startTested(
 ): Promise<RunningCommand> {
   const folder = await mkdtemp(join(tmpdir(), 'zkd-drill-'));
   defer(() => rm(folder, { recursive: true, force: true }));
-  const ready = join(folder, 'ready');
-  const healed = join(folder, 'healed');
+  const readyFile = join(folder, 'ready');
+  const healedFile = join(folder, 'healed');
   const tree = new ProcessTree();
   const variables = tree.withMark({
     ...env,
     ZKD_DRILL_SCENARIO: scenario,
-    ZKD_DRILL_READY: ready,
-    ZKD_DRILL_HEALED: healed,
+    ZKD_DRILL_READY: readyFile,
+    ZKD_DRILL_HEALED: healedFile,
   });
   const { process: child, end } = startChild({ command, env: variables, isOutputOnStderr: true, hasOwnGroup: true });
   const state: { end?: ChildExit } = {};
@@ -49,16 +49,16 @@ export async function startTested(
     if (state.end || pid === undefined) return;
     tree.setCommand({ pid, hasOwnGroup: true });
     tree.terminate();
-    await waitAtMost(GRACE_MS, end);
+    await waitAtMost(STOP_GRACE_MS, end);
     tree.kill();
     if (tree.uncertainty !== null)
       observer.warn(`${scenario}: processes that the command has started may still be running: ${tree.uncertainty}`);
   });
   return {
     getEnd: () => state.end,
-    isReady: () => existsSync(ready),
+    isReady: () => existsSync(readyFile),
     finish: async (timeoutMs) => {
-      await writeFile(healed, '');
+      await writeFile(healedFile, '');
       return (await waitAtMost(timeoutMs, unlessAborted(end, signal)))?.exitCode ?? null;
     },
   };

@@ -13,9 +13,9 @@ import {
 } from '../../zookeeper/index.js';
 import { isServing } from '../observe/servers/probe-member.js';
 
-const ROOT = '/zkd-drill';
-const EVERY_MS = 100;
-const ANSWER_MS = 2000;
+const DRILL_ROOT = '/zkd-drill';
+const WRITE_INTERVAL_MS = 100;
+const RESPONSE_TIMEOUT_MS = 2000;
 const NO_DATA = Buffer.alloc(0);
 
 interface Network {
@@ -24,9 +24,9 @@ interface Network {
 }
 
 /** What was written during one scenario. */
-export interface Round {
+export interface WriteLog {
   /** When each write was acknowledged. */
-  readonly moments: number[];
+  readonly acknowledgedAt: number[];
   unknown: number;
 }
 
@@ -37,7 +37,7 @@ export class Writers {
   readonly #acknowledged = new Set<string>();
   /** By member: the writer's session, and since when it is the only one. A writer that is connecting has neither. */
   readonly #active = new Map<number, { readonly session: ZooKeeperSession; readonly sinceMs: number } | undefined>();
-  #count = 0;
+  #lastId = 0;
 
   constructor(members: ReadonlyMap<number, Address>, network: Network) {
     this.#members = members;
@@ -45,21 +45,21 @@ export class Writers {
   }
 
   /** Writes while `work` runs. Each time has a parent of its own, so that no list of children grows too long. */
-  async during<T>(round: Round, work: () => Promise<T>): Promise<T> {
-    const parent = `${ROOT}/${(this.#count += 1)}`;
-    await this.#visit([...this.#members.values()], async (session) => {
+  async writeDuring<T>(writeLog: WriteLog, work: () => Promise<T>): Promise<T> {
+    const parent = `${DRILL_ROOT}/${(this.#lastId += 1)}`;
+    await this.#withSession([...this.#members.values()], async (session) => {
       await session.sync('/');
-      if (!(await session.exists(ROOT))) await session.create(ROOT, NO_DATA);
+      if (!(await session.exists(DRILL_ROOT))) await session.create(DRILL_ROOT, NO_DATA);
       await session.create(parent, NO_DATA);
     });
-    const over = new AbortController();
+    const workEnded = new AbortController();
     const writing = Array.from(this.#members, ([member, address]) =>
-      this.#keepWriting(member, address, parent, round, over.signal),
+      this.#keepWriting(member, address, parent, writeLog, workEnded.signal),
     );
     try {
       return await work();
     } finally {
-      over.abort();
+      workEnded.abort();
       await Promise.all(writing);
       this.#active.clear();
     }
@@ -73,7 +73,7 @@ export class Writers {
   }
 
   /** The acknowledged writes that each member lacks; null if it cannot be read. Each is reported once. */
-  async readBack(): Promise<{ readonly member: number; readonly missing: readonly string[] | null }[]> {
+  async findMissingWrites(): Promise<{ readonly member: number; readonly missing: readonly string[] | null }[]> {
     const paths = [...this.#acknowledged];
     const read = async (session: ZooKeeperSession): Promise<string[]> => {
       await session.sync('/');
@@ -82,14 +82,14 @@ export class Writers {
         if (await session.exists(parent)) for (const name of (await session.children(parent)).children) names.add(name);
       return paths.filter((path) => !names.has(nodeName(path)));
     };
-    const found = await Promise.all(
+    const results = await Promise.all(
       Array.from(this.#members, async ([member, address]) => ({
         member,
-        missing: await this.#visit([address], read).catch(() => null),
+        missing: await this.#withSession([address], read).catch(() => null),
       })),
     );
-    for (const path of found.flatMap(({ missing }) => missing ?? [])) this.#acknowledged.delete(path);
-    return found;
+    for (const path of results.flatMap(({ missing }) => missing ?? [])) this.#acknowledged.delete(path);
+    return results;
   }
 
   /** Removes the znodes, also those of a drill that was killed. A member that lacks some cannot list them all. */
@@ -97,22 +97,22 @@ export class Writers {
     let failure: unknown;
     for (const address of this.#members.values())
       try {
-        await this.#visit([address], async (session) => {
+        await this.#withSession([address], async (session) => {
           await session.sync('/');
-          if (await session.exists(ROOT)) await removeTree(session, ROOT);
+          if (await session.exists(DRILL_ROOT)) await removeTree(session, DRILL_ROOT);
         });
         return;
       } catch (error) {
         failure = error;
       }
-    throw new ZkdError('failure', `Cannot remove ${ROOT}: ${messageOf(failure)}`, { cause: failure });
+    throw new ZkdError('failure', `Cannot remove ${DRILL_ROOT}: ${messageOf(failure)}`, { cause: failure });
   }
 
   async #keepWriting(
     member: number,
     address: Address,
     parent: string,
-    round: Round,
+    writeLog: WriteLog,
     signal: AbortSignal,
   ): Promise<void> {
     const closing: Promise<void>[] = [];
@@ -120,15 +120,15 @@ export class Writers {
       this.#active.set(member, undefined);
       const session = await this.#connect(address, signal).catch(() => undefined);
       if (!session) {
-        await pause(EVERY_MS, signal);
+        await pause(WRITE_INTERVAL_MS, signal);
         continue;
       }
       // Earlier sessions may reconnect in order to close.
       void Promise.allSettled(closing).then(() => {
         if (session.state === 'connected') this.#active.set(member, { session, sinceMs: performance.now() });
       });
-      const goesOn = (): boolean => !signal.aborted && session.state === 'connected';
-      while (goesOn()) await Promise.all([this.#write(session, parent, round), pause(EVERY_MS, signal)]);
+      const canWrite = (): boolean => !signal.aborted && session.state === 'connected';
+      while (canWrite()) await Promise.all([this.#write(session, parent, writeLog), pause(WRITE_INTERVAL_MS, signal)]);
       closing.push(session.close());
     }
     await Promise.all(closing);
@@ -136,23 +136,23 @@ export class Writers {
 
   /** A session would try again with growing pauses, so the member is asked first. */
   async #connect(address: Address, signal: AbortSignal): Promise<ZooKeeperSession | undefined> {
-    const serves = await isServing(address, { probe: this.#network.probe, timeoutMs: ANSWER_MS, signal });
-    return serves ? this.#open([address], ANSWER_MS) : undefined;
+    const serves = await isServing(address, { probe: this.#network.probe, timeoutMs: RESPONSE_TIMEOUT_MS, signal });
+    return serves ? this.#open([address], RESPONSE_TIMEOUT_MS) : undefined;
   }
 
-  async #write(session: ZooKeeperSession, parent: string, round: Round): Promise<void> {
-    const path = `${parent}/${(this.#count += 1)}`;
-    const answer = session.create(path, NO_DATA).then(
+  async #write(session: ZooKeeperSession, parent: string, writeLog: WriteLog): Promise<void> {
+    const path = `${parent}/${(this.#lastId += 1)}`;
+    const response = session.create(path, NO_DATA).then(
       () => true,
       () => false,
     );
     let isAcknowledged: boolean | undefined;
-    do isAcknowledged = await waitAtMost(EVERY_MS / 2, answer);
+    do isAcknowledged = await waitAtMost(WRITE_INTERVAL_MS / 2, response);
     while (isAcknowledged === undefined && session.state === 'connected');
     if (isAcknowledged) {
-      round.moments.push(performance.now());
+      writeLog.acknowledgedAt.push(performance.now());
       this.#acknowledged.add(path);
-    } else round.unknown += 1;
+    } else writeLog.unknown += 1;
   }
 
   async #open(servers: readonly Address[], timeoutMs: number): Promise<ZooKeeperSession> {
@@ -166,8 +166,8 @@ export class Writers {
     return session;
   }
 
-  async #visit<T>(servers: readonly Address[], work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
-    const session = await this.#open(servers, 5 * ANSWER_MS);
+  async #withSession<T>(servers: readonly Address[], work: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
+    const session = await this.#open(servers, 5 * RESPONSE_TIMEOUT_MS);
     try {
       return await work(session);
     } finally {

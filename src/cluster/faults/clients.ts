@@ -10,7 +10,7 @@ export interface Client extends ClientConnection {
 }
 
 /** The answers of those members that run and answer, except those in `skipped`. */
-export async function askMembers(
+export async function queryMembers(
   observed: ObservedEnsemble,
   word: string,
   { engine, probe, signal }: ActionContext,
@@ -19,7 +19,7 @@ export async function askMembers(
   const running = membersOf(observed).filter(
     ({ id }) => !skipped.includes(id) && observed.members.get(id)?.container.state === 'running',
   );
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     running.map(async (member) => {
       const address = await addressOf(engine, observed, member);
       const text = address && (await probe(address, word, { timeoutMs: PROBE_TIMEOUT_MS, signal }).catch(() => ''));
@@ -27,10 +27,10 @@ export async function askMembers(
     }),
   );
   signal.throwIfAborted();
-  return answers.flat();
+  return responses.flat();
 }
 
 export const readClients = async (observed: ObservedEnsemble, context: ActionContext): Promise<Client[]> =>
-  (await askMembers(observed, 'cons', context)).flatMap(({ member, text }) =>
+  (await queryMembers(observed, 'cons', context)).flatMap(({ member, text }) =>
     parseConnections(text).map((connection) => ({ ...connection, member })),
   );

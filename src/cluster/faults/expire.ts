@@ -6,8 +6,16 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { hostOf } from '../../sessions/index.js';
 import { endPartitions } from '../apply/partition.js';
 import { activePartition, observeForFault, type LocalEnsemble } from '../observe/faults.js';
-import { addressesOf, cutInForce, cutMembers, demandPerl, endOfCuts, livingMembers, timeIn } from './partition.js';
-import { askMembers, readClients, type Client } from './clients.js';
+import {
+  addressesOf,
+  activeFaultError,
+  partitionMembers,
+  requirePerl,
+  partitionRollback,
+  activeMembers,
+  timestampAfter,
+} from './partition.js';
+import { queryMembers, readClients, type Client } from './clients.js';
 import type { FaultResult } from './inject-fault.js';
 import { chooseTargets, type FaultContext } from './targets.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -24,8 +32,8 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   const { engine, observer, signal } = context;
   const before = await observeForFault(engine, name);
   const earlier = activePartition(before);
-  if (earlier?.kind === 'isolate') throw cutInForce(before, earlier);
-  await demandPerl(engine, before);
+  if (earlier?.kind === 'isolate') throw activeFaultError(before, earlier);
+  await requirePerl(engine, before);
   const observed = { ...before, partitionContainers: [] };
   // Only a leader lets sessions expire.
   await chooseTargets(observed, 'leader', context);
@@ -33,21 +41,22 @@ export async function expireSessions({ name, container }: ExpireRequest, context
   const sessions = clients.map(({ session }) => session);
   const { tickTimeMs } = observed.record.settings;
   // Packets of a client still arrive until it gives up its connection, which may take one timeout.
-  const timeoutMs = 2 * Math.max(...clients.map((one) => one.timeoutMs ?? 20 * tickTimeMs)) + 4 * tickTimeMs;
-  const members = livingMembers(observed).map(({ id }) => id);
+  const timeoutMs = 2 * Math.max(...clients.map((client) => client.timeoutMs ?? 20 * tickTimeMs)) + 4 * tickTimeMs;
+  const members = activeMembers(observed).map(({ id }) => id);
   const step = `cut off the clients until their sessions have expired, at most ${formatDurationMs(timeoutMs)}`;
   observer.start(step);
   await endPartitions(engine, before.partitionContainers);
-  const cut = { kind: 'expire', target: container ?? '', members, until: timeIn(timeoutMs) } as const;
-  const started = await cutMembers(engine, observed, cut, () => [
-    ...new Set(clients.map((one) => hostOf(one.address))),
+  const cut = { kind: 'expire', target: container ?? '', members, until: timestampAfter(timeoutMs) } as const;
+  const started = await partitionMembers(engine, observed, cut, () => [
+    ...new Set(clients.map((client) => hostOf(client.address))),
   ]);
-  const areOver = async () => (await areLogged(observed, sessions, Math.floor(nowMs / 1000), context)) || undefined;
+  const areOver = async () =>
+    (await areExpiriesLogged(observed, sessions, Math.floor(nowMs / 1000), context)) || undefined;
   await runThenCleanUp(
     () => retryUntil(areOver, { timeoutMs, intervalMs: 250, signal }),
-    endOfCuts(engine, name, started),
+    partitionRollback(engine, name, started),
   );
-  await proveEnded(observed, sessions, context);
+  await verifySessionsEnded(observed, sessions, context);
   observer.end(step, 'done');
   return { cluster: name, fault: 'expire', members, sessions, until: null };
 }
@@ -62,11 +71,11 @@ async function chooseClients(
     throw new ZkdError('not-found', `Container "${name}" does not exist`, {
       details: { container: name, reason: 'no-such-container' },
     });
-  const inner = ['127.0.0.1', ...livingMembers(observed).flatMap(addressesOf)];
-  const isMeant = (host: string): boolean =>
-    isIPv4(host) && !inner.includes(host) && (!container || addressesOf({ container }).includes(host));
+  const memberAddresses = ['127.0.0.1', ...activeMembers(observed).flatMap(addressesOf)];
+  const isSelected = (host: string): boolean =>
+    isIPv4(host) && !memberAddresses.includes(host) && (!container || addressesOf({ container }).includes(host));
   const clients = (await readClients(observed, context)).filter(
-    ({ address, session }) => isMeant(hostOf(address)) && !context.ownSessions?.has(session),
+    ({ address, session }) => isSelected(hostOf(address)) && !context.ownSessions?.has(session),
   );
   if (clients.length > 0) return clients;
   const why = container
@@ -79,26 +88,30 @@ async function chooseClients(
 }
 
 /** zkd may be cut off together with the clients, so it reads the logs. */
-async function areLogged(
+async function areExpiriesLogged(
   observed: LocalEnsemble,
   sessions: readonly string[],
   since: number,
   { engine, signal }: FaultContext,
 ): Promise<boolean> {
-  const left = new Set(sessions);
+  const pending = new Set(sessions);
   await Promise.all(
-    livingMembers(observed).map(async ({ container }) => {
+    activeMembers(observed).map(async ({ container }) => {
       for await (const { line } of engine.logs(container.id, { since, signal }))
-        left.delete(/ - Expiring session (0x[0-9a-f]+),/.exec(line)?.[1] ?? '');
+        pending.delete(/ - Expiring session (0x[0-9a-f]+),/.exec(line)?.[1] ?? '');
     }),
   );
-  return left.size === 0;
+  return pending.size === 0;
 }
 
-async function proveEnded(observed: LocalEnsemble, sessions: readonly string[], context: FaultContext): Promise<void> {
+async function verifySessionsEnded(
+  observed: LocalEnsemble,
+  sessions: readonly string[],
+  context: FaultContext,
+): Promise<void> {
   let doubt = '';
   const look = async (): Promise<true | undefined> => {
-    const dumps = (await askMembers(observed, 'dump', context)).map(({ text }) => parseDump(text));
+    const dumps = (await queryMembers(observed, 'dump', context)).map(({ text }) => parseDump(text));
     const alive = sessions.filter((session) => dumps.some(({ timeouts }) => timeouts.has(session)));
     doubt =
       dumps.length === 0

@@ -4,7 +4,14 @@ import { ZkdError } from '../../errors.js';
 import type { FaultTarget, MemberFault } from '../model/fault.js';
 import { activePartition, observeForFault, type LocalEnsemble } from '../observe/faults.js';
 import { requireRunningMember } from '../observe/find-member.js';
-import { addressesOf, cutInForce, cutMembers, demandPerl, livingMembers, timeIn } from './partition.js';
+import {
+  addressesOf,
+  activeFaultError,
+  partitionMembers,
+  requirePerl,
+  activeMembers,
+  timestampAfter,
+} from './partition.js';
 import { chooseTargets, type FaultContext } from './targets.js';
 
 interface FaultRequest {
@@ -25,15 +32,15 @@ export interface FaultResult {
   readonly until: string | null;
 }
 
-export async function hitMembers(request: FaultRequest, context: FaultContext): Promise<FaultResult> {
+export async function injectFault(request: FaultRequest, context: FaultContext): Promise<FaultResult> {
   const { name, kind, target } = request;
   const { engine, signal } = context;
   const observed = await observeForFault(engine, name);
-  const about = { cluster: name, fault: kind, sessions: [] };
-  if (kind === 'isolate') return { ...about, ...(await isolate(observed, request, context)) };
+  const base = { cluster: name, fault: kind, sessions: [] };
+  if (kind === 'isolate') return { ...base, ...(await isolate(observed, request, context)) };
   const cut = activePartition(observed);
   // A member that starts again has lost its routes, and may have the address of another one.
-  if (cut && kind === 'kill') throw cutInForce(observed, cut);
+  if (cut && kind === 'kill') throw activeFaultError(observed, cut);
   const members = await chooseTargets(observed, target, context);
   await context.beforeFault?.();
   signal.throwIfAborted();
@@ -46,7 +53,7 @@ export async function hitMembers(request: FaultRequest, context: FaultContext): 
       return engine.killContainer(id, 'SIGKILL');
     }),
   );
-  return { ...about, members, until: null };
+  return { ...base, members, until: null };
 }
 
 async function isolate(
@@ -55,24 +62,25 @@ async function isolate(
   context: FaultContext,
 ): Promise<Pick<FaultResult, 'members' | 'until'>> {
   const { engine, signal } = context;
-  const earlier = activePartition(observed);
-  const living = livingMembers(observed);
-  if (earlier && (earlier.kind !== 'isolate' || earlier.target !== String(target))) throw cutInForce(observed, earlier);
-  if (typeof target === 'number' && living.every(({ id }) => id !== target)) requireRunningMember(observed, target);
-  if (living.length < 2)
+  const existing = activePartition(observed);
+  const active = activeMembers(observed);
+  if (existing && (existing.kind !== 'isolate' || existing.target !== String(target)))
+    throw activeFaultError(observed, existing);
+  if (typeof target === 'number' && active.every(({ id }) => id !== target)) requireRunningMember(observed, target);
+  if (active.length < 2)
     throw new ZkdError('refused', `Ensemble "${name}" has no two members to isolate from each other`, {
       details: { cluster: name, reason: 'unsupported' },
     });
   const [members] = await Promise.all([
-    earlier?.members ?? chooseTargets(observed, target, context),
-    demandPerl(engine, observed),
+    existing?.members ?? chooseTargets(observed, target, context),
+    requirePerl(engine, observed),
   ]);
   await context.beforeFault?.();
   signal.throwIfAborted();
-  const cut = earlier ?? { kind: 'isolate', target: String(target), members, until: timeIn(forMs) };
+  const cut = existing ?? { kind: 'isolate', target: String(target), members, until: timestampAfter(forMs) };
   // Both sides: with routes on one side only, packets of the other still arrive.
-  await cutMembers(engine, observed, cut, ({ id }) =>
-    living
+  await partitionMembers(engine, observed, cut, ({ id }) =>
+    active
       .filter((other) => other.id !== id && (members.includes(id) || members.includes(other.id)))
       .flatMap(addressesOf),
   );

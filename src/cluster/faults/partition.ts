@@ -10,15 +10,15 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { rollBack, type Rollback } from '../../runtime/rollback.js';
 
 /** Members that have a network. */
-export const livingMembers = ({ members }: LocalEnsemble): ObservedMember[] =>
+export const activeMembers = ({ members }: LocalEnsemble): ObservedMember[] =>
   [...members.values()].filter(({ container }) => container.state === 'running' || container.state === 'paused');
 
 export const addressesOf = ({ container }: Pick<ObservedMember, 'container'>): string[] =>
   container.networks.map(({ address }) => address).filter(Boolean);
 
-export async function demandPerl(engine: Engine, observed: LocalEnsemble): Promise<void> {
-  const ofEachImage = new Map(livingMembers(observed).map(({ container }) => [container.imageId, container.id]));
-  for (const id of ofEachImage.values())
+export async function requirePerl(engine: Engine, observed: LocalEnsemble): Promise<void> {
+  const containerByImage = new Map(activeMembers(observed).map(({ container }) => [container.imageId, container.id]));
+  for (const id of containerByImage.values())
     if (!(await engine.findFile(id, PERL_PATH)))
       throw new ZkdError(
         'refused',
@@ -29,18 +29,18 @@ export async function demandPerl(engine: Engine, observed: LocalEnsemble): Promi
       );
 }
 
-export const cutInForce = ({ name }: LocalEnsemble, cut: Partition): ZkdError =>
+export const activeFaultError = ({ name }: LocalEnsemble, cut: Partition): ZkdError =>
   new ZkdError('refused', `Ensemble "${name}" has the ${describePartition(cut)} until ${cut.until}: end that first`, {
     suggestions: [cmd`zkd cluster heal ${name}`],
     details: { cluster: name },
   });
 
 /** Keeps side containers that run: they are of the same cut. Returns the new ones. */
-export async function cutMembers(
+export async function partitionMembers(
   engine: Engine,
   observed: LocalEnsemble,
   cut: Partition,
-  from: (member: ObservedMember) => readonly string[],
+  blockedAddressesOf: (member: ObservedMember) => readonly string[],
 ): Promise<{ readonly id: string }[]> {
   const { partitionContainers = [] } = observed;
   await endPartitions(
@@ -48,22 +48,22 @@ export async function cutMembers(
     partitionContainers.filter(({ state }) => state !== 'running'),
   );
   const running = partitionContainers.filter(({ state }) => state === 'running').map(({ name }) => name);
-  const how = {
+  const options = {
     forMs: Math.max(Date.parse(cut.until) - Date.now(), 1000),
     labels: partitionLabels(observed.name, cut),
   };
   const outcomes = await Promise.allSettled(
-    livingMembers(observed)
+    activeMembers(observed)
       .filter(({ container }) => !running.includes(partitionContainerName(container.name)))
-      .map((member) => startPartition(engine, member.container, { ...how, addresses: from(member) })),
+      .map((member) => startPartition(engine, member.container, { ...options, addresses: blockedAddressesOf(member) })),
   );
   const started = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [{ id: outcome.value }] : []));
   const failed = outcomes.find((outcome) => outcome.status === 'rejected');
   if (!failed) return started;
-  throw await rollBack(failed.reason, [endOfCuts(engine, observed.name, started)]);
+  throw await rollBack(failed.reason, [partitionRollback(engine, observed.name, started)]);
 }
 
-export const endOfCuts = (
+export const partitionRollback = (
   engine: Engine,
   name: string,
   partitionContainers: readonly { readonly id: string }[],
@@ -73,4 +73,4 @@ export const endOfCuts = (
   run: () => endPartitions(engine, partitionContainers),
 });
 
-export const timeIn = (ms: number): string => new Date(Date.now() + ms).toISOString();
+export const timestampAfter = (ms: number): string => new Date(Date.now() + ms).toISOString();

@@ -41,26 +41,26 @@ export async function chooseTargets(
   const voters = members.filter(isVoter);
   if (target === 'majority') {
     // Those that are away come first, so that the same command again hits the same members.
-    const rank = voters.map((one) => ({
-      id: one.id,
-      is: Number(one.observed?.container.state === 'running') + Number(one === leader),
+    const rank = voters.map((voter) => ({
+      id: voter.id,
+      is: Number(voter.observed?.container.state === 'running') + Number(voter === leader),
     }));
     const chosen = rank.sort((a, b) => a.is - b.is).slice(0, quorumOf(voters.length));
     return chosen.map(({ id }) => id).sort((a, b) => a - b);
   }
-  if (!leader) throw lacks(observed, 'leader');
+  if (!leader) throw missingRoleError(observed, 'leader');
   if (target === 'leader') return [leader.id];
   const clients = (await readClients(observed, context)).filter(({ session }) => !ownSessions?.has(session));
-  const countOf = (id: number): number => clients.filter(({ member }) => member === id).length;
-  const followers = voters.filter((one) => one !== leader && hasRoundTrip(one)).map(({ id }) => id);
-  const [busiest] = followers.sort((a, b) => countOf(b) - countOf(a));
-  if (busiest === undefined) throw lacks(observed, 'follower');
-  if (countOf(busiest) === 0 && (clients.length > 0 || !ownSessions))
+  const countClients = (id: number): number => clients.filter(({ member }) => member === id).length;
+  const followers = voters.filter((voter) => voter !== leader && hasRoundTrip(voter)).map(({ id }) => id);
+  const [busiest] = followers.sort((a, b) => countClients(b) - countClients(a));
+  if (busiest === undefined) throw missingRoleError(observed, 'follower');
+  if (countClients(busiest) === 0 && (clients.length > 0 || !ownSessions))
     observer.warn(`no follower has a client, so the fault of member ${busiest} hits none`);
   return [busiest];
 }
 
-const lacks = ({ name }: ObservedEnsemble, role: string): ZkdError =>
+const missingRoleError = ({ name }: ObservedEnsemble, role: string): ZkdError =>
   new ZkdError('conflict', `Ensemble "${name}" has no ${role} that is in sync`, {
     suggestions: [cmd`zkd cluster status ${name}`, cmd`zkd cluster heal ${name}`],
     details: { cluster: name },

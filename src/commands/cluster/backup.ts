@@ -63,7 +63,7 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
   async run(): Promise<BackupResult> {
     const startedAt = performance.now();
     const { args, flags } = await this.parse(ClusterBackup);
-    this.#check(args.file, flags);
+    this.#checkArguments(args.file, flags);
     const name = await this.clusterName({ args: {}, flags });
     const file = args.file === '-' ? null : args.file;
     const context = await this.actionContext(flags);
@@ -75,11 +75,11 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
     const tookMs = Math.round(performance.now() - startedAt);
     const result = { ...outcome, dryRun: this.isDryRun, tookMs };
     if (result.dryRun) this.#showPlan(result);
-    else this.#show(result);
+    else this.#showResult(result);
     return result;
   }
 
-  #check(
+  #checkArguments(
     file: string | undefined,
     { verify, dir, keep }: { verify: boolean; dir?: string | undefined; keep?: number | undefined },
   ): void {
@@ -100,17 +100,17 @@ A backup has all znodes with their ACLs, and the settings of the ensemble, but n
   #showPlan({ file, removed }: BackupResult): void {
     if (file === null) return this.printInfo(this.withTarget('Would write a backup to stdout'));
     this.summarize(`${file}: would be ${existsSync(file) ? 'replaced' : 'written'}`);
-    this.print(removed.map((old) => `would remove ${old}`));
+    this.print(removed.map((oldFile) => `would remove ${oldFile}`));
   }
 
-  #show({ file, sizeBytes, backup, removed, tookMs }: BackupResult): void {
+  #showResult({ file, sizeBytes, backup, removed, tookMs }: BackupResult): void {
     const { znodes, zxid, lastChangeAt } = backup;
     const content = znodes === null ? 'not verified' : `verified, ${znodes} znodes`;
     const facts = `${formatSize(sizeBytes)}, ${content}, last change ${lastChangeAt ?? 'unknown'} (${zxid}), ${formatDurationMs(tookMs)}`;
     if (file === null) return this.printInfo(`Backup of ${backup.cluster}: ${facts}`);
     warnIfUnprotected(this.context.platform, file, (text) => this.printWarning(text));
     this.summarize(`${file}: ${facts}`);
-    this.print(removed.map((old) => `removed ${old}`));
+    this.print(removed.map((oldFile) => `removed ${oldFile}`));
     this.suggestNext(cmd`zkd cluster backup inspect ${file}`);
   }
 }

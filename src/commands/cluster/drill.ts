@@ -69,19 +69,19 @@ Exit 10 if a write is lost, the ensemble does not become whole, the command fail
     const parsed = await this.parse(ClusterDrill);
     const { flags } = parsed;
     const name = this.requireClusterName(parsed);
-    const tested = this.childCommand(flags);
+    const testedCommand = this.childCommand(flags);
     const waitsForReady = flags['wait-ready'];
-    if (waitsForReady && tested === undefined)
+    if (waitsForReady && testedCommand === undefined)
       throw new ZkdError('usage', '--wait-ready requires a command after "--"');
     const scenarios = chooseScenarios(
       repeatedValues(flags.scenario).flatMap((names) => names.split(',')),
-      tested !== undefined,
+      testedCommand !== undefined,
     );
     const limits = { holdMs: flags.hold, maxOutageMs: flags['max-outage'], timeoutMs: flags.timeout };
     const { junit } = flags;
     if (junit !== undefined) await checkReportFile(junit);
     const context = { ...(await this.upContext(flags)), openSession: this.context.openSession };
-    const plan = await planDrill({ name, scenarios, tested, waitsForReady, ...limits }, context);
+    const plan = await planDrill({ name, scenarios, testedCommand, waitsForReady, ...limits }, context);
     const names = scenarios.map((scenario) => scenario.name);
     const drill = async (onProgress?: DrillProgress): Promise<DrillResult> => {
       const finished = await plan.apply(onProgress);

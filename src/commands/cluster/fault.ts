@@ -7,7 +7,7 @@ import { renderFault } from '../../cli/render/drill.js';
 import {
   expireSessions,
   FAULT_ROLES,
-  hitMembers,
+  injectFault,
   MEMBER_FAULTS,
   type FaultResult,
   type FaultTarget,
@@ -17,7 +17,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { durationFlag } from '../../cli/flags/duration.js';
 
-const FOR_MS = 300_000;
+const DEFAULT_ISOLATION_MS = 300_000;
 
 export default class ClusterFault extends ClusterCommand<FaultResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -62,7 +62,7 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
 
   async run(): Promise<FaultResult> {
     const { args, flags } = await this.parse(ClusterFault);
-    const kind = MEMBER_FAULTS.find((one) => one === args.fault);
+    const kind = MEMBER_FAULTS.find((fault) => fault === args.fault);
     const { container, for: forMs } = flags;
     if (forMs !== undefined && kind !== 'isolate') throw new ZkdError('usage', '--for is only for the fault "isolate"');
     if (container !== undefined && kind) throw new ZkdError('usage', '--container is only for the fault "expire"');
@@ -70,11 +70,11 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
       throw new ZkdError('usage', 'The fault "expire" hits clients, not members', {
         suggestions: ['--container NAME'],
       });
-    const request = kind && { kind, target: parseTarget(args.target), forMs: forMs ?? FOR_MS };
+    const request = kind && { kind, target: parseTarget(args.target), forMs: forMs ?? DEFAULT_ISOLATION_MS };
     const name = this.requireClusterName({ args: {}, flags });
     const context = await this.upContext(flags);
     const result = await (request
-      ? hitMembers({ name, ...request }, context)
+      ? injectFault({ name, ...request }, context)
       : expireSessions({ name, container }, context));
     this.print(renderFault(result));
     if (kind) this.suggestNext(cmd`zkd cluster heal ${name}`);
@@ -82,9 +82,9 @@ export default class ClusterFault extends ClusterCommand<FaultResult> {
   }
 }
 
-function parseTarget(word = ''): FaultTarget {
-  const target = /^[1-9]\d{0,2}$/.test(word) ? Number(word) : FAULT_ROLES.find((role) => role === word);
+function parseTarget(input = ''): FaultTarget {
+  const target = /^[1-9]\d{0,2}$/.test(input) ? Number(input) : FAULT_ROLES.find((role) => role === input);
   if (target !== undefined) return target;
-  const wrong = word === '' ? 'No target is given' : `Target ${JSON.stringify(word)} is not valid`;
-  throw new ZkdError('usage', `${wrong}: give leader, follower, majority, or the id of a member`);
+  const problem = input === '' ? 'No target is given' : `Target ${JSON.stringify(input)} is not valid`;
+  throw new ZkdError('usage', `${problem}: give leader, follower, majority, or the id of a member`);
 }

@@ -17,14 +17,14 @@ import {
   isResettingWord,
   planQuery,
   selectTargets,
-  suggestAllowing,
+  suggestAllowingWords,
   type Ensemble,
-  type MemberAnswer,
+  type MemberResponse,
 } from '../../top/index.js';
 
 interface QueryResult {
   readonly word: string;
-  readonly members: readonly MemberAnswer[];
+  readonly members: readonly MemberResponse[];
   /** If true, the word was not sent. */
   readonly dryRun: boolean;
 }
@@ -76,8 +76,8 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
     const members = await this.execute(planQuery({ word, targets, probe, timeoutMs: flags.timeout, signal }));
     const result: QueryResult = { word, members, dryRun: this.isDryRun };
     if (result.dryRun) return result;
-    if (members.every(({ answer }) => answer === null)) throw await noAnswer(result, ensemble);
-    await this.#printAnswers(members);
+    if (members.every(({ answer }) => answer === null)) throw await noResponseError(result, ensemble);
+    await this.#printResponses(members);
     await this.#reportFailures(result, ensemble);
     if (word.startsWith('wch'))
       this.printInfo(`"${word}" leaves out child watches. zk_watch_count in "mntr" includes them.`);
@@ -85,7 +85,7 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
     return result;
   }
 
-  async #printAnswers(members: readonly MemberAnswer[]): Promise<void> {
+  async #printResponses(members: readonly MemberResponse[]): Promise<void> {
     if (this.jsonEnabled()) return;
     if (members.length > 1) {
       this.print(renderAnswers(members, this.style.stdout));
@@ -104,7 +104,7 @@ crst and srst reset counters, so they ask for confirmation. dump, wchc and wchp 
   }
 }
 
-async function noAnswer(result: QueryResult, ensemble: Ensemble): Promise<ZkdError> {
+async function noResponseError(result: QueryResult, ensemble: Ensemble): Promise<ZkdError> {
   const { word, members } = result;
   const isForbidden = members.every(({ status }) => status === 'not-allowed');
   const message = [`No member has answered "${word}"`, ...members.map(describeFailure)].join('\n');
@@ -118,7 +118,7 @@ async function suggestFixes({ word, members }: QueryResult, ensemble: Ensemble):
   const statuses = members.map(({ status }) => status);
   const { own } = ensemble;
   return [
-    ...(statuses.includes('not-allowed') ? [await suggestAllowing([word], ensemble)] : []),
+    ...(statuses.includes('not-allowed') ? [await suggestAllowingWords([word], ensemble)] : []),
     ...(statuses.includes('unavailable') ? [own ? cmd`zkd cluster status ${own.name}` : cmd`zkd doctor`] : []),
   ];
 }

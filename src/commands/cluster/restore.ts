@@ -16,7 +16,7 @@ import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
 /** The variables of these two were released for `up` only. */
-const settingsOfRestore = settingFlags('swarm', 'spread');
+const restoreSettingFlags = settingFlags('swarm', 'spread');
 
 export default class ClusterRestore extends ClusterCommand<RestoreResult> {
   static override exits: readonly ExitCodeName[] = [
@@ -66,7 +66,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
       summary:
         'Take damaged data as far as it is whole. With --replace: also go on if the present data cannot be backed up.',
     }),
-    ...settingsOfRestore,
+    ...restoreSettingFlags,
     ...yesFlag,
     ...pullFlag,
     ...waitFlag,
@@ -80,7 +80,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
 
   async run(): Promise<RestoreResult> {
     const { args, flags } = await this.parse(ClusterRestore);
-    const { from, argument } = this.#source(args, flags);
+    const { from, argument } = this.#chooseOrigin(args, flags);
     const name = explicitName({ argument, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
 
     const result = await restore(
@@ -103,20 +103,20 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     );
     const target = name ?? ('cluster' in from ? from.cluster : result.backup.cluster);
     this.setTargetName(`ensemble "${target}"`);
-    this.#show(target, result);
+    this.#showResult(target, result);
     return result;
   }
 
   /** Without FILE, the first argument is the name. */
-  #source(
+  #chooseOrigin(
     { file, name }: { readonly file?: string | undefined; readonly name?: string | undefined },
     flags: Parameters<typeof dataOriginOf>[0] & { readonly 'from-cluster'?: string | undefined },
   ): { readonly from: DataOrigin; readonly argument: string | undefined } {
     // A typed place overrides the variables of all.
-    const typed = Object.entries(flags).filter(([flag]) => LOCATION_FLAGS.includes(flag) && this.isExplicit(flag));
+    const explicit = Object.entries(flags).filter(([flag]) => LOCATION_FLAGS.includes(flag) && this.isExplicit(flag));
     const cluster = flags['from-cluster'];
     const from =
-      cluster === undefined ? dataOriginOf(typed.length > 0 ? Object.fromEntries(typed) : flags) : { cluster };
+      cluster === undefined ? dataOriginOf(explicit.length > 0 ? Object.fromEntries(explicit) : flags) : { cluster };
     if (from && name !== undefined)
       throw new ZkdError('usage', 'Give either a FILE, or flags that say where the data is');
     if (from) return { from, argument: file };
@@ -124,7 +124,7 @@ If the command was killed, run it again: it finishes the work. Until then, the e
     throw new ZkdError('usage', 'No backup is named', { suggestions: [cmd`zkd cluster restore FILE`] });
   }
 
-  #show(name: string, { cluster, changed, outages, backup, saved, plan }: RestoreResult): void {
+  #showResult(name: string, { cluster, changed, outages, backup, saved, plan }: RestoreResult): void {
     const { lastChangeAt, zxid, znodes } = backup;
     const data = `data: as of ${lastChangeAt === null ? zxid : `${lastChangeAt} (${zxid})`}${znodes === null ? '' : `, ${znodes} znodes`}`;
     if (!cluster) return this.print([...plan, data, `${name}: would be restored`]);

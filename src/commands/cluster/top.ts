@@ -45,7 +45,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
     const parsed = await this.parse(ClusterTop);
     const flags = await this.withNameArgument(parsed.flags, parsed.args.name);
     let last: Load | undefined;
-    const ended = new AbortController();
+    const finished = new AbortController();
     const watch = async (signal: AbortSignal): Promise<void> => {
       const loads = await watchLoad({
         ...this.inspectorOptions(flags, 'the containers of sessions are unknown'),
@@ -54,7 +54,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
         count: flags.count ?? Infinity,
         limit: flags.limit,
         timeoutMs: flags.timeout,
-        signal: AbortSignal.any([signal, ended.signal]),
+        signal: AbortSignal.any([signal, finished.signal]),
       });
       await this.#openView(flags.interval);
       try {
@@ -67,7 +67,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
         this.#view = undefined;
       }
     };
-    await this.stream(watch).finally(() => ended.abort());
+    await this.stream(watch).finally(() => finished.abort());
     return last as Load;
   }
 

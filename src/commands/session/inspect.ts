@@ -19,8 +19,8 @@ interface InspectResult {
 }
 
 function parseSession(input: string): string[] {
-  const readings = sessionIdCandidates(input);
-  if (readings.length > 0) return readings;
+  const candidateIds = sessionIdCandidates(input);
+  if (candidateIds.length > 0) return candidateIds;
   throw new ZkdError(
     'usage',
     `${JSON.stringify(input)} is not a session id: give it in hex, as "zkd session ls" prints it, or in decimal`,
@@ -54,7 +54,7 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
     const { args, flags } = await this.parse(SessionInspect);
 
     const { sessions, view } = await this.reportSessions(flags, flags.watches);
-    const [entry] = args.id.flatMap((reading) => sessions.filter((one) => one.id === reading));
+    const [entry] = args.id.flatMap((candidateId) => sessions.filter((session) => session.id === candidateId));
     const id = entry?.id ?? args.id[0] ?? '';
     if (!entry && !view.hasAllSessions)
       throw new ZkdError('partial', `zkd cannot know whether session ${id} exists: no server lists all sessions`, {
@@ -100,8 +100,8 @@ export default class SessionInspect extends SessionListCommand<InspectResult> {
       ['Container', owner.container ? `${owner.container.id.slice(0, 12)} ${owner.container.image}` : '-'],
       ['Job', owner.declared?.job ?? '-'],
       ['Note', containerGone ? style.bad('its container does not run any more') : '-'],
-      ...listed('Ephemerals', ephemeralPaths ?? ['not known']),
-      ...(watchedPaths === null ? [] : listed('Watches', [...watchedPaths, ...describeChildWatches(childWatches)])),
+      ...listRows('Ephemerals', ephemeralPaths ?? ['not known']),
+      ...(watchedPaths === null ? [] : listRows('Watches', [...watchedPaths, ...describeChildWatches(childWatches)])),
     ];
     const width = Math.max(...facts.map(([name]) => name.length));
     this.printReport(facts.map(([name, value]) => `${style.faint(name.padEnd(width))}  ${value}`));
@@ -115,5 +115,5 @@ function describeChildWatches(count: number | null): string[] {
 }
 
 /** Rows with one value each; only the first row has the name. */
-const listed = (name: string, values: readonly string[]): [string, string][] =>
+const listRows = (name: string, values: readonly string[]): [string, string][] =>
   (values.length === 0 ? ['none'] : values).map((value, index) => [index === 0 ? name : '', value]);

@@ -4,7 +4,7 @@ import {
   formatStamp,
   History,
   openData,
-  watchedSource,
+  withProgress,
   type DataSource,
   type HistoryEntry,
   type LogFault,
@@ -70,7 +70,7 @@ A moment is a zxid, an ISO 8601 time, or a duration before now, such as 10m.`;
           : undefined;
       const [{ source }, owners] = await Promise.all([openData(from, ['datalog'], { ...context, defer }), asking]);
       (await this.progress()).close();
-      const isComplete = await this.#list(history, watchedSource(source, signal, this.#onProgress()), (entry) =>
+      const isComplete = await this.#list(history, withProgress(source, signal, this.#onProgress()), (entry) =>
         historyDocument(entry, flags.data, owners),
       );
       if (isComplete && 'cluster' in from) this.#suggestUndo(history, args.path);

@@ -6,28 +6,28 @@ import { epochOf } from '../../zookeeper/index.js';
 import type { Facts } from '../facts.js';
 import { SLOW_WRITE_MS, type ServerFacts } from '../server-facts.js';
 import {
-  cure,
-  eachServer,
+  suggestChange,
+  checkEachServer,
   fail,
-  figure,
-  leads,
-  needsWord,
-  NO_ANSWER,
+  metricOf,
+  isLeader,
+  unknownWithoutWord,
+  NO_RESPONSE,
   pass,
-  setting,
-  setTo,
-  ticks,
+  numericSetting,
+  suggestSetting,
+  tickLimitMs,
   unknown,
   warn,
   type Check,
 } from '../finding.js';
 import { explainOutage, type Explanation } from './log.js';
 
-const RECENT_MS = 300_000;
-const WAIT_LONGER = 'If the servers are only busy, raise --timeout, up to 20s';
+const RECENT_ELECTION_MS = 300_000;
+const RAISE_TIMEOUT = 'If the servers are only busy, raise --timeout, up to 20s';
 
 /** Lists each cause once, after the servers that have it. */
-export function causesOf(servers: readonly ServerFacts[]): string {
+export function describeCauses(servers: readonly ServerFacts[]): string {
   const causes = new Set(servers.map(({ cause }) => cause));
   const texts = [...causes].map((cause) => {
     const names = servers.filter((server) => server.cause === cause).map(({ name }) => name);
@@ -54,19 +54,19 @@ function explainClosedPort({ status, metrics, listensOnLoopback }: ServerFacts):
 }
 
 /** Returns the cause that the probes have shown, made more exact by the server's log or its AdminServer. */
-function explain(server: ServerFacts, facts: Facts): Explanation {
-  const probed = server.cause ?? 'no write succeeds';
+function explainFailure(server: ServerFacts, facts: Facts): Explanation {
+  const probedCause = server.cause ?? 'no write succeeds';
   const logged = explainOutage(server, facts);
-  if (!logged) return explainClosedPort(server) ?? { cause: probed, fixes: [suggestLog(server)] };
-  if (probed.includes(logged.cause)) return { ...logged, cause: probed };
+  if (!logged) return explainClosedPort(server) ?? { cause: probedCause, fixes: [suggestLog(server)] };
+  if (probedCause.includes(logged.cause)) return { ...logged, cause: probedCause };
   // For a port that does not answer, the probes can only guess.
-  const state = server.isLooking || server.status ? probed : 'it does not answer';
+  const state = server.isLooking || server.status ? probedCause : 'it does not answer';
   return { ...logged, cause: `${state}, and its log shows that ${logged.cause}` };
 }
 
-function repairs(facts: Facts, servers: readonly ServerFacts[]): readonly Suggestion[] {
+function suggestRepairs(facts: Facts, servers: readonly ServerFacts[]): readonly Suggestion[] {
   if (facts.cures.length > 0) return facts.cures;
-  return uniqueSuggestions(servers.flatMap((server) => explain(server, facts).fixes));
+  return uniqueSuggestions(servers.flatMap((server) => explainFailure(server, facts).fixes));
 }
 
 export const SAVE_LOGS = 'Save the logs of these servers, for example with kubectl logs, and pass them with --log';
@@ -74,43 +74,47 @@ export const SAVE_LOGS = 'Save the logs of these servers, for example with kubec
 const suggestLog = ({ container }: ServerFacts): Suggestion =>
   container ? cmd`docker logs --tail 50 ${container.name}` : SAVE_LOGS;
 
-export const quorum: Check = (facts) => {
+export const checkQuorum: Check = (facts) => {
   const { servers, voters } = facts;
-  const away = servers
+  const unavailable = servers
     .filter(({ hasCommitted, isAtLimit }) => !hasCommitted && !isAtLimit)
-    .map((server) => ({ ...server, cause: explain(server, facts).cause }));
-  const hasTimeouts = away.some((server) => server.hasTimedOut && !explainOutage(server, facts));
-  const fixes = [...(hasTimeouts ? [WAIT_LONGER] : []), ...repairs(facts, away)];
-  if (away.length === servers.length)
-    return fail(`no server commits a write${hasTimeouts ? ' in time' : ''}. ${causesOf(away)}`, ...fixes);
-  if (away.length > 0) return warn(causesOf(away), ...fixes);
+    .map((server) => ({ ...server, cause: explainFailure(server, facts).cause }));
+  const hasTimeouts = unavailable.some((server) => server.hasTimedOut && !explainOutage(server, facts));
+  const fixes = [...(hasTimeouts ? [RAISE_TIMEOUT] : []), ...suggestRepairs(facts, unavailable)];
+  if (unavailable.length === servers.length)
+    return fail(`no server commits a write${hasTimeouts ? ' in time' : ''}. ${describeCauses(unavailable)}`, ...fixes);
+  if (unavailable.length > 0) return warn(describeCauses(unavailable), ...fixes);
   const synced = servers
-    .flatMap((server) => figure(server, 'synced_followers') ?? [])
+    .flatMap((server) => metricOf(server, 'synced_followers') ?? [])
     .map((followers) => followers + 1);
   const serving = Math.max(servers.filter(({ isVoter, hasCommitted }) => isVoter && hasCommitted).length, ...synced);
   const message = `${serving} of ${voters} voting members are known to serve`;
   if (serving < voters) return (synced.length > 0 ? warn : unknown)(message, 'Name all members with --connect');
   const size = Math.max(voters + 1, 3);
-  const grow = servers
+  const growFixes = servers
     .slice(0, 1)
-    .map((one) => cure(one, { flags: ['--size', String(size), '--yes'], other: `Run ${size} voting members` }));
-  if (voters < 3) return warn(`with ${voters} voting member${voters > 1 ? 's' : ''}, none may fail`, ...grow);
+    .map((one) =>
+      suggestChange(one, { flags: ['--size', String(size), '--yes'], other: `Run ${size} voting members` }),
+    );
+  if (voters < 3) return warn(`with ${voters} voting member${voters > 1 ? 's' : ''}, none may fail`, ...growFixes);
   return voters % 2 === 0
-    ? warn(`${voters} voting members outlast no more failures than ${voters - 1}`, ...grow)
+    ? warn(`${voters} voting members outlast no more failures than ${voters - 1}`, ...growFixes)
     : pass(message);
 };
 
-export const nonMembers: Check = ({ servers, nonMembers: found }) => {
-  if (found && found.count > 0) return warn(describeNonMembers(found), found.cure);
-  const leader = servers.find(leads);
+export const checkNonMembers: Check = ({ servers, nonMembers: found }) => {
+  if (found && found.count > 0) return warn(describeNonMembers(found), found.fix);
+  const leader = servers.find(isLeader);
   if (leader?.status?.mode === 'standalone') return pass('a single server has no followers');
   if (found) return pass('the leader counts no follower or observer beyond its members');
-  if (!servers.some(({ status }) => status)) return NO_ANSWER;
+  if (!servers.some(({ status }) => status)) return NO_RESPONSE;
   if (!leader) return unknown('needs the figures of the leader', 'Name all members with --connect');
-  return leader.metrics ? unknown('needs one leader that lists its members and followers') : needsWord(leader, 'mntr');
+  return leader.metrics
+    ? unknown('needs one leader that lists its members and followers')
+    : unknownWithoutWord(leader, 'mntr');
 };
 
-export const writes = eachServer((server, facts) => {
+export const checkWrites = checkEachServer((server, facts) => {
   if (server.loginError !== undefined)
     return warn(
       `it commits writes, but rejects your credentials: ${server.loginError}`,
@@ -128,47 +132,57 @@ export const writes = eachServer((server, facts) => {
       'it is in read-only mode: it serves reads, which may be stale, and rejects writes',
       'It leaves this mode when it reaches a majority of the members: see "quorum"',
     );
-  if (!server.status?.mode || server.isAtLimit) return NO_ANSWER;
-  return fail(`it reports mode ${server.status.mode}, but commits no write in time`, ...repairs(facts, [server]));
+  if (!server.status?.mode || server.isAtLimit) return NO_RESPONSE;
+  return fail(
+    `it reports mode ${server.status.mode}, but commits no write in time`,
+    ...suggestRepairs(facts, [server]),
+  );
 });
 
-export const elections = eachServer((server, { servers }) => {
+export const checkElections = checkEachServer((server, { servers }) => {
   if (server.status?.mode === 'standalone') return pass('a single server has none');
-  const advice = [
+  const fixes = [
     'Unless members were restarted, look at "slow-disk" and "load", or allow more time:',
-    setTo(server, 'syncLimit', 2 * (setting(server, 'syncLimit') ?? 5), 'ZOO_SYNC_LIMIT'),
+    suggestSetting(server, 'syncLimit', 2 * (numericSetting(server, 'syncLimit') ?? 5), 'ZOO_SYNC_LIMIT'),
   ];
   if (new Set(server.samples.map(({ zxid }) => epochOf(zxid ?? 0n))).size > 1)
-    return warn('there was one during the check', ...advice);
-  const [count, expired = 0] = [figure(server, 'looking_count'), figure(server, 'stale_sessions_expired')];
-  const [agoMs] = servers.flatMap((other) => figure(other, 'leader_uptime') ?? []);
-  if (count === undefined) return needsWord(server, 'mntr');
+    return warn('there was one during the check', ...fixes);
+  const [count, expired = 0] = [metricOf(server, 'looking_count'), metricOf(server, 'stale_sessions_expired')];
+  const [agoMs] = servers.flatMap((other) => metricOf(other, 'leader_uptime') ?? []);
+  if (count === undefined) return unknownWithoutWord(server, 'mntr');
   if (count > 1 && agoMs === undefined)
     return unknown('needs the figures of the leader', 'Name all members with --connect');
-  if (count <= 1 || (agoMs ?? 0) >= RECENT_MS) return pass('none in the last five minutes, apart from the start');
+  if (count <= 1 || (agoMs ?? 0) >= RECENT_ELECTION_MS)
+    return pass('none in the last five minutes, apart from the start');
   return warn(
     `${count} since its start, the last ${formatDurationMs(agoMs ?? 0)} ago${expired > 0 ? `; expired sessions: ${expired}` : ''}`,
-    ...advice,
+    ...fixes,
   );
 });
 
 /** The Prometheus provider forgets its quantiles after ten minutes. Then the average is all that is left. */
-function longestOf({ metrics }: ServerFacts, name: string): number | undefined {
+function longestDurationOf({ metrics }: ServerFacts, name: string): number | undefined {
   const summary = metrics?.summary(name);
   return metrics?.peak(name) ?? (summary && summary.sum / Math.max(summary.count, 1));
 }
 
-export const catchUp = eachServer((server, { servers }) => {
+export const checkCatchUp = checkEachServer((server, { servers }) => {
   if (server.status?.mode === 'standalone') return pass('a single server need not');
-  const more = setTo(server, 'initLimit', 3 * (setting(server, 'initLimit') ?? 10), 'ZOO_INIT_LIMIT');
+  const raiseLimit = suggestSetting(
+    server,
+    'initLimit',
+    3 * (numericSetting(server, 'initLimit') ?? 10),
+    'ZOO_INIT_LIMIT',
+  );
   if (server.isLooking && servers.some(({ hasCommitted }) => hasCommitted))
-    return warn('it does not join the leader', 'If its log shows timeouts while it gets the data:', more);
-  const syncMs = longestOf(server, 'follower_sync_time');
-  const limitMs = ticks(server, 'initLimit');
-  if (syncMs === undefined || limitMs === undefined) return needsWord(server, syncMs === undefined ? 'mntr' : 'conf');
-  const tookMs = Math.max(syncMs, longestOf(server, 'dbinittime') ?? 0);
+    return warn('it does not join the leader', 'If its log shows timeouts while it gets the data:', raiseLimit);
+  const syncMs = longestDurationOf(server, 'follower_sync_time');
+  const limitMs = tickLimitMs(server, 'initLimit');
+  if (syncMs === undefined || limitMs === undefined)
+    return unknownWithoutWord(server, syncMs === undefined ? 'mntr' : 'conf');
+  const tookMs = Math.max(syncMs, longestDurationOf(server, 'dbinittime') ?? 0);
   const allowed = `of the ${formatDurationMs(limitMs)} that are allowed`;
   return tookMs > limitMs / 2
-    ? warn(`getting the data took ${formatDurationMs(tookMs)} ${allowed}`, more)
+    ? warn(`getting the data took ${formatDurationMs(tookMs)} ${allowed}`, raiseLimit)
     : pass(`getting the data took less than half ${allowed}`);
 });

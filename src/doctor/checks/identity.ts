@@ -4,78 +4,90 @@ import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';
 import {
   fail,
-  leads,
-  needsWord,
-  NO_ANSWER,
+  isLeader,
+  unknownWithoutWord,
+  NO_RESPONSE,
   pass,
-  together,
+  combineFindings,
   unknown,
   warn,
   type Check,
   type Finding,
 } from '../finding.js';
-import { causesOf } from './ensemble.js';
+import { describeCauses } from './ensemble.js';
 
-const SAME_LINES = 'Give all members the same server.N lines (ZOO_SERVERS), or name only the servers of one ensemble';
+const USE_SAME_SERVER_LINES =
+  'Give all members the same server.N lines (ZOO_SERVERS), or name only the servers of one ensemble';
 
-export const oneEnsemble: Check = ({ servers, identity }) => {
+export const checkOneEnsemble: Check = ({ servers, identity }) => {
   const { ensembles, balancers } = identity ?? { ensembles: [], balancers: [] };
   const mixed = balancers.filter(({ isMixed }) => isMixed).map(({ name }) => name);
   if (mixed.length > 0)
-    return fail(`the servers behind ${mixed.join(', ')} are not one ensemble`, SAME_LINES, PASS_EACH_SERVER);
-  const leaders = servers.filter((server) => leads(server) && server.samples.at(-1)?.mode === server.status?.mode);
+    return fail(`the servers behind ${mixed.join(', ')} are not one ensemble`, USE_SAME_SERVER_LINES, PASS_EACH_SERVER);
+  const leaders = servers.filter((server) => isLeader(server) && server.samples.at(-1)?.mode === server.status?.mode);
   const isSplit = leaders.length > 1 || (servers.length > 1 && leaders[0]?.status?.mode === 'standalone');
-  if (isSplit) return fail(leaders.map(({ name, status }) => `${name} is ${status?.mode}`).join(', '), SAME_LINES);
+  if (isSplit)
+    return fail(leaders.map(({ name, status }) => `${name} is ${status?.mode}`).join(', '), USE_SAME_SERVER_LINES);
   if (ensembles && ensembles.length > 1) {
     const groups = ensembles.map((names) => names.join(', ')).join('; ');
-    return fail(`the servers commit their writes in ${ensembles.length} separate ensembles: ${groups}`, SAME_LINES);
+    return fail(
+      `the servers commit their writes in ${ensembles.length} separate ensembles: ${groups}`,
+      USE_SAME_SERVER_LINES,
+    );
   }
-  const listing = servers.filter(({ members }) => members !== undefined);
-  if (new Set(listing.map(({ members }) => members)).size > 1)
-    return fail(listing.map(({ name, members }) => `${name} lists ${members}`).join('; '), SAME_LINES);
+  const withMemberList = servers.filter(({ members }) => members !== undefined);
+  if (new Set(withMemberList.map(({ members }) => members)).size > 1)
+    return fail(
+      withMemberList.map(({ name, members }) => `${name} lists ${members}`).join('; '),
+      USE_SAME_SERVER_LINES,
+    );
   if (leaders[0]?.status?.mode === 'standalone') return pass('a single server');
-  if (listing.length < servers.length) return unknown('not every server lists its members');
+  if (withMemberList.length < servers.length) return unknown('not every server lists its members');
   const isVerified =
     !identity || servers.length + balancers.length === 1 || (ensembles?.[0]?.length ?? 0) >= servers.length;
   return isVerified
-    ? pass(`all list the members ${listing[0]?.members}`)
-    : unknown(`all list the members ${listing[0]?.members}, but their writes could not be compared`);
+    ? pass(`all list the members ${withMemberList[0]?.members}`)
+    : unknown(`all list the members ${withMemberList[0]?.members}, but their writes could not be compared`);
 };
 
 /** The checks whose evidence does not depend on which server answers. */
-const FOR_ANY_SERVER = ['one-ensemble', 'large-znodes', 'counters', 'open-access', 'certificates'];
+const SERVER_INDEPENDENT_CHECKS = ['one-ensemble', 'large-znodes', 'counters', 'open-access', 'certificates'];
 
 /** Reports what is wrong behind a balancer, and names the balancer as the reason why a check cannot be made. */
 export function explainBalancers(id: string, finding: Finding, { servers, identity }: Facts): Finding {
   const balancers = identity?.balancers ?? [];
   const failing = balancers.filter(({ cause, isMixed }) => cause !== undefined && !isMixed);
   if (id === 'quorum' && finding.status !== 'fail' && failing.length > 0)
-    return together([finding, ...failing.map(({ name, cause }) => warn(`${name}: ${cause}`, PASS_EACH_SERVER))]);
-  const isOnlyBalancers = servers.length > 0 && servers.every(({ name }) => balancers.some((one) => one.name === name));
+    return combineFindings([finding, ...failing.map(({ name, cause }) => warn(`${name}: ${cause}`, PASS_EACH_SERVER))]);
+  const isOnlyBalancers =
+    servers.length > 0 && servers.every(({ name }) => balancers.some((balancer) => balancer.name === name));
   if (!isOnlyBalancers || finding.status !== 'unknown') return finding;
-  if (FOR_ANY_SERVER.includes(id) && finding.message !== NO_ANSWER.message) return finding;
+  if (SERVER_INDEPENDENT_CHECKS.includes(id) && finding.message !== NO_RESPONSE.message) return finding;
   return unknown('the address reaches another server with each connection', PASS_EACH_SERVER);
 }
 
-export const sameData: Check = ({ servers, orphans, cures, identity, chroot }) => {
+export const checkSameData: Check = ({ servers, orphans, cures, identity, chroot }) => {
   const differing = servers.filter(({ causeKind }) => causeKind === 'data-differs');
   // A member of another ensemble has other data, too, and must keep it.
   const fix =
     identity && !identity.ensembles
       ? 'Check that the servers are members of the same ensemble'
       : 'Stop the member that is wrong, move its folders version-2 away, and start it';
-  if (differing.length > 0) return fail(causesOf(differing), ...(cures.length > 0 ? cures : [fix]));
+  if (differing.length > 0) return fail(describeCauses(differing), ...(cures.length > 0 ? cures : [fix]));
   const [orphan] = orphans ?? [];
   if (orphan !== undefined)
-    return fail(`ephemeral znodes without a session: ${orphans?.length}, such as ${orphan}`, removal(orphan, chroot));
+    return fail(
+      `ephemeral znodes without a session: ${orphans?.length}, such as ${orphan}`,
+      suggestRemoval(orphan, chroot),
+    );
   if (!servers.every((server) => server.sameData)) return unknown('not all members could be compared with the leader');
   return orphans
     ? pass('no member differs, and each ephemeral znode has its session')
-    : together(servers.map((server) => needsWord(server, 'dump')));
+    : combineFindings(servers.map((server) => unknownWithoutWord(server, 'dump')));
 };
 
 /** The suggested command gets the user's connection string, whose chroot would make the full path another znode. */
-function removal(path: string, chroot = ''): Suggestion {
+function suggestRemoval(path: string, chroot = ''): Suggestion {
   return path.startsWith(`${chroot}/`)
     ? cmd`zkd znode rm ${path.slice(chroot.length)}`
     : `Remove it with a connection string that does not have the chroot ${chroot}`;

@@ -3,25 +3,34 @@ import { RECENT_LOG_MS, type LogAnalysis, type LogFinding } from '../../cluster/
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';
-import { eachServer, fail, pass, takesVariables, together, unknown, warn, type Finding } from '../finding.js';
+import {
+  checkEachServer,
+  fail,
+  pass,
+  appliesVariables,
+  combineFindings,
+  unknown,
+  warn,
+  type Finding,
+} from '../finding.js';
 import type { ServerFacts } from '../server-facts.js';
 
-const reports = ({ log }: ServerFacts, kind: LogFinding['kind']): boolean =>
-  log?.findings.some((finding) => finding.kind === kind) === true;
+const hasLogged = ({ log: checkLog }: ServerFacts, kind: LogFinding['kind']): boolean =>
+  checkLog?.findings.some((finding) => finding.kind === kind) === true;
 
-export const reportsFullDisk = (server: ServerFacts): boolean => reports(server, 'disk-full');
-export const reportsFullHeap = (server: ServerFacts): boolean => reports(server, 'heap-full');
+export const reportsFullDisk = (server: ServerFacts): boolean => hasLogged(server, 'disk-full');
+export const reportsFullHeap = (server: ServerFacts): boolean => hasLogged(server, 'heap-full');
 
 const NOTHING_FOUND = `no known problem was logged in the last ${RECENT_LOG_MS / 60_000} minutes`;
 
-export const log = eachServer((server, facts) => {
+export const checkLog = checkEachServer((server, facts) => {
   if (!server.log)
     return unknown(
       "needs the server's log",
       'Give the engine of its container with --docker-host, or save the log to a file and pass it with --log',
     );
   const findings = server.log.findings.map((found) => evaluate(found, suggestFixes(found, server, facts)));
-  if (findings.length > 0) return together(findings);
+  if (findings.length > 0) return combineFindings(findings);
   return server.hasCommitted ? pass(NOTHING_FOUND) : unknown('its log does not show why it is not healthy');
 });
 
@@ -36,13 +45,13 @@ export function checkSavedLog({ state, findings }: LogAnalysis): Finding {
       );
     return evaluate(found, [found.fix.general]);
   });
-  if (findings.some(({ explainsOutage }) => explainsOutage)) return together(evaluated);
+  if (findings.some(({ explainsOutage }) => explainsOutage)) return combineFindings(evaluated);
   if (state === 'stopped' || state === 'not-serving') {
     const ending = state === 'stopped' ? 'has exited' : 'does not serve';
     const message = `the server ${ending} at the end of its log, which does not show why`;
-    return together([warn(message, 'Check the logs of the other members too'), ...evaluated]);
+    return combineFindings([warn(message, 'Check the logs of the other members too'), ...evaluated]);
   }
-  if (evaluated.length > 0) return together(evaluated);
+  if (evaluated.length > 0) return combineFindings(evaluated);
   if (state === 'serving') return pass(`${NOTHING_FOUND} of the log`);
   return unknown(
     'the log has no known problem, but does not show whether the server serves',
@@ -79,7 +88,7 @@ function suggestFixes(
 ): readonly Suggestion[] {
   const cluster = server.container?.labels['zkd.cluster'];
   if (cluster === undefined)
-    return [fix.image !== undefined && takesVariables(server, fix.image) ? fix.image : fix.general];
+    return [fix.image !== undefined && appliesVariables(server, fix.image) ? fix.image : fix.general];
   // Those of `cluster status` take the other members into account.
   if (explainsOutage && cures.length > 0) return cures;
   // With one or two voters, a change is a short outage.

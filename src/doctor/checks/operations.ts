@@ -2,14 +2,14 @@
 import { compareVersions } from '../../cluster/index.js';
 import { Advice } from '../../runtime/text/suggestion.js';
 import {
-  allowWords,
-  cure,
-  eachServer,
+  suggestWhitelist,
+  suggestChange,
+  checkEachServer,
   fail,
-  NO_ANSWER,
+  NO_RESPONSE,
   pass,
-  setting,
-  together,
+  numericSetting,
+  combineFindings,
   unknown,
   warn,
   type Check,
@@ -18,13 +18,13 @@ import {
 } from '../finding.js';
 import type { ServerFacts } from '../server-facts.js';
 
-const SOON_MS = 30 * 24 * 3600_000;
+const EXPIRY_WARNING_MS = 30 * 24 * 3600_000;
 
-export const openAccess = eachServer((server) => {
-  const { isExposed, admitsStrangers } = server;
+export const checkOpenAccess = checkEachServer((server) => {
+  const { isExposed, allowsAnonymousWrites } = server;
   if (isExposed === false) return pass('its port is not published beyond this machine');
-  if (admitsStrangers === false) return pass('a client without credentials cannot write in /');
-  if (admitsStrangers === undefined) return NO_ANSWER;
+  if (allowsAnonymousWrites === false) return pass('a client without credentials cannot write in /');
+  if (allowsAnonymousWrites === undefined) return NO_RESPONSE;
   if (!isExposed)
     return unknown(
       'any client can write, and it is unknown whether other machines reach it',
@@ -33,21 +33,21 @@ export const openAccess = eachServer((server) => {
   const other = 'Publish the port on 127.0.0.1 only, close it with a firewall, or demand TLS with client certificates';
   return warn(
     'every machine that reaches its port can write, without credentials',
-    cure(server, { flags: ['--secure'], other }),
+    suggestChange(server, { flags: ['--secure'], other }),
   );
 });
 
 /** A server that was reached without TLS may have a second port with a certificate. */
 function checkOtherPort(servers: readonly ServerFacts[]): Finding {
-  if (!servers.some(({ status }) => status)) return NO_ANSWER;
-  const port = servers.map((server) => setting(server, 'secureClientPort') ?? 0).find((number) => number > 0);
+  if (!servers.some(({ status }) => status)) return NO_RESPONSE;
+  const port = servers.map((server) => numericSetting(server, 'secureClientPort') ?? 0).find((number) => number > 0);
   if (port === undefined) return pass('this port has no TLS');
   return unknown(`the certificate of port ${port} was not checked`, 'Pass that port to --connect, with --tls-ca');
 }
 
-export const certificates: Check = ({ certificates: all, servers, nowMs }) => {
+export const checkCertificates: Check = ({ certificates: all, servers, nowMs }) => {
   if (!all) return checkOtherPort(servers);
-  const ofServers = servers.flatMap(({ name, status, causeKind }) =>
+  const serverFindings = servers.flatMap(({ name, status, causeKind }) =>
     status
       ? []
       : [
@@ -56,18 +56,20 @@ export const certificates: Check = ({ certificates: all, servers, nowMs }) => {
             : unknown(`${name} has shown none`),
         ],
   );
-  const ends = all.map(({ of, expiresAt, cure: renewal }) => {
-    const leftMs = Date.parse(expiresAt) - nowMs;
+  const expiryFindings = all.map(({ subject, expiresAt, fix: renewal }) => {
+    const remainingMs = Date.parse(expiresAt) - nowMs;
     const day = expiresAt.slice(0, 10);
-    if (leftMs < 0) return fail(`that of ${of} has expired on ${day}`, renewal);
-    return leftMs < SOON_MS ? warn(`that of ${of} expires on ${day}`, renewal) : pass('none expires within 30 days');
+    if (remainingMs < 0) return fail(`that of ${subject} has expired on ${day}`, renewal);
+    return remainingMs < EXPIRY_WARNING_MS
+      ? warn(`that of ${subject} expires on ${day}`, renewal)
+      : pass('none expires within 30 days');
   });
-  return together([...ofServers, ...ends]);
+  return combineFindings([...serverFindings, ...expiryFindings]);
 };
 
-export const security: OptionalCheck = ({ security: warnings }) => {
+export const checkSecurity: OptionalCheck = ({ security: warnings }) => {
   if (!warnings) return undefined;
-  return warnings.length > 0 ? together(warnings.map(toFinding)) : pass('no warning about ports, keys or users');
+  return warnings.length > 0 ? combineFindings(warnings.map(toFinding)) : pass('no warning about ports, keys or users');
 };
 
 /** Splits a warning of `status` into its text and the command that it ends with. */
@@ -79,7 +81,7 @@ function toFinding(warning: Advice): Finding {
 }
 
 /** Faults by which members of an ensemble lose acknowledged writes: from a release to the one that has the fix. */
-const LOSSES = [
+const DATA_LOSS_BUGS = [
   { id: 3911, from: '3.4', fixed: '3.5.9' },
   { id: 3911, from: '3.6', fixed: '3.6.3' },
   { id: 4785, from: '3.5.9', fixed: '3.8.5' },
@@ -88,27 +90,32 @@ const LOSSES = [
   { id: 4925, from: '3.9.3', fixed: '3.9.4' },
 ];
 
-export const release = eachServer((server) => {
+export const checkRelease = checkEachServer((server) => {
   const { version, mode } = server.status ?? {};
-  if (!version) return server.status ? unknown('it names no release of ZooKeeper') : NO_ANSWER;
-  const known = LOSSES.filter(
+  if (!version) return server.status ? unknown('it names no release of ZooKeeper') : NO_RESPONSE;
+  const bugs = DATA_LOSS_BUGS.filter(
     ({ from, fixed }) =>
       mode !== 'standalone' && compareVersions(version, from) >= 0 && compareVersions(version, fixed) < 0,
   );
-  if (known.length === 0)
+  if (bugs.length === 0)
     return pass(`zkd knows of no loss of data in ${version}${mode === 'standalone' ? ' as a single server' : ''}`);
-  const issues = known.map(({ id }) => `ZOOKEEPER-${id}`).join(', ');
+  const issues = bugs.map(({ id }) => `ZOOKEEPER-${id}`).join(', ');
   return warn(
     `a member of ${version} can lose writes in rare cases (${issues})`,
-    cure(server, { flags: ['--image', 'zookeeper:3.9', '--pull', 'always'], other: 'Upgrade to 3.9.4 or later' }),
+    suggestChange(server, {
+      flags: ['--image', 'zookeeper:3.9', '--pull', 'always'],
+      other: 'Upgrade to 3.9.4 or later',
+    }),
   );
 });
 
-export const monitoring = eachServer((server) => {
+export const checkMonitoring = checkEachServer((server) => {
   const { rejectedWords } = server;
-  const lacks = `the whitelist lacks ${rejectedWords.join(', ')}`;
+  const missingWords = `the whitelist lacks ${rejectedWords.join(', ')}`;
   if (rejectedWords.includes('mntr'))
-    return warn(`${lacks}, so most exporters and Solr's status page see nothing`, allowWords(server));
-  if (!server.status || !server.metrics) return NO_ANSWER;
-  return pass(rejectedWords.length > 0 ? `"mntr" is answered; ${lacks}, which Solr needs` : '"mntr" is answered');
+    return warn(`${missingWords}, so most exporters and Solr's status page see nothing`, suggestWhitelist(server));
+  if (!server.status || !server.metrics) return NO_RESPONSE;
+  return pass(
+    rejectedWords.length > 0 ? `"mntr" is answered; ${missingWords}, which Solr needs` : '"mntr" is answered',
+  );
 });

@@ -3,13 +3,13 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import type { MetricsInterval } from '../../zookeeper/index.js';
 import {
-  eachServer,
+  checkEachServer,
   fail,
-  figure,
-  needsWord,
-  NO_ANSWER,
+  metricOf,
+  unknownWithoutWord,
+  NO_RESPONSE,
   pass,
-  ticks,
+  tickLimitMs,
   unknown,
   warn,
   type Finding,
@@ -21,26 +21,26 @@ const SLOW_REQUEST_MS = 100;
 /** ZooKeeper itself logs a warning from this duration on. */
 const LONG_STALL_MS = 1000;
 const RECENT_START_MS = 600_000;
-const LONG_QUEUE = 10;
+const MAX_QUEUE_LENGTH = 10;
 /** Fewer requests are the doctor's own, or too few for an average. */
 const MIN_REQUESTS = 10;
-const FASTER_DISK = 'Give the transaction logs (dataLogDir) a fast disk of their own';
+const USE_FASTER_DISK = 'Give the transaction logs (dataLogDir) a fast disk of their own';
 
 /** Returns the longest observation, unless it may be old: a maximum never falls until the server restarts. */
 function findRecentPeak(server: ServerFacts, name: string): number | undefined {
   const { metrics, interval } = server;
   const peak = metrics?.peak(name);
-  const isMaximum = figure(server, `max_${name}`) !== undefined;
+  const isMaximum = metricOf(server, `max_${name}`) !== undefined;
   if (!isMaximum || interval?.increase(`max_${name}`)) return peak;
   // An election resets the uptime, but no maximum.
   const hasRecentStart =
-    (figure(server, 'uptime') ?? Infinity) < RECENT_START_MS && (figure(server, 'looking_count') ?? 0) <= 1;
+    (metricOf(server, 'uptime') ?? Infinity) < RECENT_START_MS && (metricOf(server, 'looking_count') ?? 0) <= 1;
   return hasRecentStart ? peak : undefined;
 }
 
-export const slowDisk = eachServer((server) => {
+export const checkSlowDisk = checkEachServer((server) => {
   const { metrics, interval } = server;
-  if (!metrics?.summary('fsynctime')) return needsWord(server, 'mntr');
+  if (!metrics?.summary('fsynctime')) return unknownWithoutWord(server, 'mntr');
   const averageMs = interval?.average('fsynctime');
   if (averageMs !== undefined && averageMs >= SLOW_FSYNC_MS)
     return reportSlowFsync(server, `an fsync now takes ${formatDurationMs(averageMs)} on average`, averageMs);
@@ -56,13 +56,14 @@ export const slowDisk = eachServer((server) => {
 });
 
 function reportSlowFsync(server: ServerFacts, message: string, durationMs: number): Finding {
-  const exceedsLimit = server.status?.mode !== 'standalone' && durationMs >= (ticks(server, 'syncLimit') ?? Infinity);
-  if (exceedsLimit) return fail(`${message}, longer than the other members wait (syncLimit)`, FASTER_DISK);
-  return warn(message, FASTER_DISK);
+  const exceedsLimit =
+    server.status?.mode !== 'standalone' && durationMs >= (tickLimitMs(server, 'syncLimit') ?? Infinity);
+  if (exceedsLimit) return fail(`${message}, longer than the other members wait (syncLimit)`, USE_FASTER_DISK);
+  return warn(message, USE_FASTER_DISK);
 }
 
-export const load = eachServer((server) => {
-  if (!server.status || server.samples.length === 0) return NO_ANSWER;
+export const checkLoad = checkEachServer((server) => {
+  if (!server.status || server.samples.length === 0) return NO_RESPONSE;
   const client = describeBusiestClient(server);
   const overload = describeOverload(server);
   if (overload !== undefined)
@@ -87,7 +88,7 @@ function describeOverload({ interval, samples, status }: ServerFacts): string | 
   if (latencyMs !== undefined && latencyMs > SLOW_REQUEST_MS)
     return `requests now take ${formatDurationMs(latencyMs)} on average`;
   const waiting = Math.min(...samples.map(({ outstanding }) => outstanding ?? 0));
-  if (waiting > LONG_QUEUE) return `${waiting} or more requests are waiting in each of ${samples.length} samples`;
+  if (waiting > MAX_QUEUE_LENGTH) return `${waiting} or more requests are waiting in each of ${samples.length} samples`;
   const sinceStartMs = status?.latencyMs?.avg ?? 0;
   if (latencyMs === undefined && sinceStartMs > SLOW_REQUEST_MS)
     return `requests have taken ${formatDurationMs(sinceStartMs)} on average since its start`;
@@ -105,7 +106,7 @@ function measureLatency(interval: MetricsInterval): number | undefined {
 
 function describeBusiestClient({ busiestClient: client }: ServerFacts): string {
   if (!client) return '';
-  const who = client.container === undefined ? client.address : `container ${client.container} at ${client.address}`;
+  const origin = client.container === undefined ? client.address : `container ${client.container} at ${client.address}`;
   const rate = Math.round(client.requestsPerSecond);
-  return `; the busiest client is ${who} (session ${client.session}) with ${rate} requests per second`;
+  return `; the busiest client is ${origin} (session ${client.session}) with ${rate} requests per second`;
 }

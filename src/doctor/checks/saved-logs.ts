@@ -1,10 +1,10 @@
 /** The check of saved logs. Pure. */
 import type { SavedLog } from '../examine-saved-logs.js';
-import { nameFindings, together, unknown, type Finding } from '../finding.js';
+import { prefixServerNames, combineFindings, unknown, type Finding } from '../finding.js';
 import { checkSavedLog } from './log.js';
 
 export function checkSavedLogs(logs: readonly SavedLog[]): Finding {
-  return together(nameFindings(logs.map((log) => ({ ...checkSource(log), name: log.name }))));
+  return combineFindings(prefixServerNames(logs.map((log) => ({ ...checkSource(log), name: log.name }))));
 }
 
 function checkSource({ analysis, memberIds }: SavedLog): Finding {

@@ -2,17 +2,28 @@
 import { formatSize } from '../../runtime/text/quantities.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { Facts } from '../facts.js';
-import { cure, fail, figure, needsTree, NO_ANSWER, pass, setting, together, warn, type Check } from '../finding.js';
+import {
+  suggestChange,
+  fail,
+  metricOf,
+  unknownWithoutTree,
+  NO_RESPONSE,
+  pass,
+  numericSetting,
+  combineFindings,
+  warn,
+  type Check,
+} from '../finding.js';
 import { GIB } from '../../runtime/bytes.js';
 
 /** The lowest jute.maxbuffer, as far as it is known. */
 export const bufferLimit = ({ servers }: Facts): number =>
-  Math.min(...servers.map((server) => setting(server, 'jute.maxbuffer') ?? 0xfffff));
+  Math.min(...servers.map((server) => numericSetting(server, 'jute.maxbuffer') ?? 0xfffff));
 
-export function largerBuffer({ servers }: Facts, bytes: number): Suggestion[] {
+export function suggestLargerBuffer({ servers }: Facts, bytes: number): Suggestion[] {
   const option = `jute.maxbuffer=${2 ** Math.ceil(Math.log2(2 * bytes))}`;
-  return servers.slice(0, 1).map((one) =>
-    cure(one, {
+  return servers.slice(0, 1).map((server) =>
+    suggestChange(server, {
       flags: ['--set', option],
       variable: `JVMFLAGS=-D${option}`,
       other: `Start all servers with -D${option}`,
@@ -20,42 +31,42 @@ export function largerBuffer({ servers }: Facts, bytes: number): Suggestion[] {
   );
 }
 
-export const treeSize: Check = (facts) => {
+export const checkTreeSize: Check = (facts) => {
   const { servers, tree } = facts;
   const [nodes] = servers.flatMap(({ status }) => status?.nodeCount ?? []);
-  const [bytes = tree?.isWhole ? tree.bytes : undefined] = servers.flatMap(
-    (server) => figure(server, 'approximate_data_size') ?? [],
+  const [bytes = tree?.isComplete ? tree.bytes : undefined] = servers.flatMap(
+    (server) => metricOf(server, 'approximate_data_size') ?? [],
   );
-  if (nodes === undefined) return NO_ANSWER;
-  const most = tree ? `, ${tree.largestSubtree.value} of them in ${tree.largestSubtree.path}` : '';
-  const message = `${nodes} znodes${bytes === undefined ? '' : ` with ${formatSize(bytes)}`}${most}`;
+  if (nodes === undefined) return NO_RESPONSE;
+  const largestSubtree = tree ? `, ${tree.largestSubtree.value} of them in ${tree.largestSubtree.path}` : '';
+  const message = `${nodes} znodes${bytes === undefined ? '' : ` with ${formatSize(bytes)}`}${largestSubtree}`;
   if (nodes >= 1_000_000 || (bytes ?? 0) >= GIB) return warn(message, cmd`zkd znode du / --count`);
-  return bytes === undefined ? needsTree(facts, message) : pass(message);
+  return bytes === undefined ? unknownWithoutTree(facts, message) : pass(message);
 };
 
-export const largeZnodes: Check = (facts) => {
+export const checkLargeZnodes: Check = (facts) => {
   const { tree, servers } = facts;
   const limit = bufferLimit(facts);
-  const answered = Math.max(...servers.map((server) => figure(server, 'max_client_response_size') ?? 0));
-  const ofLimit = (bytes: number): string => `${bytes} bytes, of a jute.maxbuffer of ${limit}`;
+  const maxResponseBytes = Math.max(...servers.map((server) => metricOf(server, 'max_client_response_size') ?? 0));
+  const describeSize = (bytes: number): string => `${bytes} bytes, of a jute.maxbuffer of ${limit}`;
   if (!tree)
-    return answered > 0.8 * limit
-      ? warn(`an answer had ${ofLimit(answered)}`, cmd`zkd doctor --deep`)
-      : needsTree(facts, 'no large answer is known');
-  const near = [
+    return maxResponseBytes > 0.8 * limit
+      ? warn(`an answer had ${describeSize(maxResponseBytes)}`, cmd`zkd doctor --deep`)
+      : unknownWithoutTree(facts, 'no large answer is known');
+  const nearLimit = [
     { what: 'data', ...tree.largestData },
     { what: 'list of children', ...tree.largestList },
   ].filter(({ value }) => value > 0.8 * limit);
-  if (near.length === 0)
-    return tree.isWhole
+  if (nearLimit.length === 0)
+    return tree.isComplete
       ? pass('no data and no list of children is near jute.maxbuffer')
-      : needsTree(facts, 'none was seen');
-  return together(
-    near.map(({ what, path, value }) =>
+      : unknownWithoutTree(facts, 'none was seen');
+  return combineFindings(
+    nearLimit.map(({ what, path, value }) =>
       (value > limit ? fail : warn)(
-        `the ${what} of ${path} has ${ofLimit(value)}`,
+        `the ${what} of ${path} has ${describeSize(value)}`,
         'Split or clean it up, or raise the limit, also in Java clients:',
-        ...largerBuffer(facts, value),
+        ...suggestLargerBuffer(facts, value),
       ),
     ),
   );
@@ -63,10 +74,10 @@ export const largeZnodes: Check = (facts) => {
 
 const RESET_COUNTER = 'Stop its clients, delete the znode, and create it again';
 
-export const counters: Check = (facts) => {
+export const checkCounters: Check = (facts) => {
   const { tree, servers } = facts;
   const [zxid] = servers.flatMap(({ status }) => status?.zxid ?? []);
-  if (zxid === undefined) return NO_ANSWER;
+  if (zxid === undefined) return NO_RESPONSE;
   if (tree && tree.exhaustedParents.length > 0)
     return fail(
       `no sequence numbers are left in ${tree.exhaustedParents.join(', ')}: new children get the same number, so several clients can hold a lock or lead at once`,
@@ -81,5 +92,7 @@ export const counters: Check = (facts) => {
   const message = `${percent} % of the epoch's zxids are used`;
   if (percent >= 90 && servers[0]?.status?.mode !== 'standalone')
     return warn(`${message}; at their end there is an election`, 'Restart the leader at a quiet time');
-  return tree?.isWhole ? pass(`${message}, and no counter of a znode is near its end`) : needsTree(facts, message);
+  return tree?.isComplete
+    ? pass(`${message}, and no counter of a znode is near its end`)
+    : unknownWithoutTree(facts, message);
 };

@@ -2,7 +2,7 @@
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import {
-  newerDeclaration,
+  newerDeclarationError,
   readOwners,
   type ClientContainer,
   type Clients,
@@ -40,7 +40,7 @@ export function assessHolder(
   if (!view.isComplete) return alive('not every member has listed its connections');
   const connection = view.connections.get(holder.session);
   if (connection) return alive(`its session is connected, from ${connection.address}`);
-  const newer = newerDeclaration(holder.node, Buffer.from(holder.data ?? ''));
+  const newer = newerDeclarationError(holder.node, Buffer.from(holder.data ?? ''));
   if (newer) return { ...alive(newer.message), isReadable: false };
   if (declared?.container == null) return alive('it does not say which container it is in');
   if (!clients) return alive('no container engine was asked');

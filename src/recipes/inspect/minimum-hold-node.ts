@@ -1,6 +1,6 @@
 /** The znode that keeps a lock held after its holder has gone. */
 import { hasReason } from '../../errors.js';
-import { newerDeclaration, readAtLeast, readDeclaration } from '../../sessions/index.js';
+import { newerDeclarationError, readMinimumHoldMs, readDeclaration } from '../../sessions/index.js';
 import { joinPath, type NodeData, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { MinimumHold } from './contender.js';
 
@@ -14,9 +14,9 @@ export function readMinimumHold(
   node: string,
   { data, stat }: Pick<NodeData, 'data' | 'stat'>,
 ): MinimumHold | undefined {
-  const newer = newerDeclaration(node, data);
+  const newer = newerDeclarationError(node, data);
   if (newer) throw newer;
-  const atLeastMs = readAtLeast(data);
+  const atLeastMs = readMinimumHoldMs(data);
   if (atLeastMs === null) return undefined;
   const until = new Date(Date.parse(stat.mtime) + atLeastMs).toISOString();
   return { node, since: stat.mtime, until, declared: readDeclaration(data) };

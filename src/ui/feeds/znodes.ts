@@ -1,5 +1,5 @@
 /** The tree, one znode, its history, and searches. */
-import { History, openData, watchedSource, type HistoryEntry } from '../../backup/index.js';
+import { History, openData, withProgress, type HistoryEntry } from '../../backup/index.js';
 import { ensembleOrigin } from '../../cli/flags/data-origin.js';
 import { historyDocument } from '../../cli/render/history.js';
 import { dataDocument, renderHex, renderPretty } from '../../cli/render/znode.js';
@@ -112,7 +112,7 @@ export const history = {
       });
       let last: HistoryEntry[] = [];
       const reading = new History({ path: checkPath(path), recursive: false }).read(
-        watchedSource(source, signal, () => undefined),
+        withProgress(source, signal, () => undefined),
         ({ message }) => warn(message),
       );
       for await (const entries of reading) last = [...last, ...entries].slice(-MAX_RESULTS);

@@ -4,9 +4,9 @@ import { expect, it } from 'vitest';
 import { findBackupMembers } from '../../../src/cluster/index.js';
 import { dataOf, LOG, putData, SNAPSHOT } from '../../fakes/fake-data.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
-import { drill, type DrillGround } from '../../support/stories/drill.js';
+import { drill, type DrillEnvironment } from '../../support/stories/drill.js';
 import { createWorld, type World } from '../../support/worlds/ensemble-world.js';
-import { haveLastZxid } from '../../support/stories/lost-members.js';
+import { setLastZxid } from '../../support/stories/lost-members.js';
 import { isSoak } from '../../support/run/long-forms.js';
 import { useQuickTime } from '../../support/run/quick-time.js';
 import { runJson } from '../../support/run-command.js';
@@ -17,7 +17,7 @@ useQuickTime();
 const SNAPSHOT_AFTER = 200;
 const ROUNDS = isSoak ? 60 : 25;
 
-function fakeGround(world: World): DrillGround {
+function fakeEnvironment(world: World): DrillEnvironment {
   const { engine, zooKeeper, observer } = world;
   const acknowledged = new Set<string>();
   const cut: string[] = [];
@@ -37,7 +37,7 @@ function fakeGround(world: World): DrillGround {
         ['up', 'restart', 'start'].includes(verb) ? [...args, '--timeout', '300ms'] : args,
         world,
       ),
-    async harm(fault, { container: name }) {
+    async injectFault(fault, { container: name }) {
       const container = engine.container(name);
       if (fault === 'partition') {
         cut.push(name);
@@ -83,9 +83,9 @@ function fakeGround(world: World): DrillGround {
 it.each(Array.from({ length: ROUNDS }, (_, index) => index + 1))('round %i keeps all writes', async (seed) => {
   const world = createWorld();
   await world.up();
-  for (const id of [1, 2, 3]) haveLastZxid(world, id, '0x100000001');
+  for (const id of [1, 2, 3]) setLastZxid(world, id, '0x100000001');
   world.zooKeeper.snapshotSyncAfter = SNAPSHOT_AFTER;
-  const ground = fakeGround(world);
+  const ground = fakeEnvironment(world);
   await ground.pass();
   expect((await drill(ground, seed)).at(-1)).toContain('healthy');
 });

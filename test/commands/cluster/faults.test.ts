@@ -1,7 +1,7 @@
 /** What faults, drills and runs refuse, and which ensembles a run takes for abandoned. */
 import { expect, it } from 'vitest';
 import { renderJunit } from '../../../src/cli/render/drill.js';
-import { longestGap, notRun } from '../../../src/cluster/drill/scenarios.js';
+import { longestGap, notRunResult } from '../../../src/cluster/drill/scenarios.js';
 import { listClusters } from '../../../src/cluster/index.js';
 import { describeCurrentProcess, type ProcessOwner } from '../../../src/cluster/observe/process-owner.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
@@ -87,7 +87,7 @@ it.each([
 ])('the outage of writes at %j is %i', (moments, gap) => expect(longestGap(moments, 0, 100)).toBe(gap));
 
 it('a cause stays text in the report', () => {
-  const scenarios = [notRun({ name: 'expire', kind: 'expire' }, '"/><a>&\u0000')];
+  const scenarios = [notRunResult({ name: 'expire', kind: 'expire' }, '"/><a>&\u0000')];
   expect(renderJunit({ cluster: 'zk', scenarios, tookMs: 1 })).toContain(
     String.raw`<skipped message="&#34;/&#62;&#60;a&#62;&#38;\u0000"/>`,
   );

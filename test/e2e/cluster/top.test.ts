@@ -1,7 +1,7 @@
 /** `cluster top`, `cluster query` and the child watches of `session ls`, on real servers with a real client. */
 import { beforeAll, expect, it } from 'vitest';
 import type { SessionEntry } from '../../../src/sessions/index.js';
-import type { Load, MemberAnswer } from '../../../src/top/index.js';
+import type { Load, MemberResponse } from '../../../src/top/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { succeed, useEnsembles } from '../../support/story.js';
 
@@ -36,7 +36,7 @@ it('top finds the busy session and path, and counts each write once', async () =
 });
 
 it('query returns the answer of each member', async () => {
-  const { members } = await succeed<{ members: MemberAnswer[] }>(['cluster', 'query', 'conf', name]);
+  const { members } = await succeed<{ members: MemberResponse[] }>(['cluster', 'query', 'conf', name]);
   expect(members.map(({ answer }) => /^serverId=(\d+)/m.exec(answer ?? '')?.[1])).toEqual(['1', '2', '3']);
 });
 

@@ -7,7 +7,7 @@ import { run, succeed } from '../story.js';
 import { zkd } from '../zkd.js';
 import type { RoundAudit } from './drill.js';
 
-export interface AuditGround {
+export interface AuditEnvironment {
   readonly name: string;
   readonly acknowledged: Set<string>;
   /** Works in a session with any member. */
@@ -27,13 +27,13 @@ export class Audit implements RoundAudit {
   #isDeleted = false;
 
   constructor(
-    readonly ground: AuditGround,
+    readonly environment: AuditEnvironment,
     readonly tree: string,
     readonly replaces: boolean,
   ) {}
 
-  async begin(): Promise<void> {
-    await this.ground.inSession(async (session) => {
+  async start(): Promise<void> {
+    await this.environment.inSession(async (session) => {
       await session.create(this.tree, Buffer.from('jobs'));
       this.#since = (await session.get(this.tree)).stat.czxid;
       for (let count = 0; count <= JOBS; count += 1)
@@ -42,16 +42,16 @@ export class Audit implements RoundAudit {
         );
     });
     // By another session than the recursive delete, so that only the counter tells of this job.
-    await this.ground.inSession((session) => session.delete(this.#jobs.pop() ?? ''));
-    await this.ground.inSession((session) => session.set(this.tree, Buffer.from('kept')));
+    await this.environment.inSession((session) => session.delete(this.#jobs.pop() ?? ''));
+    await this.environment.inSession((session) => session.set(this.tree, Buffer.from('kept')));
     // Writes that were in flight when the round began may be older than its first zxid.
     await sleep(1000);
-    this.#earlier = new Set(this.ground.acknowledged);
+    this.#earlier = new Set(this.environment.acknowledged);
   }
 
   /** Deletes the tree in the middle of the faults. It is left alone later if that does not succeed at once. */
   async deleteTree(): Promise<void> {
-    const deleting = this.ground.inSession(async (session) => {
+    const deleting = this.environment.inSession(async (session) => {
       for (const path of [...this.#jobs, this.tree]) await session.delete(path);
     });
     this.#isDeleted = await deleting.then(
@@ -70,14 +70,14 @@ export class Audit implements RoundAudit {
   }
 
   #writes(): Promise<Set<string>> {
-    return this.ground.inSession(async (session) => {
+    return this.environment.inSession(async (session) => {
       await session.sync('/');
       return new Set((await session.children('/')).children.filter((name) => WRITE.test(name)));
     });
   }
 
   async #checkHistory(): Promise<boolean> {
-    const { name, acknowledged } = this.ground;
+    const { name, acknowledged } = this.environment;
     const recent = [...acknowledged].filter((znode) => !this.#earlier.has(znode));
     const flags = ['--recursive', '--since', this.#since, '--cluster', name, '--json'];
     const { exitCode, stdout, stderr } = await zkd(['znode', 'history', '/', ...flags]);
@@ -105,14 +105,14 @@ export class Audit implements RoundAudit {
       '--since',
       this.#since,
       '--cluster',
-      this.ground.name,
+      this.environment.name,
     ]);
     const [, suggested = ''] = /^next: zkd (znode restore .*)$/m.exec(stderr) ?? [];
     expect(suggested, stderr).not.toBe('');
     const restored = await run([...suggested.split(' '), '--yes']);
     if (restored.exitCode === 12) return `undo: refused, ${JSON.stringify(restored.document)}`;
     expect(restored.exitCode, restored.stderr).toBe(0);
-    await this.ground.inSession(async (session) => {
+    await this.environment.inSession(async (session) => {
       await session.sync(this.tree);
       const values = await Promise.all([this.tree, ...this.#jobs].map((path) => session.get(path)));
       expect(values.map(({ data }) => data.toString())).toEqual(['kept', ...this.#jobs.keys()].map(String));
@@ -124,7 +124,7 @@ export class Audit implements RoundAudit {
 
   /** Replaces the data under the writers, and undoes that. Each write has to be in the ensemble or the last file. */
   async #checkReplace(): Promise<string> {
-    const { name, acknowledged, fileOf, znodesIn } = this.ground;
+    const { name, acknowledged, fileOf, znodesIn } = this.environment;
     const replaceWith = async (file: string): Promise<string> => {
       const { saved } = await succeed<{ saved: string }>(['cluster', 'restore', file, name, '--replace']);
       await rm(file);

@@ -25,12 +25,12 @@ type Command = (typeof COMMANDS)[number];
 
 /** Further checks, which follow one round. */
 export interface RoundAudit {
-  begin(): Promise<void>;
+  start(): Promise<void>;
   deleteTree(): Promise<void>;
   end(wasReset: boolean): Promise<string[]>;
 }
 
-export interface DrillGround {
+export interface DrillEnvironment {
   readonly name: string;
   /** Names of the znodes whose creation was acknowledged. */
   readonly acknowledged: Set<string>;
@@ -40,7 +40,7 @@ export interface DrillGround {
   readonly backupFile?: string;
   /** Runs `zkd cluster VERB ... --json`. */
   zkd(verb: string, ...args: string[]): Promise<{ readonly exitCode: number; readonly document: unknown }>;
-  harm(fault: Fault, member: Member, all: readonly Member[]): Promise<void>;
+  injectFault(fault: Fault, member: Member, all: readonly Member[]): Promise<void>;
   /** Ends all partitions. */
   heal(): Promise<void>;
   /** Gives the servers and the writers some time. */
@@ -64,8 +64,8 @@ const faults: fc.Arbitrary<[Fault, number][]> = fc.oneof(
 );
 
 /** One round, which begins and ends with a healthy ensemble. A failure tells all its steps. */
-export async function drill(ground: DrillGround, seed: number): Promise<string[]> {
-  const round = new Round(ground);
+export async function drill(environment: DrillEnvironment, seed: number): Promise<string[]> {
+  const round = new Round(environment);
   try {
     await round.play(seed);
     return round.story;
@@ -84,19 +84,19 @@ class Round {
   #backedUp: readonly string[] | undefined;
   #wasReset = false;
 
-  constructor(readonly ground: DrillGround) {}
+  constructor(readonly environment: DrillEnvironment) {}
 
   async play(seed: number): Promise<void> {
-    const { ground } = this;
-    const possible = faults.filter((all) => all.every(([fault]) => !ground.without?.includes(fault)));
+    const { environment } = this;
+    const possible = faults.filter((all) => all.every(([fault]) => !environment.without?.includes(fault)));
     const [[harms, commands] = [[], []]] = fc.sample(fc.tuple(possible, steps(COMMANDS, 1, 2)), {
       seed,
       numRuns: 1,
       unbiased: true,
     });
-    const audit = ground.audit?.(seed);
-    await audit?.begin();
-    const earlier = [...ground.acknowledged];
+    const audit = environment.audit?.(seed);
+    await audit?.start();
+    const earlier = [...environment.acknowledged];
     const { members } = (await this.#status()).cluster;
     this.#everywhere = earlier;
     const pick = (number: number): Member => members[number % members.length] as Member;
@@ -107,11 +107,11 @@ class Round {
     }
     await audit?.deleteTree();
     for (const [command, number] of commands) {
-      await ground.pass();
+      await environment.pass();
       await this.#command(command, pick(number), members.length, seed);
       await this.#status();
     }
-    await ground.heal();
+    await environment.heal();
     await this.#cure();
     this.story.push(...((await audit?.end(this.#wasReset)) ?? []));
   }
@@ -119,16 +119,16 @@ class Round {
   async #harm(fault: Fault, member: Member, all: readonly Member[]): Promise<void> {
     this.story.push(`${fault} ${member.mode} ${member.id}`);
     if (fault === 'wipe') {
-      this.#backedUp = await this.ground.backUp();
-      await this.#run('stop', this.ground.name);
+      this.#backedUp = await this.environment.backUp();
+      await this.#run('stop', this.environment.name);
     }
     // After a partition, ZooKeeper may sync a member with any leader.
     if (!['kill', 'pause', 'lag', 'unlink-all', 'wipe'].includes(fault)) this.#damaged.add(member.id);
-    await this.ground.harm(fault, member, all);
+    await this.environment.injectFault(fault, member, all);
   }
 
   #command(command: Command, member: Member, size: number, seed: number): Promise<unknown> {
-    const { name } = this.ground;
+    const { name } = this.environment;
     switch (command) {
       case 'backup':
         return this.#backUp();
@@ -150,13 +150,13 @@ class Round {
       expect(tries, 'suggestions that did not help').toBeLessThan(MAX_FIXES);
       if (!(await this.#decide(suggestions, cluster.members)))
         for (const suggestion of suggestions) await this.#decide(await this.#follow(suggestion), cluster.members);
-      await this.ground.pass();
+      await this.environment.pass();
     }
   }
 
   /** Takes the advice that needs the user's consent, with the least loss. Returns false if there is none. */
   async #decide(suggestions: readonly string[], members: readonly Member[]): Promise<boolean> {
-    const { name, backupFile = '' } = this.ground;
+    const { name, backupFile = '' } = this.environment;
     const choice = await this.#choose(suggestions, members);
     if (choice !== undefined) await this.#follow(choice);
     else if (suggestions.includes(`zkd cluster rescue ${name}`))
@@ -170,7 +170,7 @@ class Round {
 
   /** Runs a command that may lose all earlier writes but the `kept` ones. */
   async #reset(kept: readonly string[], verb: string, ...args: string[]): Promise<void> {
-    const { acknowledged } = this.ground;
+    const { acknowledged } = this.environment;
     const earlier = [...acknowledged];
     await this.#run(verb, ...args);
     const staying = new Set(kept);
@@ -185,9 +185,9 @@ class Round {
       return members.filter((member) => member.id === Number(id)).map((member) => ({ member, command }));
     });
     if (choices.length === 0) return undefined;
-    const earlier = [...this.ground.acknowledged];
+    const earlier = [...this.environment.acknowledged];
     for (const { member, command } of choices) {
-      const found = new Set(await this.ground.writeAndRead(member));
+      const found = new Set(await this.environment.writeAndRead(member));
       if (earlier.every((znode) => found.has(znode))) return command;
     }
     throw new Error('No member that zkd offers to keep has all writes');
@@ -201,7 +201,7 @@ class Round {
 
   /** Returns what a failure suggests. */
   async #run(verb: string, ...args: string[]): Promise<readonly string[]> {
-    const { exitCode, document } = await this.ground.zkd(verb, ...args);
+    const { exitCode, document } = await this.environment.zkd(verb, ...args);
     const { error } = document as { error?: { message: string; suggestions: string[] } };
     this.story.push(`${verb} ${args.slice(1).join(' ')}: ${exitCode} ${error?.message.replace(/\n +\|.*/g, '') ?? ''}`);
     expect([1, 2], 'a failure that zkd has not foreseen').not.toContain(exitCode);
@@ -209,21 +209,21 @@ class Round {
   }
 
   async #status(): Promise<StatusDocument> {
-    const status = (await this.ground.zkd('status', this.ground.name)).document as StatusDocument;
+    const status = (await this.environment.zkd('status', this.environment.name)).document as StatusDocument;
     this.story.push(`  ${status.causes.map(({ member, cause }) => `${member}: ${cause}`).join('; ') || 'healthy'}`);
     const { members } = status.cluster;
     if (status.healthy)
       for (const member of members)
-        await this.#expectAll(`member ${member.id}`, () => this.ground.writeAndRead(member));
+        await this.#expectAll(`member ${member.id}`, () => this.environment.writeAndRead(member));
     else
       for (const member of members.filter(({ id, mode }) => mode !== null && !this.#damaged.has(id)))
-        await this.#expectAll(`undamaged member ${member.id}`, () => this.ground.read(member), this.#everywhere);
+        await this.#expectAll(`undamaged member ${member.id}`, () => this.environment.read(member), this.#everywhere);
     return status;
   }
 
   #backUp(): Promise<void> {
     return this.#expectAll('the backup', async () => {
-      const znodes = await this.ground.backUp();
+      const znodes = await this.environment.backUp();
       this.story.push(`backup: ${znodes?.length ?? 'failed'}`);
       return znodes;
     });
@@ -232,7 +232,7 @@ class Round {
   async #expectAll(
     where: string,
     read: () => Promise<readonly string[] | undefined>,
-    expected: readonly string[] = [...this.ground.acknowledged],
+    expected: readonly string[] = [...this.environment.acknowledged],
   ): Promise<void> {
     const found = new Set((await read()) ?? expected);
     expect(expected.filter((znode) => !found.has(znode)).slice(0, 5), `writes that ${where} lacks`).toEqual([]);

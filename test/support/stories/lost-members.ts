@@ -19,7 +19,7 @@ export function writeAtStart({ engine }: World, id: number, lines: readonly stri
   };
 }
 
-export const haveLastZxid = (world: World, id: number, zxid: string): void =>
+export const setLastZxid = (world: World, id: number, zxid: string): void =>
   writeAtStart(world, id, [electionLine(id, zxid)]);
 
 /** From now on, these members crash as ZooKeeper 3.9.3 does with a snapshot that lacks an ACL. */

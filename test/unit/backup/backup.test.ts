@@ -7,7 +7,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { basename, dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { backUp, backupName, readBackup, findOldest, writeBackupFile } from '../../../src/backup/index.js';
+import { backUp, backupName, readBackup, findBackupsToRemove, writeBackupFile } from '../../../src/backup/index.js';
 import { backupSource } from '../../../src/backup/sources/read-backup.js';
 import { unpackArchive } from '../../../src/engine/docker/archive.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
@@ -194,14 +194,18 @@ describe('a backup file', () => {
     expect(names[0]).toBe('zk-20261201T031500Z.tar.gz');
     const others = ['zk-two-20261201T031500Z.tar.gz', 'zk-notes.txt'];
     for (const name of [...names, ...others]) await writeFile(inFolder(name), '');
-    expect(await findOldest(folder, 'zk', 2, names[2] ?? '')).toEqual([names[0]]);
+    expect(await findBackupsToRemove(folder, 'zk', 2, names[2] ?? '')).toEqual([names[0]]);
   });
 
   it('stays if older ones have a later time in their names, because the clock was wrong', async () => {
     const named = (year: number): string => `clock-${year}1224T031500Z.tar.gz`;
     for (const year of [2025, 2026, 2098, 2099]) await writeFile(inFolder(named(year)), '');
-    expect(await findOldest(inFolder(''), 'clock', 3, named(2026))).toEqual([named(2098)]);
-    expect(await findOldest(inFolder(''), 'clock', 1, named(2026))).toEqual([named(2025), named(2099), named(2098)]);
+    expect(await findBackupsToRemove(inFolder(''), 'clock', 3, named(2026))).toEqual([named(2098)]);
+    expect(await findBackupsToRemove(inFolder(''), 'clock', 1, named(2026))).toEqual([
+      named(2025),
+      named(2099),
+      named(2098),
+    ]);
   });
 
   it('that a killed process has left unfinished goes with the next one', async () => {

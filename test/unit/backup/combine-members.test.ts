@@ -1,10 +1,10 @@
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
-import { restoreLog } from '../../../src/backup/formats/restore-log.js';
+import { createRestoreLog } from '../../../src/backup/formats/restore-log.js';
 import { formatLog, LogReader } from '../../../src/backup/formats/transaction-log.js';
 import { parseLogPoint, type DataSource } from '../../../src/backup/index.js';
 import { loadData } from '../../../src/backup/load-data.js';
-import { DataNeeds } from '../../../src/backup/required-settings.js';
+import { DataRequirements } from '../../../src/backup/required-settings.js';
 import { readLogs } from '../../../src/backup/read-logs.js';
 import { combineMembers } from '../../../src/backup/sources/combine-members.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';
@@ -49,7 +49,7 @@ async function read(source: DataSource): Promise<string> {
 function load(source: DataSource, before?: string) {
   const request = { acceptDataLoss: false, before: before === undefined ? undefined : parseLogPoint(before) };
   const context = { observer: { ...SILENT_PROGRESS, warn() {} }, signal: new AbortController().signal };
-  return loadData(source, request, () => new DataNeeds(), context);
+  return loadData(source, request, () => new DataRequirements(), context);
 }
 const justBefore = (at: string): string => new Date(timeOf(at) - 500).toISOString();
 
@@ -91,7 +91,7 @@ describe("an ensemble's logs", () => {
     );
     expect(await read(source)).toBe(ALL);
     const loaded = (await load(source)).source;
-    expect(await read({ ...loaded, wholeUntil: { zxid: zxid('2.3'), timeMs: 0 } })).toBe(ALL);
+    expect(await read({ ...loaded, completeUntil: { zxid: zxid('2.3'), timeMs: 0 } })).toBe(ALL);
     for (const [name, size] of loaded.files.datalog) {
       const content = await buffer(loaded.read('datalog', name));
       expect([content.length, name]).toEqual([size, `log.${new LogReader(name).push(content)[0]?.zxid.toString(16)}`]);
@@ -136,7 +136,7 @@ describe("one server's logs", () => {
   });
 
   it('cover no point in what an earlier restore discarded', async () => {
-    const { name, content } = restoreLog(9, [], timeOf('9.1'));
+    const { name, content } = createRestoreLog(9, [], timeOf('9.1'));
     const source = member(log('1.1 1.2'), { [name]: content }, log('10.1'));
     expect(await read(source)).toBe('1.1 1.2 restore 9.1 10.1');
     for (const before of [justBefore('1.3'), justBefore('9.1'), `0x${hex('1.3')}`]) {

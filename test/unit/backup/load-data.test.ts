@@ -2,10 +2,10 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { compress } from 'snappyjs';
 import { describe, expect, it } from 'vitest';
-import { Damage, onlyDamage } from '../../../src/backup/formats/compressed.js';
+import { DamageError, catchDamage } from '../../../src/backup/formats/compressed.js';
 import { parseLogPoint, readPastTree, type DataSource } from '../../../src/backup/index.js';
 import { loadData } from '../../../src/backup/load-data.js';
-import { DataNeeds } from '../../../src/backup/required-settings.js';
+import { DataRequirements } from '../../../src/backup/required-settings.js';
 import { SILENT_PROGRESS } from '../../../src/cli/terminal/progress.js';
 import { readSnapshot } from '../../../src/backup/formats/snapshot.js';
 import { Scratch } from '../../../src/znodes/index.js';
@@ -55,7 +55,9 @@ describe('a snapshot', () => {
   it('is damaged by any wrong bit and any cut', async () => {
     for (let bit = 0; bit < whole.length * 8; bit += 1)
       for (const content of [flipped(whole, bit), whole.subarray(0, bit >> 3)])
-        expect(await readSnapshot(Readable.from([content])).catch(onlyDamage), `bit ${bit}`).toBeInstanceOf(Damage);
+        expect(await readSnapshot(Readable.from([content])).catch(catchDamage), `bit ${bit}`).toBeInstanceOf(
+          DamageError,
+        );
   });
 
   const blocks = inChunks(whole, 64).map((block) => new PacketWriter().buffer(compress(block)).packet().subarray(4));
@@ -131,7 +133,7 @@ describe('a moment', () => {
   );
 
   it('after the last change is covered until the files were taken', async () => {
-    const source = { ...sourceWith(FILES), wholeUntil: { zxid: 9n, timeMs: Date.parse(timeOf(30)) } };
+    const source = { ...sourceWith(FILES), completeUntil: { zxid: 9n, timeMs: Date.parse(timeOf(30)) } };
     expect(await load({}, { source, before: timeOf(20) })).toMatchObject({ value: '9' });
     expect(await failureOf(load({}, { source, before: timeOf(31) }))).toMatchObject({ code: 'refused' });
   });
@@ -152,6 +154,11 @@ it('knows the sessions that are open at the end', async () => {
     'snapshot.0': snapshotOf('', { sessions: [1n, 2n] }),
     'log.1': logOf(1n, [stepsOf(1n).close(), stepsOf(0xffn << 56n).open()]),
   };
-  const { sessions } = await loadData(sourceWith(files), { acceptDataLoss: false }, () => new DataNeeds(), quiet());
+  const { sessions } = await loadData(
+    sourceWith(files),
+    { acceptDataLoss: false },
+    () => new DataRequirements(),
+    quiet(),
+  );
   expect([...sessions]).toEqual([2n, 0xffn << 56n]);
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { adler32 } from '../../../src/backup/formats/adler32.js';
-import { isZeros, LogReader } from '../../../src/backup/formats/transaction-log.js';
+import { isAllZeros, LogReader } from '../../../src/backup/formats/transaction-log.js';
 import { flipped, inChunks, logOf, RESERVE_BYTES, stepsOf } from '../../support/data-files.js';
 
 function read(log: Buffer, chunkBytes: number) {
@@ -41,7 +41,7 @@ it('that is cut, or ends in zeros too early, has all records before that place, 
       const at = 16 + (number % (log.length - RESERVE_BYTES - 16));
       const ends = read(log, size).ends.filter((end) => end <= at);
       const used = ends.at(-1) ?? 16;
-      const kind = isZeros(log.subarray(used, at)) ? (isZeroed || at > used ? 'reserve' : 'bare') : 'torn';
+      const kind = isAllZeros(log.subarray(used, at)) ? (isZeroed || at > used ? 'reserve' : 'bare') : 'torn';
       expect(read(isZeroed ? Buffer.from(log).fill(0, at) : log.subarray(0, at), size)).toEqual({
         ends,
         kind,
@@ -85,7 +85,7 @@ it('is damaged if anything overwrites its middle', () => {
 it('does not wait for the 128 MB that a wrong length announces', () => {
   const reader = new LogReader('log.1');
   for (const chunk of inChunks(flipped(logOf(1n, 3), 24 * 8 + 3), 10)) reader.push(chunk);
-  expect(reader.end).toEqual({ kind: 'damaged', why: 'a record has a wrong length' });
+  expect(reader.end).toEqual({ kind: 'damaged', reason: 'a record has a wrong length' });
 });
 
 it('needs its magic number, unless nothing was written yet', () => {

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { checkReportFile, withJunitReport } from '../../../src/cli/drill-report.js';
-import { notRun } from '../../../src/cluster/drill/scenarios.js';
+import { notRunResult } from '../../../src/cluster/drill/scenarios.js';
 import type { DrillResult, ScenarioResult } from '../../../src/cluster/index.js';
 
 const passed: ScenarioResult = {
-  ...notRun({ name: 'expire', kind: 'expire' }, ''),
+  ...notRunResult({ name: 'expire', kind: 'expire' }, ''),
   status: 'passed',
   causes: [],
   warnings: ['only sessions older than the command'],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { explainBalancers, oneEnsemble, sameData } from '../../../src/doctor/checks/identity.js';
+import { explainBalancers, checkOneEnsemble, checkSameData } from '../../../src/doctor/checks/identity.js';
 import { confirmOrphans } from '../../../src/doctor/examine-sessions.js';
-import { NO_ANSWER, pass } from '../../../src/doctor/finding.js';
+import { NO_RESPONSE, pass } from '../../../src/doctor/finding.js';
 import { FakeZooKeeper, openFakeSession } from '../../fakes/fake-session.js';
 import { factsWith, HEALTHY } from '../../support/doctor-facts.js';
 
@@ -27,7 +27,7 @@ describe('an ephemeral znode', () => {
 
   it('is removed by its path within the chroot, and never from outside of it', () => {
     const fixFor = (path: string): string =>
-      String(sameData(factsWith({}, { orphans: [path], chroot: '/app' })).cures[0]);
+      String(checkSameData(factsWith({}, { orphans: [path], chroot: '/app' })).cures[0]);
     expect(fixFor('/app/lock')).toBe('zkd znode rm /lock');
     expect(fixFor('/apple')).not.toContain('znode rm');
   });
@@ -40,7 +40,7 @@ describe('servers that list the same members', () => {
     ['unknown', [['a:2181', 'b:2181']]],
     ['unknown', undefined],
   ])('get the result %s if their writes show the ensembles %j', (status, ensembles) => {
-    expect(oneEnsemble(factsWith({}, { identity: { ensembles, balancers: [] } })).status).toBe(status);
+    expect(checkOneEnsemble(factsWith({}, { identity: { ensembles, balancers: [] } })).status).toBe(status);
   });
 
   it('are not told to discard their data unless they are known to be one ensemble', () => {
@@ -48,7 +48,7 @@ describe('servers that list the same members', () => {
       { cause: 'its data differs', causeKind: 'data-differs' },
       { identity: { ensembles: undefined, balancers: [] } },
     );
-    expect(sameData(facts).cures.join()).not.toContain('version-2');
+    expect(checkSameData(facts).cures.join()).not.toContain('version-2');
   });
 });
 
@@ -57,7 +57,7 @@ describe('a balancer', () => {
   const facts = factsWith({}, { servers: [HEALTHY], identity: { ensembles: [], balancers: [balancer] } });
 
   it('is named as the reason for an unknown result', () => {
-    expect(explainBalancers('load', NO_ANSWER, facts).message).toContain('another server with each connection');
+    expect(explainBalancers('load', NO_RESPONSE, facts).message).toContain('another server with each connection');
   });
 
   it('makes the quorum a warning if a server behind it does not serve', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { analyzeLog } from '../../../src/cluster/index.js';
-import { checkSavedLog, explainOutage, log } from '../../../src/doctor/checks/log.js';
+import { checkSavedLog, explainOutage, checkLog } from '../../../src/doctor/checks/log.js';
 import type { ServerFacts } from '../../../src/doctor/server-facts.js';
 import { readSample } from '../../support/logs/samples.js';
 import { DOWN, factsWith, HEALTHY } from '../../support/doctor-facts.js';
@@ -14,12 +14,12 @@ const OWN_ENSEMBLE = inContainer({ labels: { 'zkd.cluster': 'zk' } });
 
 describe('the check "log"', () => {
   it('passes after a rolling restart', () => {
-    expect(log(factsWith({ log: analyze('healthy.rolling-restart-1') })).status).toBe('pass');
+    expect(checkLog(factsWith({ log: analyze('healthy.rolling-restart-1') })).status).toBe('pass');
   });
 
   it('does not pass without a log, or for a server that is down', () => {
-    expect(log(factsWith({ log: undefined })).status).toBe('unknown');
-    expect(log(factsWith(DOWN)).status).toBe('unknown');
+    expect(checkLog(factsWith({ log: undefined })).status).toBe('unknown');
+    expect(checkLog(factsWith(DOWN)).status).toBe('unknown');
   });
 
   it.each([
@@ -27,7 +27,7 @@ describe('the check "log"', () => {
     ['an ensemble of zkd', OWN_ENSEMBLE, /^zkd cluster up zk --set maxClientCnxns=6$/],
     ['another server', inContainer({}), /maxClientCnxns=6 in zoo\.cfg$/],
   ])('warns of a rejected client, with a fix for %s', (_, server, fix) => {
-    const { status, message, cures } = log(factsWith({ ...server, log: analyze('connection-limit') }));
+    const { status, message, cures } = checkLog(factsWith({ ...server, log: analyze('connection-limit') }));
     expect(status).toBe('warn');
     expect(message).toMatch(/^a:2181: it rejected connections from 127\.0\.0\.1, .* ago\)$/);
     expect(cures.map(String)).toEqual([expect.stringMatching(fix)]);
@@ -35,13 +35,13 @@ describe('the check "log"', () => {
 
   it('confirms the short outage in a fix for a single server', () => {
     const facts = factsWith({ ...OWN_ENSEMBLE, log: analyze('request-too-large') }, { voters: 1 });
-    expect(log(facts).cures.map(String)).toEqual(['zkd cluster up zk --set jute.maxbuffer=2097152 --yes']);
+    expect(checkLog(facts).cures.map(String)).toEqual(['zkd cluster up zk --set jute.maxbuffer=2097152 --yes']);
   });
 
   it('fails with the cause of an outage', () => {
     const server = { ...DOWN, ...OFFICIAL_IMAGE, log: analyze('id-not-listed') };
     const facts = factsWith(server);
-    const { status, message, cures } = log(facts);
+    const { status, message, cures } = checkLog(facts);
     expect([status, message]).toEqual(['fail', expect.stringContaining('member 101')]);
     expect(cures).toEqual([expect.stringContaining('ZOO_MY_ID')]);
     expect(explainOutage(server, facts)?.cause).toContain('member 101');
@@ -49,7 +49,7 @@ describe('the check "log"', () => {
 
   it('leaves the repair of an ensemble of zkd to the fixes of its status', () => {
     const facts = factsWith({ ...DOWN, ...OWN_ENSEMBLE, log: analyze('log-damaged') }, { cures: ['Rebuild it'] });
-    expect(log(facts).cures).toEqual(['Rebuild it']);
+    expect(checkLog(facts).cures).toEqual(['Rebuild it']);
   });
 });
 

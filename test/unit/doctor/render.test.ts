@@ -3,7 +3,7 @@ import { renderMetrics } from '../../../src/cli/render/doctor-metrics.js';
 import { renderSummary } from '../../../src/cli/render/doctor.js';
 import type { Style } from '../../../src/cli/terminal/style.js';
 import type { CheckResult } from '../../../src/doctor/index.js';
-import { HEALTHY, monitor } from '../../support/doctor-facts.js';
+import { HEALTHY, metricsWith } from '../../support/doctor-facts.js';
 
 const plain = { bad: String, warning: String, faint: String, good: String } as unknown as Style;
 const CHECKS: CheckResult<string>[] = [
@@ -37,6 +37,6 @@ it('each metric has a description, and labels have only the escapes that Prometh
 });
 
 it('summaries of the Prometheus provider get the released names', () => {
-  const provided = monitor({ cnt_fsynctime: undefined, fsynctime_count: '7.0', fsynctime_sum: '9.0' });
+  const provided = metricsWith({ cnt_fsynctime: undefined, fsynctime_count: '7.0', fsynctime_sum: '9.0' });
   expect(renderMetrics([], [{ ...HEALTHY, ...provided }], 'zk')).toContain('zk_cnt_fsynctime{zk_host="a:2181"} 7');
 });

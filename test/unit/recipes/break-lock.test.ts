@@ -33,7 +33,7 @@ const VIEW: SessionsView = {
   expiries: new Map(),
   ephemerals: null,
   watches: null,
-  silent: [],
+  failures: [],
   isComplete: true,
   nowMs: 0,
 };

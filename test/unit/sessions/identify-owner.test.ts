@@ -39,7 +39,7 @@ function viewOf(address: string | null, given: Partial<SessionsView> = {}): Sess
     expiries: new Map(),
     ephemerals: null,
     watches: null,
-    silent: [],
+    failures: [],
   };
   return { connections, ...told, isComplete: true, hasAllSessions: true, nowMs: CONNECTED_AT, ...given };
 }
@@ -151,7 +151,7 @@ describe('the owner of a session without a connection', () => {
   });
 
   it('may be connected to a member that has not answered: then what it says is shown', () => {
-    const view = viewOf(null, { isComplete: false, silent: [{ server: 'b:2181', cause: 'no answer' }] });
+    const view = viewOf(null, { isComplete: false, failures: [{ server: 'b:2181', cause: 'no answer' }] });
     expect(told(view, clientsOf({}))).toBe('unknown -: b:2181 did not list its connections: no answer');
     expect(told(view, clientsOf({}), declared(ID))).toMatch(/^declared job-1: b:2181 /);
     expect(told(viewOf(null, { isComplete: false }), undefined)).toBe(

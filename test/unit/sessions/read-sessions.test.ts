@@ -25,7 +25,7 @@ function read(servers: readonly Answers[], given: Partial<ReadSessionsOptions> =
     if (answer === undefined) throw new Error(`no ${word}`);
     return answer;
   };
-  return readSessions(found, { probe, askAnyServer: probe }, { ...OPTIONS, ...given });
+  return readSessions(found, { probe, probeAnyServer: probe }, { ...OPTIONS, ...given });
 }
 const follower: Answers = { ...FOLLOWER, conf: 'serverId=1\n' };
 const leader: Answers = { ...LEADER, conf: 'serverId=2\n' };
@@ -37,7 +37,7 @@ describe('the sessions of an ensemble', () => {
       timeouts: new Map([[SESSION, 30_000]]),
       expiries: new Map([[SESSION, Date.parse('2026-12-17T06:03:39Z')]]),
       watches: new Map([[SESSION, ['/app-1']]]),
-      silent: [],
+      failures: [],
       isComplete: true,
       nowMs: 5,
     });
@@ -65,7 +65,7 @@ describe('the sessions of an ensemble', () => {
   it('are not all known where a member does not tell, or was not asked', async () => {
     expect(await read([leader, {}])).toMatchObject({
       isComplete: false,
-      silent: [{ server: 'zk-2:2181', cause: 'no cons' }],
+      failures: [{ server: 'zk-2:2181', cause: 'no cons' }],
     });
     expect(await read([leader, { dump: FOLLOWER.dump }])).toMatchObject({ isComplete: false });
     const three = [1, 2, 3].map((id) => `server.${id}=zk-${id}:2888:3888:participant;0.0.0.0:2181\n`).join('');
@@ -73,9 +73,9 @@ describe('the sessions of an ensemble', () => {
       ...one,
       conf: `${one.conf}membership: \n${three}`,
     })) as [Answers, Answers];
-    expect(await read([second, first])).toMatchObject({ isComplete: false, silent: [] });
+    expect(await read([second, first])).toMatchObject({ isComplete: false, failures: [] });
     // One of them by two names.
-    expect(await read([second, first, first])).toMatchObject({ isComplete: false, silent: [] });
+    expect(await read([second, first, first])).toMatchObject({ isComplete: false, failures: [] });
     expect(await read([second, first, { ...first, conf: `serverId=3\n${three}` }])).toMatchObject({ isComplete: true });
   });
 
@@ -85,8 +85,8 @@ describe('the sessions of an ensemble', () => {
     const probe: FourLetterProbe = async (_, word) => turns[turn++ % 2]?.[word as keyof Answers] ?? '';
     const address = { host: 'lb', port: 2181 };
     const balancer = { name: 'lb:2181', address, isBalanced: true, states: [], mayBeUnused: false };
-    const view = await readSessions([balancer], { probe, askAnyServer: probe }, OPTIONS);
-    expect(view).toMatchObject({ isComplete: false, silent: [], balancers: ['lb:2181'] });
+    const view = await readSessions([balancer], { probe, probeAnyServer: probe }, OPTIONS);
+    expect(view).toMatchObject({ isComplete: false, failures: [], balancers: ['lb:2181'] });
     expect(listSessions(view, undefined)).toMatchObject([{ id: SESSION, member: null, connected: true }]);
   });
 

@@ -5,13 +5,13 @@ import { ZkdCommand } from '../../../cli/base/base-command.js';
 import { renderBackup } from '../../../cli/render/backup.js';
 import { cmd } from '../../../runtime/text/suggestion.js';
 
-interface Inspected {
+interface InspectResult {
   readonly file: string;
   readonly sizeBytes: number;
   readonly backup: BackupManifest;
 }
 
-export default class ClusterBackupInspect extends ZkdCommand<Inspected> {
+export default class ClusterBackupInspect extends ZkdCommand<InspectResult> {
   static override summary = 'Check a backup file, and show what is in it.';
   static override description = `Reads the whole file and compares every part with its checksum. No container engine is needed. A damaged or incomplete file is an error (exit 2).`;
   static override examples = [
@@ -20,7 +20,7 @@ export default class ClusterBackupInspect extends ZkdCommand<Inspected> {
   ];
   static override args = { file: stringArg({ description: 'The backup.', required: true, ignoreStdin: true }) };
 
-  async run(): Promise<Inspected> {
+  async run(): Promise<InspectResult> {
     const { args } = await this.parse(ClusterBackupInspect);
     const backup = await readBackup(args.file);
     this.printReport(renderBackup(backup));

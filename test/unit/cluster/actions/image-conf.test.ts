@@ -5,7 +5,7 @@ import { findLoggingProblem } from '../../../../src/cluster/member/logging.js';
 import { imageReaderName } from '../../../../src/cluster/model/names.js';
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { useQuickTime } from '../../../support/run/quick-time.js';
-import { haveLastZxid, loseData } from '../../../support/stories/lost-members.js';
+import { setLastZxid, loseData } from '../../../support/stories/lost-members.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 
 useFakeHostPorts();
@@ -59,7 +59,7 @@ describe("the files in an image's /conf", () => {
     await runImage(world, 'own:1', { '/conf/jaas.conf': 'one' });
     await edit(world, '/conf/jaas.conf', 'by hand');
     await loseData(world, [2, 3]);
-    haveLastZxid(world, 1, '0x100000009');
+    setLastZxid(world, 1, '0x100000009');
     const { engine, zooKeeper, observer } = world;
     const context = { engine, probe: zooKeeper.probe, observer, signal: new AbortController().signal };
     await rescue({ name: 'zk', yes: true, dryRun: false, timeoutMs: 20_000 }, context);

@@ -13,7 +13,7 @@ import { createWorld, type World } from '../../../support/worlds/ensemble-world.
 import { failureOf } from '../../../support/failure-of.js';
 import {
   electionLine,
-  haveLastZxid,
+  setLastZxid,
   loseData,
   makeUnloadable,
   writeAtStart,
@@ -34,7 +34,7 @@ async function createLossy(last: Readonly<Record<number, string>>): Promise<Worl
     world,
     [1, 2, 3, 4, 5].filter((id) => last[id] === undefined),
   );
-  for (const [id, zxid] of Object.entries(last)) haveLastZxid(world, Number(id), zxid);
+  for (const [id, zxid] of Object.entries(last)) setLastZxid(world, Number(id), zxid);
   return world;
 }
 
@@ -65,7 +65,7 @@ async function createObserved(zxid: string): Promise<World> {
   const world = createWorld();
   await world.up({ ...TIMEOUT, explicitSettings: { size: 3, observers: 1 } });
   writeAtStart(world, 4, [`Snapshot loaded in 5 ms, highest zxid is ${zxid}, digest is 1`]);
-  haveLastZxid(world, 4, '0x8000000000000000');
+  setLastZxid(world, 4, '0x8000000000000000');
   return world;
 }
 
@@ -73,7 +73,7 @@ describe('a rescue with an observer', () => {
   it('continues with its data if that is the most recent, and keeps the numbers of both roles', async () => {
     const world = await createObserved('0x10000000a');
     await loseData(world, [1, 3]);
-    haveLastZxid(world, 2, '0x100000009');
+    setLastZxid(world, 2, '0x100000009');
     const { from, cluster } = await rescueIn(world);
     expect(from).toBe(4);
     const roles = cluster?.members.map(({ id, role }) => `${id} ${role}`);

@@ -11,7 +11,7 @@ import { interceptEngine, isReadOnlyCall } from '../../../fakes/intercepted-engi
 import { useFakeHostPorts } from '../../../fakes/fake-host-ports.js';
 import { isSoak } from '../../../support/run/long-forms.js';
 import { restore } from '../../../../src/backup/index.js';
-import { haveLastZxid } from '../../../support/stories/lost-members.js';
+import { setLastZxid } from '../../../support/stories/lost-members.js';
 import { SAMPLE_BACKUP } from '../../../support/worlds/backup-world.js';
 import { createWorld, type World } from '../../../support/worlds/ensemble-world.js';
 import { failureOf } from '../../../support/failure-of.js';
@@ -265,7 +265,7 @@ const restoreWith = (context: UpContext, further: Partial<RestoreRequest> = {}) 
 async function afterWorstDay(...free: string[]): Promise<World> {
   const world = await createEnsemble({}, 'a', 'b', 'c', ...free);
   remove(world, 'b', 'c');
-  haveLastZxid(world, 1, '0x100000009');
+  setLastZxid(world, 1, '0x100000009');
   return world;
 }
 
@@ -285,7 +285,7 @@ describe.each([
   it('rotates the keys of a secure ensemble last, and leaves nothing unfinished', async () => {
     const world = await createEnsemble({ secure: true }, 'a', 'b', 'c', 'd', 'e');
     remove(world, 'b', 'c');
-    haveLastZxid(world, 1, '0x100000009');
+    setLastZxid(world, 1, '0x100000009');
     await work(contextOf(world));
     expect(world.progressLines.join()).toMatch(
       /configuration of all servers.*create a new CA.*stop trusting the old CA/,

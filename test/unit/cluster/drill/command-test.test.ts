@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Application, type MemberQuery } from '../../../../src/cluster/drill/application-monitor.js';
+import { ApplicationMonitor, type MemberQuery } from '../../../../src/cluster/drill/application-monitor.js';
 import { CommandTest, type CommandOutcome } from '../../../../src/cluster/drill/command-test.js';
 import type { Scenario } from '../../../../src/cluster/drill/scenarios.js';
 import type { RunningCommand } from '../../../../src/cluster/drill/tested-command.js';
@@ -40,7 +40,7 @@ async function run(script: Script): Promise<CommandOutcome & { faultAtMs?: numbe
     return [{ member: 1, text: lines.join('\n') }];
   };
   const isQuietSince = (): boolean => !(isInFault && script.isWriterConnecting);
-  const application = new Application(query, { sessions: new Set([WRITER]), isQuietSince });
+  const application = new ApplicationMonitor(query, { sessions: new Set([WRITER]), isQuietSince });
   await application.recordOldSessions();
   const command: RunningCommand = {
     getEnd: () => (now() >= exitsAtMs ? { exitCode: 0, startError: null } : undefined),
