@@ -1,5 +1,5 @@
 /** Containers as the engine's interface describes them: what one is to be, and what is there. */
-import type { SwarmPlacement } from './swarm/places.js';
+import type { SwarmPlacement } from './swarm/placement.js';
 
 export type Labels = Readonly<Record<string, string>>;
 /** Label filter: `true` requires the key, a text requires the key with this value. */

@@ -5,11 +5,11 @@
  */
 
 import type { ContainerCalls, ContainerSpec, LabelFilter, Labels, VolumeMount } from './containers.js';
-import type { ExecOptions, ExecResult, ContainerIoCalls } from './inside.js';
-import type { SwarmHost } from './swarm/places.js';
+import type { ExecOptions, ExecResult, ContainerIoCalls } from './container-io.js';
+import type { SwarmHost } from './swarm/placement.js';
 
 export type * from './containers.js';
-export type * from './inside.js';
+export type * from './container-io.js';
 
 /** Identifies the engine, and says where its published ports can be reached. */
 export interface EngineEndpoint {

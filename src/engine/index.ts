@@ -9,7 +9,7 @@ import type { EndpointOptions, EngineConnection, Machine } from './endpoint.js';
 import type { Engine } from './engine.js';
 
 export type * from './engine.js';
-export { isHostUnavailable, type SwarmHost, type SwarmPlacement } from './swarm/places.js';
+export { isHostUnavailable, type SwarmHost, type SwarmPlacement } from './swarm/placement.js';
 export { readConnections } from './connections.js';
 export { explicitAliases, isUp } from './container-state.js';
 export type { EndpointOptions } from './endpoint.js';
@@ -67,4 +67,4 @@ function thisMachine(): Machine {
   };
 }
 export type { ContainerDetails, ContainerSpec, ContainerSummary, PortBinding } from './containers.js';
-export type { ExecResult, FileEntry } from './inside.js';
+export type { ExecResult, FileEntry } from './container-io.js';

@@ -50,7 +50,7 @@ export {
   transactionSize,
 } from './session/request-checks.js';
 export { withManagedFipsAdvice } from './sasl-problems.js';
-export { sequenceExhaustedError } from './out-of-numbers.js';
+export { sequenceExhaustedError } from './sequence-exhausted.js';
 export {
   compareSequence,
   hasExhaustedCounter,
@@ -59,7 +59,13 @@ export {
   nextSequenceOf,
   SEQUENCE_NUMBER,
 } from './sequence-numbers.js';
-export { parseConnections, parseDump, parseWatches, type ClientConnection, type SessionDump } from './session-words.js';
+export {
+  parseConnections,
+  parseDump,
+  parseWatches,
+  type ClientConnection,
+  type SessionDump,
+} from './session-reports.js';
 export { checkPath, joinPath, nodeName, parentPath } from './paths.js';
 
 export type { RoundTrip, RoundTripOptions };

@@ -12,7 +12,7 @@ import { groupByExistingDirectory } from '../../src/engine/docker/archive.js';
 import { EngineApiError, toZkdError } from '../../src/engine/docker/errors.js';
 import { pullCancelledError } from '../../src/engine/docker/images.js';
 import type * as port from '../../src/engine/engine.js';
-import type { SwarmHost } from '../../src/engine/swarm/places.js';
+import type { SwarmHost } from '../../src/engine/swarm/placement.js';
 import { readTar } from '../../src/runtime/streams/tar.js';
 import { FakeExec } from './fake-exec.js';
 import type { FakeCommand } from './fake-exec.js';

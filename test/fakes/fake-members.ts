@@ -14,7 +14,7 @@ import type { FakeContainer, FakeEngine } from './fake-engine.js';
 import { runEpochScript } from './fake-epoch.js';
 import type { FakeZooKeeper } from './fake-session.js';
 import { acceptsClient, parseCertificate, runTrustScript, trustStoreOf } from './fake-trust.js';
-import { countWatches, isSessionWord, formatSessionReport } from './session-words.js';
+import { countWatches, isSessionWord, formatSessionReport } from './session-reports.js';
 
 /** What a member does instead of serving well. */
 export interface Misbehaviour {

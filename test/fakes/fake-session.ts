@@ -23,7 +23,7 @@ import {
   toVersionNumber,
 } from '../../src/zookeeper/session/request-checks.js';
 import { type Caller, FakeTree, parentOf, treeFailure, type TreeEvent } from './fake-tree.js';
-import type { FakeClient } from './session-words.js';
+import type { FakeClient } from './session-reports.js';
 
 /** The port's methods that are a request. */
 export type FakeMethod = Exclude<

@@ -5,7 +5,7 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import Docker from 'dockerode';
 import { ZkdError } from '../../errors.js';
-import type { LogLine, LogOptions } from '../inside.js';
+import type { LogLine, LogOptions } from '../container-io.js';
 import type { DockerConnection } from './connection.js';
 import { EngineApiError } from './errors.js';
 import { createSender, type ModemRequest, type Modem, type SendRequest } from './modem.js';

@@ -3,7 +3,7 @@ import type { Engine, EngineEvent } from '../engine.js';
 import { containerCalls } from './container-calls.js';
 import { toEngineEvent, type EventMessage } from './containers.js';
 import { imageCalls, type FindCredentials } from './images.js';
-import { containerIoCalls } from './inside-calls.js';
+import { containerIoCalls } from './container-io-calls.js';
 import type { DockerLink } from './link.js';
 import { networkCalls } from './networks.js';
 import { stableEngineId } from './podman.js';

@@ -4,7 +4,7 @@
  * command that cannot be started also has a result: engine 20.10 returns exit code 126 and writes the cause to stdout.
  */
 import { retryUntil } from '../../runtime/async/retry-until.js';
-import type { AttachedExecOptions } from '../inside.js';
+import type { AttachedExecOptions } from '../container-io.js';
 import type { DockerClient } from './client.js';
 import { formatEnv } from './containers.js';
 import { EngineApiError } from './errors.js';

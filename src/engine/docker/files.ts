@@ -7,7 +7,7 @@ import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { retryWhile } from '../../runtime/async/retry-until.js';
 import { readTar } from '../../runtime/streams/tar.js';
-import type { StreamedFile } from '../inside.js';
+import type { StreamedFile } from '../container-io.js';
 import { hasEntry, groupByExistingDirectory, packArchive, unpackArchive, type ArchivedFile } from './archive.js';
 import type { DockerClient } from './client.js';
 import { EngineApiError, isApiError } from './errors.js';

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason, ZkdError } from '../../errors.js';
 import { advice, cmd } from '../../runtime/text/suggestion.js';
-import type { VolumeLocation } from './kept-volumes.js';
+import type { VolumeLocation } from './swarm-volumes.js';
 import type { Services } from './services.js';
 
 type Emptied = VolumeLocation & { readonly name: string };

@@ -1,7 +1,7 @@
 /** Describes a container on a swarm as a service with a single task that stays on its host. Pure. */
 import { formatEnv } from '../docker/containers.js';
 import type { ContainerSpec } from '../engine.js';
-import type { SwarmFile, SwarmPlacement } from './places.js';
+import type { SwarmFile, SwarmPlacement } from './placement.js';
 import { MIB } from '../../runtime/bytes.js';
 
 /** Labels that the adapter keeps on a service for itself. */

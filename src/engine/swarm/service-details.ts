@@ -3,7 +3,7 @@ import { ZkdError } from '../../errors.js';
 import { compare } from '../../runtime/compare.js';
 import { toUtc, parseEnvEntry } from '../docker/containers.js';
 import type { ContainerDetails, ContainerState } from '../engine.js';
-import type { SwarmHost } from './places.js';
+import type { SwarmHost } from './placement.js';
 import { SERVICE_LABEL } from './service-body.js';
 import type { SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
 

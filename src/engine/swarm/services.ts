@@ -10,9 +10,9 @@ import type { FindCredentials } from '../docker/images.js';
 import type { SidecarExecOptions, ContainerDetails, ExecResult, LabelFilter, LogLine, LogOptions } from '../engine.js';
 import { Jobs } from './jobs.js';
 import { compare } from '../../runtime/compare.js';
-import { SwarmVolumes } from './kept-volumes.js';
-import { SwarmFiles } from './placed-files.js';
-import { isHostUnavailable, type SwarmHost } from './places.js';
+import { SwarmVolumes } from './swarm-volumes.js';
+import { SwarmFiles } from './swarm-files.js';
+import { isHostUnavailable, type SwarmHost } from './placement.js';
 import { SERVICE_LABEL, toServiceBody, type SwarmContainerSpec } from './service-body.js';
 import {
   compareNewestFirst,

@@ -6,7 +6,7 @@ import type { ClientKind } from '../session/connect.js';
 import type { SessionOptions } from '../port.js';
 import { setExtraStdioProvider } from '../../runtime/process/extra-stdio.js';
 import { makeStepwiseCreate } from './create-with-acl.js';
-import { maskInheritedSockets } from './keep-sockets.js';
+import { maskInheritedSockets } from './inherited-sockets.js';
 import { makeOpenClient } from './open.js';
 import { ProtocolSession } from './protocol-session.js';
 

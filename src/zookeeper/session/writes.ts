@@ -10,7 +10,7 @@ import {
   lookUpSet,
   lookUpSetAcl,
   type CreateLookupContext,
-} from './look-up.js';
+} from './write-lookups.js';
 import type { AclEntry, CreateMode, CreateOptions, Stat, TransactionStep } from '../port.js';
 import type { Reads } from './reads.js';
 import {
@@ -23,7 +23,7 @@ import {
   toVersionNumber,
 } from './request-checks.js';
 import type { RequestLimit } from './request-limit.js';
-import { SequentialTracker } from './sequentials.js';
+import { SequentialTracker } from './sequential-tracker.js';
 import type { SessionConnection } from './session-connection.js';
 import type { SessionRequests } from './session-requests.js';
 import { toStat } from '../stat.js';

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { hasReason } from '../../errors.js';
-import type { SwarmFile } from './places.js';
+import type { SwarmFile } from './placement.js';
 import type { SwarmContainerSpec, ObjectReference, ServiceReferences } from './service-body.js';
 import type { SwarmApi } from './swarm-api.js';
 import type { ServiceSpec } from './swarm-json.js';

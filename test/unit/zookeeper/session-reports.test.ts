@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseConnections, parseDump, parseWatches } from '../../../src/zookeeper/session-words.js';
+import { parseConnections, parseDump, parseWatches } from '../../../src/zookeeper/session-reports.js';
 import { FOLLOWER, LEADER, SESSION } from '../../support/session-words.js';
 
 const EXPIRY = Date.parse('2026-12-17T06:03:39Z');

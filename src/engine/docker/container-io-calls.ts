@@ -1,5 +1,5 @@
 /** The calls of a Docker engine for what is inside a container: files, commands and the log. */
-import type { ContainerIoCalls } from '../inside.js';
+import type { ContainerIoCalls } from '../container-io.js';
 import { startAttachedExec } from './attached-exec.js';
 import { runExec } from './exec.js';
 import * as files from './files.js';

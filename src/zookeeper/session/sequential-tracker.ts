@@ -2,7 +2,7 @@
  * Tracks which requests created which ephemeral sequential nodes of a session. This is needed to find the node of a
  * request whose reply was lost.
  */
-import type { OwnSequentials } from './look-up.js';
+import type { OwnSequentials } from './write-lookups.js';
 
 export class SequentialTracker {
   readonly #answered = new Set<string>();
