@@ -42,7 +42,7 @@ export interface RestorePlan {
 }
 
 /** Returns the request for the `up` that creates the members. Questions are asked before it. */
-export const upRequest = (
+export const toUpRequest = (
   { name, pull, wait, timeoutMs, keepOnFailure }: RestoreRequest & { readonly name: string },
   { backup, explicitSettings }: { readonly backup: EnsembleFacts; readonly explicitSettings: ExplicitSettings },
 ) => ({
@@ -106,7 +106,7 @@ async function planWithNewestSnapshot(
     { settings, explicit: request.settings({}) },
     context.observer,
   );
-  const up = upRequest(request, { backup: ensemble, explicitSettings });
+  const up = toUpRequest(request, { backup: ensemble, explicitSettings });
   const members = await planRestoredMembers(up, context);
   const { data, files } = backup
     ? { data: state.source, files: backup.files }

@@ -21,7 +21,7 @@ import { archiveFolder } from './archive.js';
 import { FOLDERS, zxidIn } from './formats/data-files.js';
 import { epochAfter, createRestoreLog } from './formats/restore-log.js';
 import { formatPoint, parseLogPoint, type LogPoint } from './log-point.js';
-import { isPullSkipped, planRestore, rejectOlderImage, upRequest, type RestorePlan } from './plan-restore.js';
+import { isPullSkipped, planRestore, rejectOlderImage, toUpRequest, type RestorePlan } from './plan-restore.js';
 import type { RestoreRequest, RestoreResult } from './restore-request.js';
 import { checkCurrentDataBackup, backUpCurrentData, saveSource, type SaveOptions } from './safety-backup.js';
 import { removeUnusedSource } from './save-source.js';
@@ -64,7 +64,7 @@ export const restore = (request: RestoreRequest, given: UpContext): Promise<Rest
     if (sourceFile !== undefined && !dryRun) defer(() => removeUnusedSource(engine, name, sourceFile));
     if (earlier?.isFilled) {
       const result = await bringUp(
-        { ...UP_WITH_STORED_SETTINGS, ...upRequest(namedRequest, plan), explicitSettings: {}, dryRun },
+        { ...UP_WITH_STORED_SETTINGS, ...toUpRequest(namedRequest, plan), explicitSettings: {}, dryRun },
         context,
       );
       return { ...result, backup, saved: earlier.saved ?? null };
@@ -155,7 +155,7 @@ async function applyRestore(
   const { name } = request;
   const { engine, observer } = context;
   const { backup, data, state, id, source, sourceFile } = plan;
-  const up = upRequest(request, plan);
+  const up = toUpRequest(request, plan);
   await rejectOlderImage(engine, await prepareRestoreTarget(up, target, context), backup);
   await restartAfterKill(request, context);
   // With the logs since then, the user can still choose a later point in time.

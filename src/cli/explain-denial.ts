@@ -1,10 +1,10 @@
 /** Adds to the error of a denied request what is known about its cause, and how to get access. */
-import { checkPasswords, passwordsIn, type Connected, type Denial } from '../connection/index.js';
+import { checkPasswords, passwordsIn, type ConnectedSession, type Denial } from '../connection/index.js';
 import { ZkdError } from '../errors.js';
 import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { parentPath, RequestError, type Permission } from '../zookeeper/index.js';
 
-export interface DeniedCommand extends Connected {
+export interface DeniedCommand extends ConnectedSession {
   /** Whether the servers belong to an ensemble of zkd on the engine, so that `--super-user` can work. */
   readonly isOwn: boolean;
   readonly hasSuperUserFlag: boolean;

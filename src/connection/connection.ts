@@ -40,7 +40,7 @@ export class Connection {
   #access: Access;
   readonly #network: Network;
   readonly #probe: FourLetterProbe;
-  readonly #visits = new WorkPool(1);
+  readonly #probeSessions = new WorkPool(1);
 
   constructor(access: Access, network: Network) {
     this.servers = access.servers;
@@ -96,15 +96,15 @@ export class Connection {
    * Calls `work` with a session on one server, without the chroot. Undefined if ZooKeeper does not let it succeed.
    * Visits take turns, because simultaneous writes can cost an ensemble with slow disks its quorum.
    */
-  visit<T>(
+  withProbeSession<T>(
     address: Address,
     options: Partial<SessionOptions>,
     work: (session: ZooKeeperSession) => Promise<T>,
   ): Promise<T | undefined> {
-    return this.#visits.run(() => this.#visit(address, { ...options, isProbe: true }, work));
+    return this.#probeSessions.run(() => this.#runProbeSession(address, { ...options, isProbe: true }, work));
   }
 
-  async #visit<T>(
+  async #runProbeSession<T>(
     address: Address,
     options: Partial<SessionOptions>,
     work: (session: ZooKeeperSession) => Promise<T>,

@@ -4,7 +4,7 @@ export type { DistinctServer } from './find-servers.js';
 export { describeBalancer, PASS_EACH_SERVER } from './balancer-advice.js';
 export { checkPasswords, passwordsIn, type Denial } from './check-passwords.js';
 export { withRenewedKeys } from './renew-keys.js';
-export { OpenSessions, type Connected } from './open-sessions.js';
+export { OpenSessions, type ConnectedSession } from './open-sessions.js';
 export { parseCredentials, readCredentials, type Credentials } from './credentials.js';
 
 /** Loaded only if TLS files are given. */

@@ -2,7 +2,7 @@
 import type { SessionOptions, ZooKeeperSession } from '../zookeeper/index.js';
 import type { Connection } from './connection.js';
 
-export interface Connected {
+export interface ConnectedSession {
   readonly session: ZooKeeperSession;
   readonly connection: Connection;
 }
@@ -12,7 +12,7 @@ export class OpenSessions {
   hasConnected = false;
   readonly #sessions = new Map<Promise<ZooKeeperSession>, ZooKeeperSession | undefined>();
 
-  async open(connection: Connection, options: Partial<SessionOptions>): Promise<Connected> {
+  async open(connection: Connection, options: Partial<SessionOptions>): Promise<ConnectedSession> {
     // A task that runs for months opens many sessions. Those that have failed or ended are forgotten.
     for (const [key, session] of this.#sessions)
       if (session?.state === 'closed' || session?.state === 'expired') this.#sessions.delete(key);

@@ -163,7 +163,7 @@ async function checkAnonymousWrites(
     if (attempts.every(({ outcome }) => outcome === 'closed')) return false;
     if (attempts.every(({ outcome }) => outcome !== 'done')) return undefined;
   }
-  return connection.visit(address, { ...context, auth: [] }, (session) =>
+  return connection.withProbeSession(address, { ...context, auth: [] }, (session) =>
     session.getAcl('/').then(
       ({ acl }) =>
         acl.some(

@@ -24,7 +24,7 @@ export async function readEphemerals(
   if (!isLeader) return { ephemeralBytes, orphans: undefined };
   const suspects = [...dump.ephemerals.keys()].filter((id) => !dump.timeouts.has(id));
   if (suspects.length === 0) return { ephemeralBytes, orphans: [] };
-  const orphans = await context.connection.visit(
+  const orphans = await context.connection.withProbeSession(
     address,
     { timeoutMs: SESSION_TIMEOUT_MS, signal: context.signal },
     async (session) => {

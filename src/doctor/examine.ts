@@ -72,7 +72,9 @@ export async function examine(request: DoctorRequest): Promise<Facts> {
   const tree =
     healthyAddresses[0] &&
     onTreeProgress &&
-    (await connection.visit(healthyAddresses[0], { signal }, (session) => surveyTree(session, signal, onTreeProgress)));
+    (await connection.withProbeSession(healthyAddresses[0], { signal }, (session) =>
+      surveyTree(session, signal, onTreeProgress),
+    ));
   if (onTreeProgress && !tree) request.warn('the tree cannot be read: "zkd znode du /" says why');
   const sessions = await readEphemerals(
     members.some(isBalanced) ? undefined : healthyAddresses.at(-1),

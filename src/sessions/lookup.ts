@@ -3,7 +3,7 @@ import {
   describeBalancer,
   loadServerInspector,
   type DistinctServer,
-  type Connected,
+  type ConnectedSession,
   type InspectorOptions,
 } from '../connection/index.js';
 import { hasReason } from '../errors.js';
@@ -25,7 +25,7 @@ export interface Owners {
   readonly of: (session: string | null, declared: DeclaredOwner | null) => Owner;
 }
 
-export interface LookupContext extends Connected, InspectorOptions {
+export interface LookupContext extends ConnectedSession, InspectorOptions {
   readonly signal: AbortSignal;
   /** Called if the result lacks something that could not be read. */
   readonly onPartial: () => void;

@@ -17,7 +17,7 @@ import { SessionOwners, type SessionLoad } from './session-owners.js';
 import { describeFailure, type Ensemble } from './targets.js';
 
 /** One interval. */
-export interface Load {
+export interface LoadReport {
   /** The end of the interval. */
   readonly time: string;
   readonly members: readonly MemberLoad[];
@@ -29,7 +29,7 @@ export interface Load {
   readonly notes: readonly string[];
 }
 
-export interface LoadRequest extends SeriesOptions {
+export interface WatchLoadRequest extends SeriesOptions {
   /** It is called again from time to time, because members and their addresses change. */
   readonly findEnsemble: () => Promise<Ensemble>;
   readonly intervalMs: number;
@@ -49,7 +49,7 @@ const MAX_FAILED_SEARCHES = 2;
  * Takes the first samples, and rejects if no server answers. After that, outages are part of the result. The caller
  * aborts the signal at the end, because slow servers may still have open requests.
  */
-export async function watchLoad(request: LoadRequest): Promise<AsyncIterable<Load>> {
+export async function watchLoad(request: WatchLoadRequest): Promise<AsyncIterable<LoadReport>> {
   const series = await startSeries(request);
   const measurements = await unlessAborted(series.findTotalOutage(), request.signal);
   if (!measurements) return measureIntervals(series, request);
@@ -62,12 +62,15 @@ export async function watchLoad(request: LoadRequest): Promise<AsyncIterable<Loa
   throw new ZkdError('zookeeper-unavailable', message, { suggestions });
 }
 
-function startSeries(request: LoadRequest, previous?: SampleSeries): Promise<SampleSeries> {
+function startSeries(request: WatchLoadRequest, previous?: SampleSeries): Promise<SampleSeries> {
   const starting = request.findEnsemble().then((ensemble) => SampleSeries.start(ensemble, request, previous));
   return unlessAborted(starting, request.signal);
 }
 
-async function* measureIntervals(first: SampleSeries, request: LoadRequest): AsyncGenerator<Load, void, undefined> {
+async function* measureIntervals(
+  first: SampleSeries,
+  request: WatchLoadRequest,
+): AsyncGenerator<LoadReport, void, undefined> {
   const { intervalMs, count, signal } = request;
   const owners = new SessionOwners(request.queryEngine);
   let series = first;
@@ -97,7 +100,11 @@ function isSearchDue({ hasOutage }: SampleSeries, searchedAtMs: number): boolean
   return performance.now() - searchedAtMs >= (hasOutage ? SEARCH_INTERVAL_IN_OUTAGE_MS : SEARCH_INTERVAL_MS);
 }
 
-async function describeLoad(measurements: readonly Measurement[], owners: SessionOwners, limit: number): Promise<Load> {
+async function describeLoad(
+  measurements: readonly Measurement[],
+  owners: SessionOwners,
+  limit: number,
+): Promise<LoadReport> {
   const time = new Date().toISOString();
   const sessions = rankSessions(measurements)?.slice(0, limit);
   return {

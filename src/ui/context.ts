@@ -1,5 +1,5 @@
 /** What the server of the page works with. The command provides it. */
-import type { Connected, Connection, InspectorOptions } from '../connection/index.js';
+import type { ConnectedSession, Connection, InspectorOptions } from '../connection/index.js';
 import type { Engine } from '../engine/index.js';
 import type { Suggestion } from '../runtime/text/suggestion.js';
 import type { ServerProbe } from '../zookeeper/index.js';
@@ -17,7 +17,7 @@ export interface UiContext {
   readonly inspectorOptions: InspectorOptions;
   readonly engine: () => Promise<Engine>;
   readonly connection: () => Promise<Connection>;
-  readonly connect: () => Promise<Connected>;
+  readonly connect: () => Promise<ConnectedSession>;
   /** Completes commands, so that they work on the same ensemble. */
   readonly renderSuggestions: (commands: readonly Suggestion[]) => string[];
 }

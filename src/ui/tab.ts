@@ -1,5 +1,5 @@
 /** The feeds of one tab of a browser. They share a session, which takes their watches with it when the tab closes. */
-import type { Connected } from '../connection/index.js';
+import type { ConnectedSession } from '../connection/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { retryUntilAborted } from '../runtime/async/retry-during-outage.js';
 import { closeWhenReconnected, type Feed, type FeedContext } from './feeds/feed.js';
@@ -20,7 +20,7 @@ export class Tab {
   readonly #context: ServerContext;
   readonly #send: (line: string) => Promise<unknown>;
   readonly #runningFeeds = new Map<string, AbortController>();
-  #connecting: Promise<Connected> | undefined;
+  #connecting: Promise<ConnectedSession> | undefined;
 
   constructor(context: ServerContext, send: (line: string) => Promise<unknown>) {
     this.#context = context;
@@ -69,7 +69,7 @@ export class Tab {
     });
   }
 
-  async #connect(signal: AbortSignal): Promise<Connected> {
+  async #connect(signal: AbortSignal): Promise<ConnectedSession> {
     const earlier = this.#connecting;
     const existing = await earlier?.catch(() => undefined);
     signal.throwIfAborted();

@@ -123,7 +123,7 @@ it('checks each server of a name, and verifies that name with TLS', async () => 
     warnings: [],
   });
   const address = { host: '127.0.0.2', port, name: 'localhost' };
-  expect(await connection.visit(address, {}, async ({ state }) => state)).toBe('connected');
+  expect(await connection.withProbeSession(address, {}, async ({ state }) => state)).toBe('connected');
   expect((await checkExternalServers(connectTo('other'), { probe: queryServer })).status.healthy).toBe(false);
 });
 

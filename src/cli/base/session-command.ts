@@ -8,7 +8,7 @@ import {
   parseCredentials,
   readCredentials,
   type Access,
-  type Connected,
+  type ConnectedSession,
   type Credentials,
   type InspectorOptions,
 } from '../../connection/index.js';
@@ -29,7 +29,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   protected readonly sessions = new OpenSessions();
   #isEngineUnavailable = false;
   /** The latest session with the first side. */
-  #firstSide: (Connected & { readonly flags: Flags }) | undefined;
+  #firstSide: (ConnectedSession & { readonly flags: Flags }) | undefined;
   /**
    * Leaves sessions and their ephemeral nodes to expire at the servers, and ends the process together with the command.
    */
@@ -58,7 +58,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return this.inSession(flags, (session, _, connection) => work(this.lookupContext(flags, { session, connection })));
   }
 
-  protected lookupContext(flags: Flags, connected: Connected): LookupContext {
+  protected lookupContext(flags: Flags, connected: ConnectedSession): LookupContext {
     const inspectorOptions = this.inspectorOptions(flags, 'cannot tell which containers they are');
     return {
       ...connected,
@@ -104,7 +104,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   /** Opens a session with the ensemble that the flags select. It is closed at the end of the command. */
-  protected async connect(flags: Flags): Promise<Connected> {
+  protected async connect(flags: Flags): Promise<ConnectedSession> {
     if (this.isFromSharedVariable('ephemeral')) await this.#rejectEnsembleVariable(flags);
     const connected = await this.#open(flags, firstSide(flags), await this.#credentials(flags));
     this.#firstSide = { ...connected, flags };
@@ -145,7 +145,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   /** Opens a session with the ensemble of the second path; undefined if both paths are in the same ensemble. */
-  protected async connectOtherSide(flags: Flags & OtherSideFlagValues): Promise<Connected | undefined> {
+  protected async connectOtherSide(flags: Flags & OtherSideFlagValues): Promise<ConnectedSession | undefined> {
     const { 'to-connect': connect, 'to-cluster': cluster, 'to-auth-file': authFile } = flags;
     if (connect === undefined && cluster === undefined) {
       const strayFlag =
@@ -186,7 +186,12 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return new Connection(access, this.context);
   }
 
-  async #open(flags: Flags, selection: TargetSelection, auth: Credentials, needsTls = false): Promise<Connected> {
+  async #open(
+    flags: Flags,
+    selection: TargetSelection,
+    auth: Credentials,
+    needsTls = false,
+  ): Promise<ConnectedSession> {
     const connection = await this.#connection(flags, selection, auth, needsTls);
     try {
       const connected = await this.sessions.open(connection, {

@@ -1,7 +1,7 @@
 /** Formats one interval of `cluster top`. */
 import stringWidth from 'string-width';
 import { formatSize } from '../../runtime/text/quantities.js';
-import { describeFailure, type Load, type MemberLoad, type PathLoad, type SessionLoad } from '../../top/index.js';
+import { describeFailure, type LoadReport, type MemberLoad, type PathLoad, type SessionLoad } from '../../top/index.js';
 import { asLine, type Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';
 import { countRows, wrapLine } from '../terminal/wrap.js';
@@ -81,7 +81,7 @@ function renderRanking<Row>(
 }
 
 /** Returns the lines for a window with so many rows. The rankings lose entries to fit it; the view cuts the rest. */
-export function renderLoad(load: Load, layout: TableLayout, height = Infinity): string[] {
+export function renderLoad(load: LoadReport, layout: TableLayout, height = Infinity): string[] {
   const { style, width } = layout;
   const errors = load.members.flatMap((member) => (member.error === null ? [] : describeFailure(member)));
   const members = [

@@ -9,14 +9,14 @@ import { createLiveView, type LiveView } from '../../cli/terminal/live-view.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { formatDurationMs, parseWholeNumber } from '../../runtime/text/quantities.js';
 import type { Suggestion } from '../../runtime/text/suggestion.js';
-import { watchLoad, type Load } from '../../top/index.js';
+import { watchLoad, type LoadReport } from '../../top/index.js';
 
 const numberFlag = custom<number>({
   helpValue: 'N',
   parse: async (input, _context, { name }) => parseWholeNumber(input, `--${name}`, 1, 1_000_000),
 });
 
-export default class ClusterTop extends ProbeCommand<Load> {
+export default class ClusterTop extends ProbeCommand<LoadReport> {
   static override exits: readonly ExitCodeName[] = ['not-found', 'zookeeper-unavailable'];
   static override summary = 'Show the load of each member, and the busiest sessions and paths.';
   static override description = `Works with any ZooKeeper. For each member it shows the requests per second, latencies, fsync time and queue of the last interval. Below are the busiest sessions with their containers, and the busiest top-level paths.
@@ -41,10 +41,10 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
   protected override isStream = true;
   #view: LiveView | undefined;
 
-  async run(): Promise<Load> {
+  async run(): Promise<LoadReport> {
     const parsed = await this.parse(ClusterTop);
     const flags = await this.withNameArgument(parsed.flags, parsed.args.name);
-    let last: Load | undefined;
+    let last: LoadReport | undefined;
     const finished = new AbortController();
     const watch = async (signal: AbortSignal): Promise<void> => {
       const loads = await watchLoad({
@@ -68,7 +68,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
       }
     };
     await this.stream(watch).finally(() => finished.abort());
-    return last as Load;
+    return last as LoadReport;
   }
 
   protected override printWarning(warning: Suggestion): void {
@@ -84,7 +84,7 @@ On a terminal the view is redrawn in place. Elsewhere each interval is appended,
     this.#view.show([this.style.stdout.faint(`Measuring for ${formatDurationMs(intervalMs)}`)]);
   }
 
-  async #show(load: Load): Promise<void> {
+  async #show(load: LoadReport): Promise<void> {
     const style = this.style.stdout;
     if (this.#view) {
       this.#view.show(renderLoad(load, this.layout, this.#view.getHeight()), load.time);

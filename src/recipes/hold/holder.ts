@@ -1,6 +1,6 @@
 /** What a process needs to take locks and to work under them. */
 import type { OpenSessions } from '../../connection/index.js';
-import { type Connected } from '../../connection/index.js';
+import { type ConnectedSession } from '../../connection/index.js';
 import type { Watchdog } from '../../runtime/watchdog/watchdog-client.js';
 import type { ServerTicks, ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Acquired } from './acquire.js';
@@ -9,7 +9,7 @@ import type { HoldRules } from './hold-rules.js';
 export interface HolderContext {
   readonly env: NodeJS.ProcessEnv;
   /** Opens a session, as one of `sessions`. Closing them releases the locks. */
-  connect(): Promise<Connected>;
+  connect(): Promise<ConnectedSession>;
   readonly sessions: OpenSessions;
   /** Aborts when the holder is asked to end. After `handOverSignals` it returns a new signal. */
   interruption(): AbortSignal;

@@ -1,5 +1,5 @@
 /** Waits for a lock through outages, and says what it waits for. */
-import type { Connected } from '../../connection/index.js';
+import type { ConnectedSession } from '../../connection/index.js';
 import { hasCode, hasReason, messageOf, ZkdError } from '../../errors.js';
 import { retryDuringOutage } from '../../runtime/async/retry-during-outage.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
@@ -60,7 +60,7 @@ export function takeLock(holder: HolderContext, request: LockRequest): Promise<L
 
 async function acquireIn(
   holder: HolderContext,
-  { session, connection }: Connected,
+  { session, connection }: ConnectedSession,
   { path, contender, waitMs, graceMs }: LockRequest,
 ): Promise<LockGrant & { readonly queuedAt: number }> {
   let queuedAt: number | undefined;

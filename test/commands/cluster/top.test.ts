@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import type { Load } from '../../../src/top/index.js';
+import type { LoadReport } from '../../../src/top/index.js';
 import type { FourLetterProbe } from '../../../src/zookeeper/index.js';
 import { useFakeHostPorts } from '../../fakes/fake-host-ports.js';
 import { stepByStep, type RunOptions } from '../../support/run-command.js';
@@ -88,15 +88,15 @@ const ask: FourLetterProbe = async ({ port }, word, { timeoutMs, signal }) => {
 const top = (line: string, options: RunOptions = {}) =>
   world.run('cluster:top', line.split(' '), { queryServer: world.members.probeWith(ask), ...options });
 
-async function measure(line: string, options?: RunOptions): Promise<Load[]> {
+async function measure(line: string, options?: RunOptions): Promise<LoadReport[]> {
   const { stdout, stderr, exitCode } = await top(`${line} --json`, options);
   expect(exitCode, stdout + stderr).toBe(0);
   const lines = stdout.trimEnd().split('\n');
-  return lines.map((one) => JSON.parse(one) as Load);
+  return lines.map((one) => JSON.parse(one) as LoadReport);
 }
 
 const about = (value: number): number => expect.closeTo(value, -0.5) as number;
-const ratesOf = (loads: readonly Load[], index: number): (number | null | undefined)[] =>
+const ratesOf = (loads: readonly LoadReport[], index: number): (number | null | undefined)[] =>
   loads.map(({ members }) => members[index]?.requestsPerSecond);
 
 describe('cluster top', () => {

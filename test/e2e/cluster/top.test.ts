@@ -1,7 +1,7 @@
 /** `cluster top`, `cluster query` and the child watches of `session ls`, on real servers with a real client. */
 import { beforeAll, expect, it } from 'vitest';
 import type { SessionEntry } from '../../../src/sessions/index.js';
-import type { Load, MemberResponse } from '../../../src/top/index.js';
+import type { LoadReport, MemberResponse } from '../../../src/top/index.js';
 import { openSession, parseConnectString, type ZooKeeperSession } from '../../../src/zookeeper/index.js';
 import { succeed, useEnsembles } from '../../support/story.js';
 
@@ -22,7 +22,7 @@ it('top finds the busy session and path, and counts each write once', async () =
   const writing = (async () => {
     while (!done.signal.aborted) await client.set('/busy_app', Buffer.from('x'));
   })();
-  const measuring = succeed<Load>(['cluster', 'top', '--connect', connect, '--interval', '1s', '--count', '1']);
+  const measuring = succeed<LoadReport>(['cluster', 'top', '--connect', connect, '--interval', '1s', '--count', '1']);
   const load = await measuring.finally(() => done.abort());
   await writing;
 

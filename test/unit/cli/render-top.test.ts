@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { renderLoad } from '../../../src/cli/render/top.js';
 import { PLAIN_STYLE } from '../../../src/cli/terminal/style.js';
-import type { Load, MemberLoad, PathLoad } from '../../../src/top/index.js';
+import type { LoadReport, MemberLoad, PathLoad } from '../../../src/top/index.js';
 
 const member: MemberLoad = {
   id: 1,
@@ -25,7 +25,7 @@ const paths = Array.from({ length: 50 }, (_, index): PathLoad => ({
   readBytesPerSecond: 80,
   writtenBytesPerSecond: 0,
 }));
-const load: Load = { time: '', members: [member], sessions: null, paths, notes: ['Sessions are missing.'] };
+const load: LoadReport = { time: '', members: [member], sessions: null, paths, notes: ['Sessions are missing.'] };
 const layout = { style: PLAIN_STYLE, width: 80 };
 
 it('a low window loses the least busy paths, and keeps the members and the notes', () => {

@@ -1,13 +1,13 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { Connected } from '../../../src/connection/index.js';
+import type { ConnectedSession } from '../../../src/connection/index.js';
 import { trackSessions } from '../../../src/ui/own-sessions.js';
 import { createConfigurationWorld } from '../../support/worlds/configuration-world.js';
 
 it("a session counts as the page's own while it is opened, and after its end", async () => {
   const world = await createConfigurationWorld();
   const { connect, listOwnSessions } = trackSessions({
-    connect: () => setImmediate().then(async () => ({ session: await world.open() }) as Connected),
+    connect: () => setImmediate().then(async () => ({ session: await world.open() }) as ConnectedSession),
   });
   const [{ session: first }, whileOpening] = await Promise.all([connect(), listOwnSessions()]);
   expect(whileOpening).toEqual([first.id]);

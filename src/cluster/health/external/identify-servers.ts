@@ -79,7 +79,7 @@ async function readBySession(
   address: Address,
   { timeoutMs, signal }: ProbeOptions,
 ): Promise<Membership | undefined> {
-  return connection.visit(address, { timeoutMs, ...(signal && { signal }) }, async (session) => {
+  return connection.withProbeSession(address, { timeoutMs, ...(signal && { signal }) }, async (session) => {
     const config = await session.get('/zookeeper/config').catch(() => undefined);
     const { servers } = parseServerConfiguration(config?.data.toString() ?? '');
     const byte = Number(BigInt(session.id) >> 56n);
