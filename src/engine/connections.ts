@@ -13,21 +13,21 @@ const LISTENING = '0A';
 
 /** Undefined if the container does not run, or has no `cat`. */
 export async function readConnections(engine: Engine, containerId: string): Promise<OpenConnection[] | undefined> {
-  const read = await engine
+  const result = await engine
     .exec(containerId, { command: ['cat', '/proc/net/tcp', '/proc/net/tcp6'] })
     .catch(() => undefined);
-  const table = read?.stdout.toString() ?? '';
+  const table = result?.stdout.toString() ?? '';
   if (!table.includes('local_address')) return undefined;
   const rows = table.matchAll(/^ *\d+: \w+:(\w{4}) ([\dA-F]{8}|[\dA-F]{32}):(\w{4}) (\w\w)(?: +\S+){5} +(\d+)/gm);
   // Without an inode, the program has closed it.
   return [...rows].flatMap(([, local = '', hex = '', remote = '', state, inode]) =>
     state === LISTENING || inode === '0'
       ? []
-      : { localPort: parseInt(local, 16), address: addressOf(hex), port: parseInt(remote, 16) },
+      : { localPort: parseInt(local, 16), address: parseAddress(hex), port: parseInt(remote, 16) },
   );
 }
 
-function addressOf(hex: string): string {
+function parseAddress(hex: string): string {
   const bytes = Buffer.from(hex, 'hex').swap32();
   if (bytes.length === 4) return bytes.join('.');
   return new SocketAddress({ family: 'ipv6', address: bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:') }).address;

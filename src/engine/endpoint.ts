@@ -103,7 +103,7 @@ function fromContext(name: string, source: string, machine: Machine): EngineConn
   const id = createHash('sha256').update(name).digest('hex');
   const contexts = join(dockerConfigDir(machine), 'contexts');
   const meta = readJson(join(contexts, 'meta', id, 'meta.json'), machine);
-  if (meta === undefined) throw unknownContext(name, contexts, machine);
+  if (meta === undefined) throw unknownContextError(name, contexts, machine);
   const docker = getProperty(getProperty(meta, 'Endpoints'), 'docker');
   const host = getProperty(docker, 'Host');
   if (typeof host !== 'string' || host === '') return fromDefaultSocket(machine);
@@ -114,7 +114,7 @@ function fromContext(name: string, source: string, machine: Machine): EngineConn
   return fromUrl(host, source, tls, verify);
 }
 
-function unknownContext(name: string, contexts: string, machine: Machine): ZkdError {
+function unknownContextError(name: string, contexts: string, machine: Machine): ZkdError {
   const known = machine
     .list(join(contexts, 'meta'))
     .map((id) => getProperty(readJson(join(contexts, 'meta', id, 'meta.json'), machine), 'Name'))
@@ -147,37 +147,37 @@ function tlsOfEnvironment(machine: Machine): TlsMaterial | undefined {
 }
 
 function pemFiles(folder: string, machine: Machine): Omit<TlsMaterial, 'verify'> {
-  const there = (['ca', 'cert', 'key'] as const).map((name) => [name, join(folder, `${name}.pem`)] as const);
-  return Object.fromEntries(there.filter(([, path]) => machine.exists(path)));
+  const candidates = (['ca', 'cert', 'key'] as const).map((name) => [name, join(folder, `${name}.pem`)] as const);
+  return Object.fromEntries(candidates.filter(([, path]) => machine.exists(path)));
 }
 
 function fromUrl(text: string, source: string, tls: TlsMaterial | undefined, verifyByDefault = true): EngineConnection {
   const path = /^(?:unix|npipe):\/\/(.*)$/.exec(text)?.[1];
   if (path !== undefined) {
-    if (!path.startsWith('/')) throw malformed(source, 'the socket path is not absolute');
+    if (!path.startsWith('/')) throw invalidUrlError(source, 'the socket path is not absolute');
     return unixConnection(path, source, text);
   }
   if (!/^(?:tcp|http|https|ssh):\/\//.test(text) || !URL.canParse(text))
-    throw malformed(source, 'it is not a URL that zkd supports');
+    throw invalidUrlError(source, 'it is not a URL that zkd supports');
   // The URL parser applies only generic rules to port and host of tcp: and ssh: URLs. Parsed as an http: URL, they are
   // checked strictly enough.
   const scheme = text.slice(0, text.indexOf(':'));
   const httpText = text.replace(/^[a-z]+:/, 'http:');
-  if (!URL.canParse(httpText)) throw malformed(source, 'it is not a URL that zkd supports');
+  if (!URL.canParse(httpText)) throw invalidUrlError(source, 'it is not a URL that zkd supports');
   const url = new URL(httpText);
-  if (url.password !== '') throw malformed(source, 'a password in it is not supported');
-  if (url.search !== '' || url.hash !== '') throw malformed(source, 'it has a query or a fragment');
+  if (url.password !== '') throw invalidUrlError(source, 'a password in it is not supported');
+  if (url.search !== '' || url.hash !== '') throw invalidUrlError(source, 'it has a query or a fragment');
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   // The parser drops a port that is http's default.
-  const written = /:(\d+)(?:\/|$)/.exec(text.slice(text.indexOf('//') + 2))?.[1];
-  const port = written === undefined ? undefined : Number(written);
+  const portText = /:(\d+)(?:\/|$)/.exec(text.slice(text.indexOf('//') + 2))?.[1];
+  const port = portText === undefined ? undefined : Number(portText);
   const remoteHost = remoteHostOf(host);
 
   if (scheme === 'ssh') {
     const user = decodeURIComponent(url.username);
     // ssh(1) would interpret a leading dash as an option.
     if (host.startsWith('-') || user.startsWith('-'))
-      throw malformed(source, 'host and user must not start with a dash');
+      throw invalidUrlError(source, 'host and user must not start with a dash');
     const socketPath = url.pathname === '/' ? undefined : url.pathname;
     const transport = {
       kind: 'ssh',
@@ -188,12 +188,12 @@ function fromUrl(text: string, source: string, tls: TlsMaterial | undefined, ver
     } as const;
     return { endpoint: { kind: 'ssh', url: text, remoteHost, source }, transport };
   }
-  if (url.username !== '') throw malformed(source, 'a user in it is not supported');
-  if (url.pathname !== '/') throw malformed(source, 'it has a path');
+  if (url.username !== '') throw invalidUrlError(source, 'a user in it is not supported');
+  if (url.pathname !== '/') throw invalidUrlError(source, 'it has a path');
   const material =
     scheme === 'http' ? undefined : (tls ?? (scheme === 'https' ? { verify: verifyByDefault } : undefined));
-  const wanted = port ?? (material === undefined ? 2375 : 2376);
-  const transport = { kind: 'tcp', host, port: wanted, ...(material && { tls: material }) } as const;
+  const effectivePort = port ?? (material === undefined ? 2375 : 2376);
+  const transport = { kind: 'tcp', host, port: effectivePort, ...(material && { tls: material }) } as const;
   return { endpoint: { kind: 'tcp', url: text, remoteHost, source }, transport };
 }
 
@@ -207,8 +207,8 @@ export function remoteHostOf(host: string): string | null {
 }
 
 /** The message does not contain the URL, because it may include a password. */
-function malformed(source: string, why: string): ZkdError {
-  return new ZkdError('usage', `The engine's URL (${source}) cannot be used: ${why}`, {
+function invalidUrlError(source: string, problem: string): ZkdError {
+  return new ZkdError('usage', `The engine's URL (${source}) cannot be used: ${problem}`, {
     suggestions: [
       `Give it as unix:///var/run/docker.sock, tcp://host:2376 or ssh://user@host (also: http, https, npipe)`,
       cmd`docker context ls`,
@@ -224,8 +224,8 @@ export function readJson(path: string, machine: Machine): unknown {
   } catch (error) {
     // Using the default socket instead could change another engine than the intended one.
     // A syntax error quotes the text around it, which may be a password.
-    const why = error instanceof SyntaxError ? 'it is not valid JSON' : messageOf(error);
-    throw new ZkdError('usage', `The docker configuration ${path} cannot be read: ${why}`);
+    const problem = error instanceof SyntaxError ? 'it is not valid JSON' : messageOf(error);
+    throw new ZkdError('usage', `The docker configuration ${path} cannot be read: ${problem}`);
   }
 }
 

@@ -22,21 +22,22 @@ export type { EndpointOptions } from './endpoint.js';
 export async function openEngine(options: EndpointOptions = {}): Promise<Engine> {
   const { dockerHost, context } = options;
   if (dockerHost?.includes(','))
-    return openFirst(dockerHost.split(',').map((one) => ({ ...options, dockerHost: one })));
-  if (context?.includes(',')) return openFirst(context.split(',').map((one) => ({ ...options, context: one })));
-  return openOne(options);
+    return openFirstAvailable(dockerHost.split(',').map((choice) => ({ ...options, dockerHost: choice })));
+  if (context?.includes(','))
+    return openFirstAvailable(context.split(',').map((choice) => ({ ...options, context: choice })));
+  return openSingleEngine(options);
 }
 
 /** Of several managers of a swarm, the first one that answers: some may be lost. */
-async function openFirst(choices: readonly EndpointOptions[]): Promise<Engine> {
-  const engines = await Promise.all(choices.map(openOne));
-  const answering = engines.map((engine) => engine.swarm.listHosts().then(() => engine));
-  const first = await Promise.any(answering).catch(() => undefined);
+async function openFirstAvailable(choices: readonly EndpointOptions[]): Promise<Engine> {
+  const engines = await Promise.all(choices.map(openSingleEngine));
+  const probes = engines.map((engine) => engine.swarm.listHosts().then(() => engine));
+  const first = await Promise.any(probes).catch(() => undefined);
   await Promise.all(engines.filter((engine) => engine !== first).map((engine) => engine.close()));
-  return first ?? (await (answering[0] ?? Promise.reject(new TypeError('No engine is named'))));
+  return first ?? (await (probes[0] ?? Promise.reject(new TypeError('No engine is named'))));
 }
 
-async function openOne(options: EndpointOptions): Promise<Engine> {
+async function openSingleEngine(options: EndpointOptions): Promise<Engine> {
   const machine = thisMachine();
   const connection = await withEffectiveHost(resolveEndpoint(options, machine));
   const { createSwarmEngine } = await import('./swarm/swarm-engine.js');

@@ -42,7 +42,7 @@ export function registryOf(reference: string): string {
 export async function findCredentials(
   reference: string,
   machine: Machine,
-  ask: typeof askHelper = askHelper,
+  query: typeof queryHelper = queryHelper,
   signal?: AbortSignal,
 ): Promise<CredentialLookup> {
   const registry = registryOf(reference);
@@ -50,9 +50,9 @@ export async function findCredentials(
   try {
     const file = readJson(`${dockerConfigDir(machine)}/config.json`, machine);
     const helper = getProperty(getProperty(file, 'credHelpers'), key) ?? getProperty(file, 'credsStore');
-    const isHelped = typeof helper === 'string' && helper !== '';
-    const credentials = isHelped
-      ? await ask(helper, key, machine, signal)
+    const hasHelper = typeof helper === 'string' && helper !== '';
+    const credentials = hasHelper
+      ? await query(helper, key, machine, signal)
       : storedCredentials(getProperty(file, 'auths'), key);
     return { registry, credentials, problem: null };
   } catch (error) {
@@ -65,7 +65,7 @@ const hostOf = (key: string): string => key.replace(/^https?:\/\//, '').replace(
 
 function storedCredentials(auths: unknown, key: string): RegistryCredentials | null {
   if (typeof auths !== 'object' || auths === null) return null;
-  const name = key in auths ? key : Object.keys(auths).find((one) => hostOf(one) === hostOf(key));
+  const name = key in auths ? key : Object.keys(auths).find((storedKey) => hostOf(storedKey) === hostOf(key));
   const entry = name === undefined ? undefined : getProperty(auths, name);
   const text = (field: string): string | undefined => {
     const value = getProperty(entry, field);
@@ -80,7 +80,7 @@ function storedCredentials(auths: unknown, key: string): RegistryCredentials | n
 }
 
 /** Runs `docker-credential-NAME get`. Null if the helper has nothing for this registry. */
-async function askHelper(
+async function queryHelper(
   name: string,
   key: string,
   { env }: Machine,

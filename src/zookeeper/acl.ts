@@ -51,21 +51,21 @@ const DIGEST_ID =
 export function parseAclEntry(text: string): AclEntry {
   const first = text.indexOf(':');
   const last = text.lastIndexOf(':');
-  if (first < 1 || first === last) throw invalid(text, 'it does not have the form scheme:id:permissions');
+  if (first < 1 || first === last) throw invalidEntryError(text, 'it does not have the form scheme:id:permissions');
   const letters = text.slice(last + 1);
-  const unknown = Array.from(letters).find((given) => !PERMISSIONS.some(({ letter }) => letter === given));
+  const unknown = Array.from(letters).find((character) => !PERMISSIONS.some(({ letter }) => letter === character));
   if (unknown !== undefined)
-    throw invalid(text, `"${unknown}" is not a permission; the permissions are c, d, r, w and a`);
-  if (letters === '') throw invalid(text, 'it has no permissions; the permissions are c, d, r, w and a');
+    throw invalidEntryError(text, `"${unknown}" is not a permission; the permissions are c, d, r, w and a`);
+  if (letters === '') throw invalidEntryError(text, 'it has no permissions; the permissions are c, d, r, w and a');
   const entry = {
     scheme: text.slice(0, first),
     id: text.slice(first + 1, last),
     permissions: PERMISSIONS.filter(({ letter }) => letters.includes(letter)).map(({ name }) => name),
   };
   if (entry.scheme === 'world' && entry.id !== 'anyone')
-    throw invalid(text, 'the only id of the scheme world is anyone');
+    throw invalidEntryError(text, 'the only id of the scheme world is anyone');
   if (entry.scheme === 'digest' && !DIGEST_ID.test(entry.id)) {
-    throw invalid(
+    throw invalidEntryError(
       text,
       'the id of a digest is user:hash, where hash is the SHA-1 of user:password in base64, or the digest that the servers are set to',
     );
@@ -73,16 +73,18 @@ export function parseAclEntry(text: string): AclEntry {
   return entry;
 }
 
-function invalid(text: string, why: string): ZkdError {
+function invalidEntryError(text: string, problem: string): ZkdError {
   // Users may type a password instead of its hash, so the message never repeats the id of a digest.
-  const shown = text.startsWith('digest:') ? 'digest:...' : text;
-  return new ZkdError('usage', `"${shown}" is not a valid ACL entry: ${why}`, { details: { reason: 'invalid-acl' } });
+  const redacted = text.startsWith('digest:') ? 'digest:...' : text;
+  return new ZkdError('usage', `"${redacted}" is not a valid ACL entry: ${problem}`, {
+    details: { reason: 'invalid-acl' },
+  });
 }
 
 /** The text of one entry; {@link parseAclEntry} reads it. */
 export function formatAclEntry({ scheme, id, permissions }: AclEntry): string {
   const letters = PERMISSIONS.filter(({ name }) => permissions.includes(name)).map(({ letter }) => letter);
-  const inOrder = letters.sort((one, other) => LETTERS.indexOf(one) - LETTERS.indexOf(other));
+  const inOrder = letters.sort((a, b) => LETTERS.indexOf(a) - LETTERS.indexOf(b));
   return `${scheme}:${id}:${inOrder.join('')}`;
 }
 

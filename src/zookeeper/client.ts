@@ -8,7 +8,7 @@ import type { RawStat } from './stat.js';
 import type { Watches, WatchKind } from './watches.js';
 
 /** Called exactly once with ZooKeeper's result code: 0, or the number of the error. */
-export type Callback<Answer = undefined> = (code: number, answer?: Answer) => void;
+export type Callback<Response = undefined> = (code: number, response?: Response) => void;
 
 export interface WithStat {
   readonly stat: RawStat;
@@ -57,7 +57,10 @@ export interface ClientRequests {
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void;
   sync(path: string, done: Callback): void;
   /** Executes all steps or none. Returns the step that was refused. */
-  transact(steps: readonly TransactionStep[], done: Callback<{ readonly refused: TransactionStep | undefined }>): void;
+  transact(
+    steps: readonly TransactionStep[],
+    done: Callback<{ readonly failedStep: TransactionStep | undefined }>,
+  ): void;
   /** A failure comes with a problem if the server has not checked the credential. */
   authenticate(scheme: string, credential: string, done: Callback<SaslProblem>): void;
   /** Returns the latest zxid before the watch. Fails if the server does not support such watches. */
@@ -99,16 +102,16 @@ export interface ClientEvents {
 }
 
 export interface Client {
-  readonly pass: ResumeToken;
+  readonly resumeToken: ResumeToken;
   /** The session timeout granted for this connection. */
   readonly timeoutMs: number;
   /** The time just before the connection was requested. */
-  readonly askedAt: Timestamp;
+  readonly requestedAt: Timestamp;
   /** The server has no quorum and allows only reads. */
   readonly isReadOnly: boolean;
   readonly requests: ClientRequests;
   /** Runs a function as soon as requests may be sent and sockets opened. Functions run in the order of the calls. */
-  defer(toDo: () => void): void;
+  defer(task: () => void): void;
   listen(events: ClientEvents): void;
   /** Sets these watches again, and fires those whose node has changed since they were first set. */
   restore(watches: Watches): void;
@@ -130,15 +133,15 @@ export interface OpenClientOptions extends Pick<
   'chroot' | 'isProbe' | 'mayBeReadOnly' | 'sessionTimeoutMs' | 'tls'
 > {
   /** The session to resume. */
-  readonly pass?: ResumeToken | undefined;
+  readonly resumeToken?: ResumeToken | undefined;
 }
 
 /**
- * Makes one attempt to connect, until `over` aborts. Returns a connected client with a new session or with that of
- * `pass`; or how that session has ended; or undefined.
+ * Makes one attempt to connect, until `signal` aborts. Returns a connected client with a new session or with that of
+ * `resumeToken`; or how that session has ended; or undefined.
  */
 export type OpenClient = (
   addresses: readonly ResolvedAddress[],
   options: OpenClientOptions,
-  over: AbortSignal,
+  signal: AbortSignal,
 ) => Promise<Client | EndReason | undefined>;

@@ -20,11 +20,11 @@ export const formatConnectString = ({ servers, chroot }: ConnectTarget): string 
 
 /** Parses a connection string. Throws `usage` with the part that is wrong. */
 export function parseConnectString(text: string): ConnectTarget {
-  const whole = withOneChroot(text.trim().replace(/,\s*$/, ''));
-  const slash = whole.indexOf('/');
-  const hosts = slash === -1 ? whole : whole.slice(0, slash);
-  const chroot = slash === -1 ? '' : whole.slice(slash).trim();
-  if (chroot.startsWith('//')) throw refusal(text, 'give host:port, not a URL');
+  const connectString = withOneChroot(text.trim().replace(/,\s*$/, ''));
+  const slash = connectString.indexOf('/');
+  const hosts = slash === -1 ? connectString : connectString.slice(0, slash);
+  const chroot = slash === -1 ? '' : connectString.slice(slash).trim();
+  if (chroot.startsWith('//')) throw invalidConnectStringError(text, 'give host:port, not a URL');
   return {
     servers: hosts.split(',').map((part) => parseServer(part.trim(), text)),
     chroot: chroot === '' || chroot === '/' ? null : checkPath(chroot),
@@ -42,34 +42,35 @@ function withOneChroot(text: string): string {
   const chroots = new Set(parts.map(chrootOf));
   // Without ports, only a repeated chroot is certain: the path of `a:1/x,y` has a comma.
   const isRepeated = chroots.size === 1 && !chroots.has('');
-  const isGivenBefore = parts.every(isHost) && parts.slice(0, -1).some((part) => chrootOf(part) !== '');
-  if (parts.length < 2 || (!isRepeated && !isGivenBefore)) return text;
+  const hasEarlyChroot = parts.every(isHost) && parts.slice(0, -1).some((part) => chrootOf(part) !== '');
+  if (parts.length < 2 || (!isRepeated && !hasEarlyChroot)) return text;
   const [chroot = ''] = chroots;
-  if (chroots.size > 1) throw refusal(text, 'give one chroot for all hosts, at the end');
+  if (chroots.size > 1) throw invalidConnectStringError(text, 'give one chroot for all hosts, at the end');
   return `${parts.map((part) => part.slice(0, part.length - chroot.length)).join()}${chroot}`;
 }
 
-function parseServer(part: string, whole: string): ServerAddress {
-  if (part === '') throw refusal(whole, whole.trim() === '' ? 'it is empty' : 'a host is missing');
+function parseServer(part: string, connectString: string): ServerAddress {
+  if (part === '')
+    throw invalidConnectStringError(connectString, connectString.trim() === '' ? 'it is empty' : 'a host is missing');
   const bracketed = /^\[([0-9a-f:.]+(?:%[\w.-]+)?)\](?::(.*))?$/i.exec(part);
   const plain = /^([^:[\]\s@]+)(?::(.*))?$/.exec(part);
   const [, host, port] = bracketed ?? plain ?? [];
   if (host === undefined) {
-    const why =
+    const problem =
       part.split(':').length > 2 && !part.includes('[')
         ? 'an IPv6 address needs brackets, as in [::1]:2181'
         : 'it is not host:port';
-    throw refusal(whole, `"${part}": ${why}`);
+    throw invalidConnectStringError(connectString, `"${part}": ${problem}`);
   }
   if (port === undefined) return { host, port: DEFAULT_PORT };
   const number = Number(port);
   if (!/^\d+$/.test(port) || number < 1 || number > 65_535)
-    throw refusal(whole, `"${part}": the port is a number from 1 to 65535`);
+    throw invalidConnectStringError(connectString, `"${part}": the port is a number from 1 to 65535`);
   return { host, port: number };
 }
 
-function refusal(text: string, why: string): ZkdError {
-  return new ZkdError('usage', `"${text}" is not a valid connection string: ${why}`, {
+function invalidConnectStringError(text: string, problem: string): ZkdError {
+  return new ZkdError('usage', `"${text}" is not a valid connection string: ${problem}`, {
     suggestions: ['A connection string is host:port,host:port/chroot, for example 127.0.0.1:2181'],
   });
 }
@@ -79,5 +80,5 @@ export function formatServer({ host, port }: ServerAddress): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-export const sharesServer = (some: readonly ServerAddress[], others: readonly ServerAddress[]): boolean =>
-  some.some((server) => others.map(formatServer).includes(formatServer(server)));
+export const sharesServer = (servers: readonly ServerAddress[], others: readonly ServerAddress[]): boolean =>
+  servers.some((server) => others.map(formatServer).includes(formatServer(server)));

@@ -78,7 +78,7 @@ export function reasonOf(code: number): SessionReason | undefined {
   return CODES.get(code);
 }
 
-const NODE_REASONS: Readonly<Partial<Record<SessionReason, (asked: ZnodeOperation) => string>>> = {
+const NODE_MESSAGES: Readonly<Partial<Record<SessionReason, (operation: ZnodeOperation) => string>>> = {
   'no-node': ({ path }) => `Znode "${path}" does not exist`,
   'node-exists': ({ path }) => `Znode "${path}" exists already`,
   'bad-version': ({ path }) => `Znode "${path}" has another version than the one asked for`,
@@ -87,7 +87,7 @@ const NODE_REASONS: Readonly<Partial<Record<SessionReason, (asked: ZnodeOperatio
     `Znode "${path}" cannot be created: its parent is ephemeral and can have no children`,
 };
 
-const WHY: Readonly<Partial<Record<SessionReason, string>>> = {
+const EXPLANATIONS: Readonly<Partial<Record<SessionReason, string>>> = {
   'no-auth': 'access control denies it',
   'auth-failed': 'ZooKeeper refuses the credentials',
   'invalid-acl': 'ZooKeeper refuses the access control list',
@@ -115,13 +115,17 @@ const SUGGESTIONS: Readonly<Partial<Record<SessionReason, (path: string) => Sugg
 /** Creates the error of a session about a node. */
 export function sessionError(
   reason: SessionReason,
-  asked: ZnodeOperation,
-  options: { readonly outcome?: Outcome | undefined; readonly why?: string; readonly suggestion?: Suggestion } = {},
+  operation: ZnodeOperation,
+  options: {
+    readonly outcome?: Outcome | undefined;
+    readonly explanation?: string;
+    readonly suggestion?: Suggestion;
+  } = {},
 ): ZkdError {
-  const { verb, path } = asked;
-  const words = options.why ?? WHY[reason] ?? reason;
+  const { verb, path } = operation;
+  const words = options.explanation ?? EXPLANATIONS[reason] ?? reason;
   const message =
-    (options.why === undefined ? NODE_REASONS[reason]?.(asked) : undefined) ??
+    (options.explanation === undefined ? NODE_MESSAGES[reason]?.(operation) : undefined) ??
     `Cannot ${verb} znode "${path}": ${words}`;
   const isUnknown = options.outcome === 'unknown';
   const suggestion = options.suggestion ?? SUGGESTIONS[reason]?.(path);
@@ -134,7 +138,7 @@ export function sessionError(
 }
 
 /** Codes that say more than their reason, or have none here, with what to do about them. */
-const CAUSES = new Map<number, readonly [why: string, suggestion: Suggestion]>([
+const CODE_EXPLANATIONS = new Map<number, readonly [why: string, suggestion: Suggestion]>([
   [-1, ['the server has an internal error', cmd`zkd cluster logs`]],
   [-3, ['the server finds its data inconsistent', cmd`zkd cluster logs`]],
   [-5, ['the server cannot read the request', cmd`zkd cluster logs`]],
@@ -160,25 +164,25 @@ const CAUSES = new Map<number, readonly [why: string, suggestion: Suggestion]>([
 ]);
 
 /** Creates an error for any code, including those that {@link reasonOf} does not know. */
-export function codeError(code: number, asked: ZnodeOperation, outcome?: Outcome): ZkdError {
+export function codeError(code: number, operation: ZnodeOperation, outcome?: Outcome): ZkdError {
   const reason = reasonOf(code);
-  const cause = CAUSES.get(code);
+  const cause = CODE_EXPLANATIONS.get(code);
   if (reason !== undefined)
-    return sessionError(reason, asked, { outcome, ...(cause && { why: cause[0], suggestion: cause[1] }) });
+    return sessionError(reason, operation, { outcome, ...(cause && { explanation: cause[0], suggestion: cause[1] }) });
   const [why, suggestion] = cause ?? [
     `the server answers with error ${code}, which zkd does not know`,
     cmd`zkd cluster logs`,
   ];
-  return new ZkdError('failure', `Cannot ${asked.verb} znode "${asked.path}": ${why}`, {
-    details: { reason: 'unsupported', path: asked.path, code },
+  return new ZkdError('failure', `Cannot ${operation.verb} znode "${operation.path}": ${why}`, {
+    details: { reason: 'unsupported', path: operation.path, code },
     suggestions: [suggestion],
   });
 }
 
 /** Creates the error for a request without an answer in time. */
-export function timeoutError(asked: ZnodeOperation, timeoutMs: number, outcome?: Outcome): ZkdError {
-  return sessionError('timeout', asked, {
-    why: `no answer within ${timeoutMs} ms`,
+export function timeoutError(operation: ZnodeOperation, timeoutMs: number, outcome?: Outcome): ZkdError {
+  return sessionError('timeout', operation, {
+    explanation: `no answer within ${timeoutMs} ms`,
     ...(outcome !== undefined && { outcome }),
   });
 }

@@ -43,10 +43,10 @@ export type FourLetterProbe = (
  */
 export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, signal, onCertificate }) =>
   new Promise((resolve, reject) => {
-    const where = `${address.host}:${address.port}`;
+    const server = `${address.host}:${address.port}`;
     const fail = (reason: ProbeFailure, message: string, cause?: unknown, tlsProblem?: string): void => {
       socket.destroy();
-      const details = { reason, address: where, ...(tlsProblem && { tlsProblem }) };
+      const details = { reason, address: server, ...(tlsProblem && { tlsProblem }) };
       reject(new ZkdError('zookeeper-unavailable', message, { cause, details }));
     };
     const { tls } = address;
@@ -56,36 +56,36 @@ export const sendFourLetterWord: FourLetterProbe = (address, word, { timeoutMs, 
     });
     if (signal) addAbortSignal(signal, socket);
     const timer = setTimeout(
-      () => fail('silent', `${where} does not answer "${word}" within ${timeoutMs} ms`),
+      () => fail('silent', `${server} does not answer "${word}" within ${timeoutMs} ms`),
       timeoutMs,
     );
     const chunks: Buffer[] = [];
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
       if (signal?.aborted) return;
-      const refusal = tls && describeTlsFailure(error, tls);
-      if (refusal)
+      const tlsFailure = tls && describeTlsFailure(error, tls);
+      if (tlsFailure)
         return fail(
           error.code === 'CERT_HAS_EXPIRED' ? 'certificate-expired' : 'tls-failed',
-          `${where} ${refusal}`,
+          `${server} ${tlsFailure}`,
           error,
-          refusal,
+          tlsFailure,
         );
       const closed = error.code === 'ECONNRESET' || error.code === 'EPIPE';
       // Some proxies end a connection with a reset after the whole answer.
       if (closed && chunks.length > 0) return;
-      fail(closed ? 'closed' : 'port-closed', `${where} cannot be reached: ${error.message}`, error);
+      fail(closed ? 'closed' : 'port-closed', `${server} cannot be reached: ${error.message}`, error);
     });
     socket.on('close', () => {
       clearTimeout(timer);
       if (signal?.aborted) return reject(signal.reason as Error);
       const text = Buffer.concat(chunks).toString('utf8');
-      if (text === '') return fail('closed', `${where} closes the connection without an answer`);
+      if (text === '') return fail('closed', `${server} closes the connection without an answer`);
       if (NOT_SERVING.test(text)) {
-        return fail('not-serving', `${where} is up but does not serve requests: it has no quorum`);
+        return fail('not-serving', `${server} is up but does not serve requests: it has no quorum`);
       }
       if (/is not executed because it is not in the whitelist/.test(text)) {
-        return fail('not-whitelisted', `${where} does not allow the four-letter word "${word}"`);
+        return fail('not-whitelisted', `${server} does not allow the four-letter word "${word}"`);
       }
       resolve(text);
     });

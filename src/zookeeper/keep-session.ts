@@ -8,17 +8,17 @@ export interface SessionSource {
   readonly open: () => Promise<ZooKeeperSession>;
   readonly signal: AbortSignal;
   /** Called each time the connection is lost or restored. */
-  readonly onConnection?: ((isThere: boolean) => void) | undefined;
+  readonly onConnection?: ((isConnected: boolean) => void) | undefined;
 }
 
 /** `follow` may report a lost connection earlier than the end of the session. Each session is closed at its end. */
 export async function* keepSession<T>(
   { open, signal, onConnection }: SessionSource,
-  follow: (session: ZooKeeperSession, onConnection: (isThere: boolean) => void) => AsyncIterable<T>,
+  follow: (session: ZooKeeperSession, onConnection: (isConnected: boolean) => void) => AsyncIterable<T>,
 ): AsyncGenerator<T, never, undefined> {
-  let wasThere = true;
-  const report = (isThere: boolean): void => {
-    if (isThere !== wasThere) onConnection?.((wasThere = isThere));
+  let wasConnected = true;
+  const report = (isConnected: boolean): void => {
+    if (isConnected !== wasConnected) onConnection?.((wasConnected = isConnected));
   };
   for (;;) {
     const session = await unlessAborted(open(), signal);

@@ -30,10 +30,10 @@ export class Metrics {
   readonly #texts: ReadonlyMap<string, string>;
 
   constructor(
-    answer: string,
+    response: string,
     readonly time: SampleTime,
   ) {
-    this.fields = parseMonitor(answer);
+    this.fields = parseMonitor(response);
     const entries = [...this.fields].filter(([key]) => key.startsWith(PREFIX));
     this.#texts = new Map(entries.map(([key, text]) => [key.slice(PREFIX.length), text]));
   }
@@ -41,8 +41,8 @@ export class Metrics {
   /** Takes a sample with `query`, which sends `mntr`. */
   static async read(query: () => Promise<string>): Promise<Metrics> {
     const requestedAtMs = performance.now();
-    const answer = await query();
-    return new Metrics(answer, { requestedAtMs, receivedAtMs: performance.now() });
+    const response = await query();
+    return new Metrics(response, { requestedAtMs, receivedAtMs: performance.now() });
   }
 
   get names(): string[] {
@@ -84,8 +84,8 @@ export class Metrics {
    */
   peak(name: string): number | undefined {
     const quantiles = this.names
-      .filter((other) => other.startsWith(`${name}{quantile=`))
-      .flatMap((other) => this.value(other) ?? []);
+      .filter((metric) => metric.startsWith(`${name}{quantile=`))
+      .flatMap((metric) => this.value(metric) ?? []);
     if (quantiles.length > 0) return Math.max(...quantiles);
     return this.value(`max_${name}`);
   }

@@ -13,25 +13,26 @@ const INVALID = new RegExp(`${FORBIDDEN.source}|/\\.{0,2}(?:/|$)`);
 /** Returns a valid path unchanged. Otherwise throws `usage` with reason `invalid-path` and an explanation. */
 export function checkPath(path: string): string {
   if (path.startsWith('/') && !INVALID.test(path)) return path;
-  const complaint = complaintAbout(path);
-  if (complaint === undefined) return path;
-  throw new ZkdError('usage', `${JSON.stringify(path)} is not a valid znode path: ${complaint}`, {
+  const problem = findPathProblem(path);
+  if (problem === undefined) return path;
+  throw new ZkdError('usage', `${JSON.stringify(path)} is not a valid znode path: ${problem}`, {
     details: { reason: 'invalid-path', path },
     suggestions:
-      complaint === ABSOLUTE && path !== '' && complaintAbout(`/${path}`) === undefined
+      problem === NOT_ABSOLUTE && path !== '' && findPathProblem(`/${path}`) === undefined
         ? [`Did you mean "/${path}"?`]
         : [],
   });
 }
 
-const ABSOLUTE = 'it does not begin with "/"';
+const NOT_ABSOLUTE = 'it does not begin with "/"';
 
-function complaintAbout(path: string): string | undefined {
-  if (!path.startsWith('/')) return ABSOLUTE;
+function findPathProblem(path: string): string | undefined {
+  if (!path.startsWith('/')) return NOT_ABSOLUTE;
   if (path === '/') return undefined;
   if (path.endsWith('/')) return 'it ends with "/"';
-  const bad = FORBIDDEN.exec(path)?.[0];
-  if (bad !== undefined) return `it contains the character ${codePointName(bad)}, which ZooKeeper does not allow`;
+  const forbidden = FORBIDDEN.exec(path)?.[0];
+  if (forbidden !== undefined)
+    return `it contains the character ${codePointName(forbidden)}, which ZooKeeper does not allow`;
   for (const name of path.slice(1).split('/')) {
     if (name === '') return 'it contains "//"';
     if (name === '.' || name === '..') return `"${name}" is not allowed as a name`;

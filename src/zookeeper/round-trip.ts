@@ -54,47 +54,47 @@ export interface RoundTripOptions {
 const SESSION_TIMEOUT_MS = 10_000;
 /** The server demands authentication, and ends the session that it has granted. */
 const NOT_AUTHENTICATED = -124;
-const WRITE = 1;
-const CLOSE = 2;
+const WRITE_XID = 1;
+const CLOSE_XID = 2;
 /** The connection counts against `maxClientCnxns` until the server has closed it. A proxy may not pass that on. */
-const DISCONNECT_MS = 500;
+const DISCONNECT_TIMEOUT_MS = 500;
 
 /** Rejects only if the signal aborts. */
 export function roundTrip(address: Address, options: RoundTripOptions): Promise<RoundTrip> {
   const { timeoutMs, signal, after, writes = 1, isPipelined = false, onGrant } = options;
   return new Promise((resolve, reject) => {
-    const cutter = new PacketSplitter();
+    const splitter = new PacketSplitter();
     let session: SessionKey | undefined;
-    let first: bigint | undefined;
+    let firstZxid: bigint | undefined;
     let writeMs: number | undefined;
     let grantedAt = 0;
     let unsent = writes;
-    let unanswered = writes;
+    let pendingReplies = writes;
     let success: RoundTrip | undefined;
-    let stop = (): void => undefined;
+    let cancelTimeout = (): void => undefined;
     const end = (failure: RoundTrip): void => {
-      stop();
+      cancelTimeout();
       socket.destroy();
       if (signal?.aborted) reject(signal.reason as Error);
       else resolve(success ?? failure);
     };
-    const wait = (ms: number): void => {
-      stop();
-      stop = setLoopAwareTimeout(ms, () => end({ outcome: 'silent' }));
+    const restartTimeout = (ms: number): void => {
+      cancelTimeout();
+      cancelTimeout = setLoopAwareTimeout(ms, () => end({ outcome: 'silent' }));
     };
     const succeed = (result: RoundTrip): void => {
       success = result;
       socket.end();
-      wait(DISCONNECT_MS);
+      restartTimeout(DISCONNECT_TIMEOUT_MS);
     };
     const sendNext = (): void => {
       const count = isPipelined ? unsent : Math.min(unsent, 1);
       unsent -= count;
       // Opening a session is a write of the quorum, unless sessions are local. A transaction always is one.
-      const write = transactionPacket(WRITE, [{ kind: 'check', path: '/' }]);
+      const write = transactionPacket(WRITE_XID, [{ kind: 'check', path: '/' }]);
       if (count > 0) socket.write(Buffer.concat(Array.from({ length: count }, () => write)));
-      else if (unanswered === 0) socket.write(closePacket(CLOSE));
-      wait(timeoutMs);
+      else if (pendingReplies === 0) socket.write(closePacket(CLOSE_XID));
+      restartTimeout(timeoutMs);
     };
     const receive = (packet: Buffer): void => {
       if (success) return;
@@ -110,19 +110,19 @@ export function roundTrip(address: Address, options: RoundTripOptions): Promise<
     const receiveReply = (packet: Buffer, granted: SessionKey): void => {
       const zxid = packet.readBigInt64BE(4);
       const code = packet.readInt32BE(12);
-      if (packet.readInt32BE() === CLOSE || code === NOT_AUTHENTICATED) {
-        const zxids = first && code === 0 ? { first, last: zxid } : undefined;
+      if (packet.readInt32BE() === CLOSE_XID || code === NOT_AUTHENTICATED) {
+        const zxids = firstZxid && code === 0 ? { first: firstZxid, last: zxid } : undefined;
         succeed({ outcome: 'done', session: granted, zxids, writeMs });
         return;
       }
-      if (code === 0) first ??= zxid;
+      if (code === 0) firstZxid ??= zxid;
       writeMs ??= performance.now() - grantedAt;
-      unanswered -= 1;
+      pendingReplies -= 1;
       sendNext();
     };
     const onData = (chunk: Buffer): void => {
       try {
-        for (const packet of cutter.cut(chunk)) receive(packet);
+        for (const packet of splitter.split(chunk)) receive(packet);
       } catch (error) {
         if (!(error instanceof RangeError)) throw error;
         end({ outcome: 'closed' });
@@ -130,7 +130,7 @@ export function roundTrip(address: Address, options: RoundTripOptions): Promise<
     };
     const request = connectPacket(SESSION_TIMEOUT_MS, 0n, after);
     const socket = openSocket(address, address.tls, (ready) => ready.write(request), onData);
-    wait(timeoutMs);
+    restartTimeout(timeoutMs);
     socket.on('error', () => undefined).on('close', () => end({ outcome: 'closed' }));
     if (signal) addAbortSignal(signal, socket);
   });

@@ -12,13 +12,17 @@ const EDIT_ZOO_CFG = `${FIPS_MODE}. To accept them, set fips-mode=false in zoo.c
 const DISABLE_FIPS_MODE = advice`${EDIT_ZOO_CFG}. For an ensemble of zkd: ${cmd`zkd cluster up --set fips-mode=false`}`;
 const CONFIGURE_SASL = advice`${USE_JAAS}${DISABLE_FIPS_MODE}`;
 
-export const SASL_PROBLEMS: Readonly<Record<SaslProblem, { readonly why: string; readonly suggestion: Advice }>> = {
+export const SASL_PROBLEMS: Readonly<
+  Record<SaslProblem, { readonly explanation: string; readonly suggestion: Advice }>
+> = {
   rejected: {
-    why: 'the server rejected SASL without checking the password, because it runs in FIPS mode or accepts only Kerberos',
+    explanation:
+      'the server rejected SASL without checking the password, because it runs in FIPS mode or accepts only Kerberos',
     suggestion: DISABLE_FIPS_MODE,
   },
   'no-challenge': {
-    why: 'the server did not ask for the SASL password, because it has no SASL configuration or runs in FIPS mode',
+    explanation:
+      'the server did not ask for the SASL password, because it has no SASL configuration or runs in FIPS mode',
     suggestion: CONFIGURE_SASL,
   },
 };
@@ -31,6 +35,6 @@ export function withManagedFipsAdvice(error: unknown, cluster: string): unknown 
     [DISABLE_FIPS_MODE, disable],
     [CONFIGURE_SASL, advice`${USE_JAAS}${disable}`],
   ]);
-  if (!error.suggestions.some((one) => managed.has(one))) return error;
-  return error.suggesting(error.suggestions.map((one) => managed.get(one) ?? one));
+  if (!error.suggestions.some((suggestion) => managed.has(suggestion))) return error;
+  return error.suggesting(error.suggestions.map((suggestion) => managed.get(suggestion) ?? suggestion));
 }

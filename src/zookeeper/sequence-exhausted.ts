@@ -14,8 +14,8 @@ export function sequenceExhaustedError(path: string, removals: readonly string[]
     const fix = 'It cannot be reset without removing other znodes: move all its clients to another path';
     return new ZkdError('conflict', `${problem}. ${fix}`, { details, suggestions: [cmd`zkd znode ls ${path}`] });
   }
-  const what = removals.length === 1 ? 'the znode with its' : 'all these znodes, in this order, with their';
-  const fix = `To start again at 0, stop its clients and remove ${what} data and ACL`;
+  const target = removals.length === 1 ? 'the znode with its' : 'all these znodes, in this order, with their';
+  const fix = `To start again at 0, stop its clients and remove ${target} data and ACL`;
   const suggestions = removals.map((node) => cmd`zkd znode rm ${node}`);
   return new ZkdError('conflict', `${problem}. ${fix}`, { details, suggestions });
 }

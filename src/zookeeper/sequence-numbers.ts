@@ -29,5 +29,5 @@ export function nextSequenceOf({ cversion, numChildren }: Pick<Stat, 'cversion' 
 export const hasExhaustedCounter = (stat: Pick<Stat, 'cversion' | 'numChildren'>): boolean =>
   nextSequenceOf(stat) === LAST_SEQUENCE;
 
-/** Compares by creation order: negative if `one` was created first. Valid if the two are less than 2^31 nodes apart. */
-export const compareSequence = (one: string, other: string): number => (Number(one) - Number(other)) | 0;
+/** Compares by creation order: negative if `a` was created first. Valid if the two are less than 2^31 nodes apart. */
+export const compareSequence = (a: string, b: string): number => (Number(a) - Number(b)) | 0;

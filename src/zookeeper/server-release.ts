@@ -7,12 +7,18 @@ import type { TlsOptions } from './port.js';
 import type { SocketAddress } from './server-socket.js';
 
 /** The minor release of ZooKeeper 3 that introduced each request. */
-const SINCE = { createWithStat: 5, createContainer: 5, readGroup: 6, watchTree: 6, countBelow: 6 } as const;
+const INTRODUCED_IN_MINOR = {
+  createWithStat: 5,
+  createContainer: 5,
+  readGroup: 6,
+  watchTree: 6,
+  countBelow: 6,
+} as const;
 /** Keeper has some of the later requests, depending on its version and settings. */
-const KEEPER = 4;
+const KEEPER_MINOR = 4;
 const TIMEOUT_MS = 1000;
 
-export type NewerRequest = keyof typeof SINCE;
+export type NewerRequest = keyof typeof INTRODUCED_IN_MINOR;
 
 /** Resolves with undefined if the server does not tell. Never rejects. */
 export type SupportCheck = (request: NewerRequest) => Promise<boolean | undefined>;
@@ -23,19 +29,19 @@ export function createSupportCheck(
   tls: TlsOptions | undefined,
   signal: AbortSignal,
 ): SupportCheck {
-  let asking: Promise<number | undefined> | undefined;
+  let minorVersion: Promise<number | undefined> | undefined;
   return async (request) => {
     const options = { timeoutMs: TIMEOUT_MS, signal };
-    const minor = await (asking ??= sendFourLetterWord({ ...address, tls }, 'srvr', options).then(
-      minorIn,
+    const minor = await (minorVersion ??= sendFourLetterWord({ ...address, tls }, 'srvr', options).then(
+      parseMinorVersion,
       () => undefined,
     ));
-    return minor === undefined ? undefined : minor >= SINCE[request];
+    return minor === undefined ? undefined : minor >= INTRODUCED_IN_MINOR[request];
   };
 }
 
-function minorIn(answer: string): number | undefined {
-  if (KEEPER_VERSION.test(answer)) return KEEPER;
-  const [major = 0, minor] = parseServerStatus(answer).version?.split('.').map(Number) ?? [];
+function parseMinorVersion(response: string): number | undefined {
+  if (KEEPER_VERSION.test(response)) return KEEPER_MINOR;
+  const [major = 0, minor] = parseServerStatus(response).version?.split('.').map(Number) ?? [];
   return major > 3 ? Infinity : minor;
 }

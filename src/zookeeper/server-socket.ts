@@ -29,7 +29,7 @@ export function secureContextOf(tls: TlsOptions): Tls.SecureContext {
 }
 
 /** The most that is received at once. */
-const CHUNK = 64 * 1024;
+const READ_BUFFER_BYTES = 64 * 1024;
 
 /**
  * Calls `onReady` when data can be sent to the server: after the handshake, if there is one. With `onData`, received
@@ -42,7 +42,7 @@ export function openSocket(
   onData?: (chunk: Buffer) => void,
 ): Socket {
   if (!tls) {
-    const buffer = Buffer.allocUnsafeSlow(onData ? CHUNK : 0);
+    const buffer = Buffer.allocUnsafeSlow(onData ? READ_BUFFER_BYTES : 0);
     const callback = (length: number): boolean => {
       onData?.(buffer.subarray(0, length));
       return true;

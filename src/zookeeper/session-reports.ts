@@ -24,27 +24,27 @@ export interface ClientConnection {
 }
 
 /** Java prints a host name before the address if the name has been looked up. Keeper prints no `[1]`. */
-const LINE = /^\s*(?:[^\s/]*\/)?(\S+?)(?:\[[\da-f]+\])?\((.*)\)\s*$/;
+const CONNECTION_LINE = /^\s*(?:[^\s/]*\/)?(\S+?)(?:\[[\da-f]+\])?\((.*)\)\s*$/;
 
 /** Leaves out connections without a session, such as the one that sends this request. */
 export function parseConnections(text: string): ClientConnection[] {
   return text.split('\n').flatMap((line) => {
-    const [, address = '', list = ''] = LINE.exec(line) ?? [];
-    const facts = new Map(
-      list.split(',').map((fact) => [fact.split('=', 1)[0], fact.slice(fact.indexOf('=') + 1)] as const),
+    const [, address = '', list = ''] = CONNECTION_LINE.exec(line) ?? [];
+    const fields = new Map(
+      list.split(',').map((field) => [field.split('=', 1)[0], field.slice(field.indexOf('=') + 1)] as const),
     );
-    const session = parseSessionId(facts.get('sid') ?? '');
+    const session = parseSessionId(fields.get('sid') ?? '');
     if (address === '' || session === undefined) return [];
-    const operation = facts.get('lop');
+    const operation = fields.get('lop');
     return {
       session,
-      address: asAddress(address),
-      timeoutMs: wholeNumber(facts.get('to')),
-      establishedAtMs: wholeNumber(facts.get('est')),
+      address: normalizeAddress(address),
+      timeoutMs: parseInteger(fields.get('to')),
+      establishedAtMs: parseInteger(fields.get('est')),
       lastOperation: operation === undefined || operation === 'NA' ? null : operation,
-      received: wholeNumber(facts.get('recved')) ?? undefined,
-      queued: wholeNumber(facts.get('queued')) ?? undefined,
-      lastLatencyMs: wholeNumber(facts.get('llat')) ?? undefined,
+      received: parseInteger(fields.get('recved')) ?? undefined,
+      queued: parseInteger(fields.get('queued')) ?? undefined,
+      lastLatencyMs: parseInteger(fields.get('llat')) ?? undefined,
     };
   });
 }
@@ -73,8 +73,8 @@ export function parseDump(text: string, now = Date.now()): SessionDump {
     const session = /^\s*(0x[0-9a-f]+)(?:\t(\d+)ms)?:?$/i.exec(line);
     const id = parseSessionId(session?.[1] ?? '') ?? '0x0';
     if (section === 'sessions') {
-      expiry = session ? expiry : (expiryIn(line, now) ?? (line.startsWith('Global Sessions') ? undefined : expiry));
-      if (session) timeouts.set(id, wholeNumber(session[2]) ?? timeouts.get(id) ?? null);
+      expiry = session ? expiry : (parseExpiry(line, now) ?? (line.startsWith('Global Sessions') ? undefined : expiry));
+      if (session) timeouts.set(id, parseInteger(session[2]) ?? timeouts.get(id) ?? null);
       if (session && expiry !== undefined && session[2] === undefined) expiries.set(id, expiry);
     } else if (section === 'ephemerals') {
       if (session) ephemerals.set(id, (paths = []));
@@ -104,29 +104,29 @@ function parseSessionId(text: string): string | undefined {
   return digits && `0x${digits.toLowerCase()}`;
 }
 
-const wholeNumber = (text: string | undefined): number | null =>
+const parseInteger = (text: string | undefined): number | null =>
   text !== undefined && /^\d+$/.test(text) ? Number(text) : null;
 
-const QUARTER_MS = 15 * 60_000;
+const QUARTER_HOUR_MS = 15 * 60_000;
 /** How far the server's clock may be behind. */
-const SKEW_MS = 60_000;
+const MAX_CLOCK_SKEW_MS = 60_000;
 
 /**
  * Java prints the time with the abbreviation of the server's time zone, and several zones share one: CST is China's,
  * and that of Chicago. So the offset, a multiple of 15 minutes, follows from the fact that sessions expire soon.
  */
-function expiryIn(line: string, now: number): number | undefined {
+function parseExpiry(line: string, now: number): number | undefined {
   const [, date = '', zone = '', year = ''] = /^\d+ expire at (.*?) (\S+) (\d{4}):$/.exec(line) ?? [];
   const time = Date.parse(`${date} ${year} UTC`);
   if (Number.isNaN(time)) return undefined;
   if (zone === 'UTC' || zone === 'GMT') return time;
-  return time - Math.floor((time - (now - SKEW_MS)) / QUARTER_MS) * QUARTER_MS;
+  return time - Math.floor((time - (now - MAX_CLOCK_SKEW_MS)) / QUARTER_HOUR_MS) * QUARTER_HOUR_MS;
 }
 
 /** Java prints IPv6 addresses without brackets and unabbreviated. */
-function asAddress(text: string): string {
-  const cut = text.lastIndexOf(':');
-  const host = text.slice(0, cut);
-  const port = text.slice(cut + 1);
+function normalizeAddress(text: string): string {
+  const colon = text.lastIndexOf(':');
+  const host = text.slice(0, colon);
+  const port = text.slice(colon + 1);
   return host.includes(':') && !host.startsWith('[') ? `[${host}]:${port}` : text;
 }

@@ -60,7 +60,7 @@ export function toStat(raw: RawStat): Stat {
   };
 }
 
-const second = { at: NaN, text: '' };
+const cachedSecond = { at: NaN, text: '' };
 
 /**
  * ISO 8601. Formatting a date costs more than everything else in a stat, and nodes that are read together were often
@@ -68,9 +68,9 @@ const second = { at: NaN, text: '' };
  */
 function formatTime(ms: number): string {
   const at = Math.floor(ms / 1000);
-  if (at !== second.at) {
-    second.text = new Date(at * 1000).toISOString().slice(0, -4);
-    second.at = at;
+  if (at !== cachedSecond.at) {
+    cachedSecond.text = new Date(at * 1000).toISOString().slice(0, -4);
+    cachedSecond.at = at;
   }
-  return `${second.text}${String(ms - at * 1000).padStart(3, '0')}Z`;
+  return `${cachedSecond.text}${String(ms - at * 1000).padStart(3, '0')}Z`;
 }

@@ -27,12 +27,12 @@ class PendingWatch implements Watch {
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
-  tell(signal: WatchSignal): void {
+  notify(signal: WatchSignal): void {
     const first = this.#waiting.shift();
     if (first) first.resolve(signal);
     else this.#signals.push(signal);
     if (signal === 'fired')
-      this.end(sessionError('closed', { verb: 'watch', path: this.path }, { why: 'the watch has fired' }));
+      this.end(sessionError('closed', { verb: 'watch', path: this.path }, { explanation: 'the watch has fired' }));
   }
 
   end(error: Error): void {
@@ -63,11 +63,11 @@ export class Watches {
     children: new Map(),
   };
   readonly #trees = new Set<Tree>();
-  readonly #later: (tell: () => void) => void;
+  readonly #defer: (deliver: () => void) => void;
 
-  /** `later` delays the delivery of signals. Their receivers are determined before. */
-  constructor(later: (tell: () => void) => void = (tell) => tell()) {
-    this.#later = later;
+  /** `defer` delays the delivery of signals. Their receivers are determined before. */
+  constructor(defer: (deliver: () => void) => void = (deliver) => deliver()) {
+    this.#defer = defer;
   }
 
   /** `seen`: the result of {@link watchedState} when the watch was set. */
@@ -93,12 +93,12 @@ export class Watches {
   }
 
   fire(kind: WatchKind, path: string, sawDeletion = false): void {
-    this.#fireThose(kind, path, () => true, sawDeletion);
+    this.#fireMatching(kind, path, () => true, sawDeletion);
   }
 
   /** Fires the watches that were set at another state than `now`. */
   compare(kind: WatchKind, path: string, now: string): void {
-    this.#fireThose(kind, path, ({ seen }) => seen !== now);
+    this.#fireMatching(kind, path, ({ seen }) => seen !== now);
   }
 
   /** Returns each watched path once for each kind. `isAbsent`: the node did not exist when the watch was set. */
@@ -118,10 +118,10 @@ export class Watches {
   }
 
   /** Reports that the connection was lost or restored. All watches stay set. */
-  tellAll(signal: 'disconnected' | 'connected'): void {
+  notifyAll(signal: 'disconnected' | 'connected'): void {
     const all = [...this.#all()];
-    this.#later(() => {
-      for (const watch of all) watch.tell(signal);
+    this.#defer(() => {
+      for (const watch of all) watch.notify(signal);
     });
   }
 
@@ -131,20 +131,25 @@ export class Watches {
     this.#byKind.node.clear();
     this.#byKind.children.clear();
     this.#trees.clear();
-    this.#later(() => {
+    this.#defer(() => {
       for (const watch of all) watch.end(errorFor(watch.path));
     });
   }
 
-  #fireThose(kind: WatchKind, path: string, isMeant: (watch: PendingWatch) => boolean, sawDeletion = false): void {
+  #fireMatching(
+    kind: WatchKind,
+    path: string,
+    shouldFire: (watch: PendingWatch) => boolean,
+    sawDeletion = false,
+  ): void {
     const watches = this.#byKind[kind].get(path);
-    const fired = [...(watches ?? [])].filter(isMeant);
+    const fired = [...(watches ?? [])].filter(shouldFire);
     for (const watch of fired) watches?.delete(watch);
     if (watches?.size === 0) this.#byKind[kind].delete(path);
-    this.#later(() => {
+    this.#defer(() => {
       for (const watch of fired) {
         watch.sawDeletion = sawDeletion;
-        watch.tell('fired');
+        watch.notify('fired');
       }
     });
   }

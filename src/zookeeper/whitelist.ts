@@ -4,8 +4,8 @@ export const WHITELIST_KEY = '4lw.commands.whitelist';
 const KEEPER_WHITELIST_KEY = 'four_letter_word_allow_list';
 
 /** Returns the present value with `words` added. */
-export function extendWhitelist(present: string, words: readonly string[]): string {
-  const allowed = present
+export function extendWhitelist(current: string, words: readonly string[]): string {
+  const allowed = current
     .split(',')
     .map((word) => word.trim())
     .filter((word) => word !== '');

@@ -600,7 +600,7 @@ export class FakeEngine implements port.Engine {
           if (event === undefined && until) return;
           if (event === undefined && breaks !== this.#breaks)
             throw toZkdError(Object.assign(new Error(), { code: 'ECONNRESET' }), {
-              what: 'follow events',
+              action: 'follow events',
               endpoint: this.endpoint,
             });
           if (event === undefined) await this.#woken(signal);
@@ -615,11 +615,11 @@ export class FakeEngine implements port.Engine {
 
   pullImage(reference: string, options: port.PullOptions = {}): Promise<void> {
     const attempt = {
-      what: `pull image "${reference}"`,
+      action: `pull image "${reference}"`,
       endpoint: this.endpoint,
       reason: 'image-unavailable',
     } as const;
-    return this.#call('pullImage', [reference, options], attempt.what, async () => {
+    return this.#call('pullImage', [reference, options], attempt.action, async () => {
       options.onRequest?.();
       const pull = Promise.resolve(
         this.onPull?.(reference, (progress) => options.onProgress?.(progress)) ??
@@ -781,7 +781,7 @@ export class FakeEngine implements port.Engine {
 
   // --- Inside ---
 
-  async #call<T>(method: Method, args: readonly unknown[], what: string, work: () => T | Promise<T>): Promise<T> {
+  async #call<T>(method: Method, args: readonly unknown[], action: string, work: () => T | Promise<T>): Promise<T> {
     this.calls.push({ method, args });
     await Promise.resolve();
     const [failure, ...later] = this.#failures.get(method) ?? [];
@@ -790,7 +790,7 @@ export class FakeEngine implements port.Engine {
       if (failure !== undefined) throw failure;
       return await work();
     } catch (error) {
-      if (error instanceof EngineApiError) throw toZkdError(error, { what, endpoint: this.endpoint });
+      if (error instanceof EngineApiError) throw toZkdError(error, { action, endpoint: this.endpoint });
       throw error;
     }
   }
@@ -845,7 +845,7 @@ export class FakeEngine implements port.Engine {
       container.ports = this.#bind(container);
     } catch (error) {
       this.#detachAll(container);
-      if (error instanceof EngineApiError) container.startError = error.words;
+      if (error instanceof EngineApiError) container.startError = error.engineMessage;
       if (container.exitCode === 0) container.exitCode = 128;
       throw error;
     }

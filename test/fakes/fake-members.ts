@@ -37,7 +37,7 @@ export interface Misbehaviour {
   /** It stayed in an earlier epoch. */
   readonly epoch?: number;
   /** Ends at every start with this code, after these words. */
-  readonly crash?: { readonly exitCode: number; readonly words?: readonly string[]; readonly oom?: boolean };
+  readonly crash?: { readonly exitCode: number; readonly logLines?: readonly string[]; readonly oom?: boolean };
 }
 
 interface Server {
@@ -226,7 +226,7 @@ export class FakeMembers {
     if (container.name.endsWith('-files')) return;
     const crash = this.#misbehaviours.get(container.name)?.crash;
     if (crash) {
-      for (const line of crash.words ?? []) this.#engine.log(container.id, line);
+      for (const line of crash.logLines ?? []) this.#engine.log(container.id, line);
       this.#engine.exit(container.id, crash.exitCode, { oom: crash.oom ?? false });
       return;
     }

@@ -233,7 +233,9 @@ class FakeWatch implements port.Watch {
     if (waiting) waiting.resolve(signal);
     else this.#signals.push(signal);
     if (signal === 'fired')
-      this.end(sessionError('closed', { verb: VERBS.watchNode, path: this.path }, { why: 'the watch has fired' }));
+      this.end(
+        sessionError('closed', { verb: VERBS.watchNode, path: this.path }, { explanation: 'the watch has fired' }),
+      );
   }
 
   end(error: ZkdError): void {

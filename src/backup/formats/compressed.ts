@@ -42,7 +42,7 @@ async function* decompressSnappy(bytes: Bytes): AsyncGenerator<Uint8Array, void,
   const cutter = new PacketSplitter();
   for await (const chunk of bytes) {
     try {
-      for (const block of cutter.cut(Buffer.from(chunk))) yield snappy.uncompress(block, 16 * MIB);
+      for (const block of cutter.split(Buffer.from(chunk))) yield snappy.uncompress(block, 16 * MIB);
     } catch (error) {
       throw new DamageError(messageOf(error));
     }

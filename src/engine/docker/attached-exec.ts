@@ -21,42 +21,42 @@ import type { AttachedExec, AttachedExecOptions, ExecExitStatus, OutputChunk, Te
  */
 const START_FAILURE = /^OCI runtime exec failed: |^starting container process caused|^exec failed: /i;
 /** Longer output is no such message. */
-const MESSAGE_BYTES = 4096;
-const NOT_THERE = /executable file not found|no such file or directory/i;
+const MAX_START_ERROR_BYTES = 4096;
+const COMMAND_NOT_FOUND = /executable file not found|no such file or directory/i;
 
 /** The variable that identifies a command. */
-const MARK = 'ZKD_EXEC';
+const EXEC_ID_VARIABLE = 'ZKD_EXEC';
 
 /** A command cannot be resized until it has started, and the engine does not report when that is. */
-const RESIZE = { timeoutMs: 2000, intervalMs: 20 };
-const isTooEarly = (error: unknown): boolean =>
+const RESIZE_RETRY = { timeoutMs: 2000, intervalMs: 20 };
+const isNotStartedYet = (error: unknown): boolean =>
   isApiError(error, /not started|no such process|cannot resize a stopped|exec process/i);
 
 /**
  * Starts a command. Rejects with the engine's refusal if the container does not run. Later errors are translated with
- * `attempt`.
+ * `operation`.
  */
 export async function startAttachedExec(
   docker: DockerClient,
   id: string,
   options: AttachedExecOptions,
-  attempt: EngineOperation,
+  operation: EngineOperation,
 ): Promise<AttachedExec> {
   const { env, terminal } = options;
-  const mark = randomBytes(8).toString('hex');
-  const exec = await createExec(docker, id, { ...options, env: { ...env, [MARK]: mark } });
+  const execId = randomBytes(8).toString('hex');
+  const exec = await createExec(docker, id, { ...options, env: { ...env, [EXEC_ID_VARIABLE]: execId } });
   const connection = await exec.start({ Detach: false, Tty: terminal !== undefined, hijack: true });
-  const attached = new DockerAttachedExec(docker, exec, connection, { container: id, options, mark, attempt });
+  const attached = new DockerAttachedExec(docker, exec, connection, { container: id, options, execId, operation });
   // The command may have read the terminal's size before this call, so the size only applies from now on.
   if (terminal) attached.resize(terminal).catch(() => undefined);
   return attached;
 }
 
-interface Started {
+interface ExecContext {
   readonly container: string;
   readonly options: AttachedExecOptions;
-  readonly mark: string;
-  readonly attempt: EngineOperation;
+  readonly execId: string;
+  readonly operation: EngineOperation;
 }
 
 class DockerAttachedExec implements AttachedExec {
@@ -64,15 +64,15 @@ class DockerAttachedExec implements AttachedExec {
   readonly #docker: DockerClient;
   readonly #exec: Exec;
   readonly #connection: Duplex;
-  readonly #started: Started;
+  readonly #context: ExecContext;
   #startError: string | null = null;
   #resizes: Promise<void> = Promise.resolve();
 
-  constructor(docker: DockerClient, exec: Exec, connection: Duplex, started: Started) {
+  constructor(docker: DockerClient, exec: Exec, connection: Duplex, context: ExecContext) {
     this.#docker = docker;
     this.#exec = exec;
     this.#connection = connection;
-    this.#started = started;
+    this.#context = context;
     // The reader of the output gets the error.
     connection.on('error', () => undefined);
     this.output = this.#read();
@@ -91,14 +91,14 @@ class DockerAttachedExec implements AttachedExec {
 
   resize(size: TerminalSize): Promise<void> {
     // Send the sizes one after the other, so that the last one is final.
-    this.#resizes = this.#resizes.catch(() => undefined).then(() => this.#translated(() => this.#resize(size)));
+    this.#resizes = this.#resizes.catch(() => undefined).then(() => this.#translateErrors(() => this.#resize(size)));
     return this.#resizes;
   }
 
   signal(name: string): Promise<boolean> {
-    const { container, options, mark } = this.#started;
-    const command = ['sh', '-c', SIGNAL_SCRIPT, 'zkd-signal', `${MARK}=${mark}`, name];
-    return this.#translated(async () => {
+    const { container, options, execId } = this.#context;
+    const command = ['sh', '-c', SIGNAL_SCRIPT, 'zkd-signal', `${EXEC_ID_VARIABLE}=${execId}`, name];
+    return this.#translateErrors(async () => {
       const found = runExec(this.#docker, container, {
         command,
         ...(options.user !== undefined && { user: options.user }),
@@ -108,10 +108,10 @@ class DockerAttachedExec implements AttachedExec {
   }
 
   end(): Promise<ExecExitStatus> {
-    return this.#translated(async () => {
+    return this.#translateErrors(async () => {
       const exitCode = await waitForExitCode(this.#exec);
       if (this.#startError === null) return { exitCode, startError: null };
-      return { exitCode: NOT_THERE.test(this.#startError) ? 127 : 126, startError: this.#startError };
+      return { exitCode: COMMAND_NOT_FOUND.test(this.#startError) ? 127 : 126, startError: this.#startError };
     });
   }
 
@@ -123,44 +123,48 @@ class DockerAttachedExec implements AttachedExec {
     const source = this.#connection as AsyncIterable<Buffer>;
     try {
       yield* this.#withoutStartFailure(
-        this.#started.options.terminal ? screen(source) : readFrames(source, MESSAGE_BYTES),
+        this.#context.options.terminal ? readTerminalOutput(source) : readFrames(source, MAX_START_ERROR_BYTES),
       );
     } catch (error) {
-      throw toZkdError(error, this.#started.attempt);
+      throw toZkdError(error, this.#context.operation);
     }
   }
 
   /** Removes the engine's error message from the output if it is the only output. */
   async *#withoutStartFailure(output: AsyncIterable<OutputChunk>): AsyncGenerator<OutputChunk, void, undefined> {
-    let suspect: OutputChunk | undefined;
+    let possibleError: OutputChunk | undefined;
     let isFirst = true;
     for await (const chunk of output) {
-      if (suspect) yield suspect;
-      suspect = isFirst && START_FAILURE.test(chunk.data.toString('utf8', 0, 100)) ? chunk : undefined;
+      if (possibleError) yield possibleError;
+      possibleError = isFirst && START_FAILURE.test(chunk.data.toString('utf8', 0, 100)) ? chunk : undefined;
       isFirst = false;
-      if (!suspect) yield chunk;
+      if (!possibleError) yield chunk;
     }
-    if (!suspect) return;
-    if ((await waitForExitCode(this.#exec)) < 126) yield suspect;
-    else this.#startError = suspect.data.toString('utf8').trim();
+    if (!possibleError) return;
+    if ((await waitForExitCode(this.#exec)) < 126) yield possibleError;
+    else this.#startError = possibleError.data.toString('utf8').trim();
   }
 
   async #resize({ columns, rows }: TerminalSize): Promise<void> {
-    const unlessEnded = (error: unknown): void => {
+    const rethrowUnlessEnded = (error: unknown): void => {
       if (!this.#connection.destroyed && !this.#connection.readableEnded) throw error;
     };
-    await retryWhile(isTooEarly, () => this.#exec.resize({ w: columns, h: rows }).catch(unlessEnded), RESIZE);
+    await retryWhile(
+      isNotStartedYet,
+      () => this.#exec.resize({ w: columns, h: rows }).catch(rethrowUnlessEnded),
+      RESIZE_RETRY,
+    );
   }
 
-  async #translated<T>(work: () => Promise<T>): Promise<T> {
+  async #translateErrors<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      throw toZkdError(error, this.#started.attempt);
+      throw toZkdError(error, this.#context.operation);
     }
   }
 }
 
-async function* screen(source: AsyncIterable<Buffer>): AsyncGenerator<OutputChunk, void, undefined> {
+async function* readTerminalOutput(source: AsyncIterable<Buffer>): AsyncGenerator<OutputChunk, void, undefined> {
   for await (const data of source) yield { stream: 'stdout', data };
 }

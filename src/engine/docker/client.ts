@@ -24,9 +24,9 @@ export class DockerClient extends Docker {
     readonly isPodman = false,
     signal?: AbortSignal,
   ) {
-    const dial = (request: ModemRequest, callback: (error: unknown, answer?: unknown) => void): void =>
+    const dial = (request: ModemRequest, callback: (error: unknown, response?: unknown) => void): void =>
       void send(request, signal)
-        .then((answer) => callback(null, answer))
+        .then((response) => callback(null, response))
         .catch(callback);
     super({ modem: { dial } } as Docker.DockerOptions);
     this.#send = send;
@@ -34,29 +34,29 @@ export class DockerClient extends Docker {
   }
 
   /** The same client, whose requests and answers end with the signal. */
-  until(signal: AbortSignal | undefined): DockerClient {
+  withSignal(signal: AbortSignal | undefined): DockerClient {
     return new DockerClient(this.#send, this.isPodman, signal);
   }
 
   override getContainer(id: string): Docker.Container {
-    return super.getContainer(segment('container', id));
+    return super.getContainer(encodePathSegment('container', id));
   }
 
   override getImage(name: string): Docker.Image {
     return super.getImage(
       name
         .split('/')
-        .map((part) => segment('image', part))
+        .map((part) => encodePathSegment('image', part))
         .join('/'),
     );
   }
 
   override getNetwork(id: string): Docker.Network {
-    return super.getNetwork(segment('network', id));
+    return super.getNetwork(encodePathSegment('network', id));
   }
 
   override getVolume(name: string): Docker.Volume {
-    return super.getVolume(segment('volume', name));
+    return super.getVolume(encodePathSegment('volume', name));
   }
 
   /** dockerode would keep a whole log in memory unless it is followed. */
@@ -66,13 +66,13 @@ export class DockerClient extends Docker {
     { follow = false, tail, since }: LogOptions,
   ): Promise<AsyncGenerator<LogLine, void, undefined>> {
     const options = { stdout: true, stderr: true, timestamps: true, follow, tail, since: formatTimeQuery(since) };
-    const request = { method: 'GET', path: `/${kind}s/${segment(kind, id)}/logs`, options, isStream: true };
+    const request = { method: 'GET', path: `/${kind}s/${encodePathSegment(kind, id)}/logs`, options, isStream: true };
     return readLogLines((await this.#send(request, this.#signal)) as IncomingMessage);
   }
 }
 
 /** Names may contain anything that a user typed. Those that the engine would normalize must not reach another path. */
-function segment(kind: string, name: string): string {
+function encodePathSegment(kind: string, name: string): string {
   if (/^\.{0,2}$|\//.test(name)) throw new EngineApiError(404, `No such ${kind}: ${name}`);
   return encodeURIComponent(name);
 }
@@ -82,18 +82,18 @@ function segment(kind: string, name: string): string {
  * Long requests have no time limit, so nothing else ends the wait for a server that accepts connections and is silent.
  */
 export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerConnection): Promise<DockerClient> {
-  const modem = modemFor(options);
+  const modem = createModem(options);
   const signal = AbortSignal.timeout(pingTimeoutMs);
   try {
     // dockerode's `ping` does not return the headers.
-    const answer = (await createSender(modem)(
+    const response = (await createSender(modem)(
       { method: 'GET', path: '/_ping', isStream: true },
       signal,
     )) as IncomingMessage;
-    await text(answer);
-    const { headers } = answer;
+    await text(response);
+    const { headers } = response;
     return new DockerClient(
-      createSender(modem, commonVersion(headers['api-version'])),
+      createSender(modem, negotiateApiVersion(headers['api-version'])),
       'libpod-api-version' in headers,
     );
   } catch (error) {
@@ -108,7 +108,7 @@ export async function negotiateClient({ agent, options, pingTimeoutMs }: DockerC
 }
 
 /** The modem parses DOCKER_HOST and its certificates even if all options are given, and throws if they are invalid. */
-function modemFor(options: DockerConnection['options']): Modem {
+function createModem(options: DockerConnection['options']): Modem {
   const { DOCKER_HOST } = process.env;
   delete process.env['DOCKER_HOST'];
   try {
@@ -119,17 +119,17 @@ function modemFor(options: DockerConnection['options']): Modem {
 }
 
 /** The newest version 1.x of the API that zkd was tested with, and the oldest that has all it needs. */
-const NEWEST = 51;
+const MAX_API_MINOR = 51;
 
-const OLDEST = 41;
+const MIN_API_MINOR = 41;
 
 /** Returns the newest version that both sides know; undefined if the engine does not tell its own. */
-function commonVersion(offered: string | string[] | undefined): string | undefined {
-  const minor = Number(/^1\.(\d+)$/.exec(String(offered))?.[1] ?? Number.NaN);
+function negotiateApiVersion(engineVersion: string | string[] | undefined): string | undefined {
+  const minor = Number(/^1\.(\d+)$/.exec(String(engineVersion))?.[1] ?? Number.NaN);
   if (Number.isNaN(minor)) return undefined;
-  if (minor >= OLDEST) return `1.${Math.min(minor, NEWEST)}`;
+  if (minor >= MIN_API_MINOR) return `1.${Math.min(minor, MAX_API_MINOR)}`;
   throw new ZkdError('engine-unavailable', `The container engine is too old: its API has version 1.${minor}`, {
     details: { reason: 'unreachable' },
-    suggestions: [`Use Docker Engine 20.10 or later (API 1.${OLDEST})`],
+    suggestions: [`Use Docker Engine 20.10 or later (API 1.${MIN_API_MINOR})`],
   });
 }

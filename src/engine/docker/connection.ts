@@ -28,13 +28,13 @@ const CONNECT_TIMEOUT_MS = 15_000;
  * frozen engine or another program. An ssh login may pass through other hosts, and a local socket may first have to
  * start the engine.
  */
-const GREETING_TIMEOUT_MS = { unix: 60_000, tcp: 15_000, ssh: 30_000 } as const;
+const PING_TIMEOUT_MS = { unix: 60_000, tcp: 15_000, ssh: 30_000 } as const;
 
 /**
  * All options that the modem would otherwise read from the environment. The endpoint is already chosen, and variables
  * must not change it.
  */
-const NOTHING_FROM_ENVIRONMENT = {
+const ENVIRONMENT_OVERRIDES = {
   host: undefined,
   port: undefined,
   socketPath: undefined,
@@ -45,36 +45,36 @@ const NOTHING_FROM_ENVIRONMENT = {
 };
 
 /** Without this, Node looks for the name of a TLS server for each request, which takes 5 ms the first time. */
-const PLAIN: object = { servername: '' };
+const NO_TLS_OPTIONS: object = { servername: '' };
 
 /** Prepares a connection. Throws a ZkdError if a TLS file is unreadable. */
 export function createDockerConnection(transport: EngineTransport): DockerConnection {
-  const common = { ...NOTHING_FROM_ENVIRONMENT, pathPrefix: '/', timeout: undefined, protocol: 'http' };
+  const common = { ...ENVIRONMENT_OVERRIDES, pathPrefix: '/', timeout: undefined, protocol: 'http' };
   switch (transport.kind) {
     case 'unix': {
-      const agent = madeForModem(new HttpAgent(PLAIN));
+      const agent = adaptForModem(new HttpAgent(NO_TLS_OPTIONS));
       return {
         agent,
         options: { ...common, agent, socketPath: transport.socketPath },
-        pingTimeoutMs: GREETING_TIMEOUT_MS.unix,
+        pingTimeoutMs: PING_TIMEOUT_MS.unix,
       };
     }
     case 'tcp': {
       const { host, port, tls } = transport;
-      const plain =
+      const baseAgent =
         tls === undefined
-          ? new HttpAgent({ keepAlive: true, ...PLAIN })
+          ? new HttpAgent({ keepAlive: true, ...NO_TLS_OPTIONS })
           : new HttpsAgent({ keepAlive: true, ...tlsOptions(tls) });
-      const agent = withConnectTimeout(madeForModem(plain));
+      const agent = withConnectTimeout(adaptForModem(baseAgent));
       return {
         agent,
         options: { ...common, agent, host, port, protocol: tls === undefined ? 'http' : 'https' },
-        pingTimeoutMs: GREETING_TIMEOUT_MS.tcp,
+        pingTimeoutMs: PING_TIMEOUT_MS.tcp,
       };
     }
     case 'ssh': {
-      const agent = madeForModem(new SshAgent(transport));
-      return { agent, options: { ...common, agent, host: 'docker' }, pingTimeoutMs: GREETING_TIMEOUT_MS.ssh };
+      const agent = adaptForModem(new SshAgent(transport));
+      return { agent, options: { ...common, agent, host: 'docker' }, pingTimeoutMs: PING_TIMEOUT_MS.ssh };
     }
   }
 }
@@ -125,7 +125,7 @@ function withConnectTimeout<A extends HttpAgent>(agent: A): A {
  * The modem follows redirects with a request that has no error listener, so a failure would end the process. Engines
  * send no redirects, but a proxy may. Without the location header the modem treats them like other answers.
  */
-function madeForModem<A extends HttpAgent>(agent: A): A {
+function adaptForModem<A extends HttpAgent>(agent: A): A {
   const queue = agent as unknown as { addRequest: (request: ClientRequest, ...rest: unknown[]) => void };
   const add = queue.addRequest.bind(agent);
   queue.addRequest = (request, ...rest) => {

@@ -10,11 +10,11 @@ import { toContainerSpec } from './read-spec.js';
 import { formatFilters } from './resources.js';
 
 /** How long to wait for a removal that another client has started. */
-const REMOVAL = { timeoutMs: 60_000, intervalMs: 100 };
+const REMOVAL_WAIT = { timeoutMs: 60_000, intervalMs: 100 };
 /** How long the engine may need to notice that a program has ended. */
-const UPDATE = { timeoutMs: 5000, intervalMs: 20 };
+const UPDATE_RETRY = { timeoutMs: 5000, intervalMs: 20 };
 
-const inSeconds = ({ timeoutMs }: { readonly timeoutMs: number }) => ({ t: Math.ceil(timeoutMs / 1000) });
+const toTimeoutQuery = ({ timeoutMs }: { readonly timeoutMs: number }) => ({ t: Math.ceil(timeoutMs / 1000) });
 
 export const containerCalls = (link: DockerLink): ContainerCalls => ({
   createContainer: (spec) =>
@@ -23,50 +23,52 @@ export const containerCalls = (link: DockerLink): ContainerCalls => ({
       return (await docker.createContainer({ ...body, name: spec.name })).id;
     }),
 
-  startContainer: (id) => link.act(`start container "${id}"`, (docker) => docker.getContainer(id).start()),
+  startContainer: (id) => link.execute(`start container "${id}"`, (docker) => docker.getContainer(id).start()),
 
   stopContainer: (id, options) =>
-    link.act(`stop container "${id}"`, (docker) => docker.getContainer(id).stop(options && inSeconds(options))),
+    link.execute(`stop container "${id}"`, (docker) =>
+      docker.getContainer(id).stop(options && toTimeoutQuery(options)),
+    ),
 
   restartContainer: (id, options) =>
-    link.act(`restart container "${id}"`, (docker) => docker.getContainer(id).restart(inSeconds(options))),
+    link.execute(`restart container "${id}"`, (docker) => docker.getContainer(id).restart(toTimeoutQuery(options))),
 
   killContainer: (id, signal) =>
-    link.act(`send ${signal} to container "${id}"`, (docker) => docker.getContainer(id).kill({ signal })),
+    link.execute(`send ${signal} to container "${id}"`, (docker) => docker.getContainer(id).kill({ signal })),
 
   pauseContainer: (id) =>
-    link.act(`pause container "${id}"`, (docker) => docker.getContainer(id).pause(), /already paused/i),
+    link.execute(`pause container "${id}"`, (docker) => docker.getContainer(id).pause(), /already paused/i),
 
   unpauseContainer: (id) =>
-    link.act(`unpause container "${id}"`, (docker) => docker.getContainer(id).unpause(), /is not paused/i),
+    link.execute(`unpause container "${id}"`, (docker) => docker.getContainer(id).unpause(), /is not paused/i),
 
   removeContainer: (id, { force = false, anonymousVolumes = false } = {}) =>
-    link.act(`remove container "${id}"`, async (docker) => {
+    link.execute(`remove container "${id}"`, async (docker) => {
       try {
         await docker.getContainer(id).remove({ force, v: anonymousVolumes });
       } catch (error) {
         if (isApiError(error, /no such container/i)) return;
         if (!isApiError(error, /removal .* is already in progress/i)) throw error;
-        const going = (await findContainer(link, id))?.id;
-        if (going && !(await retryUntil(async () => !(await findContainer(link, going)) || undefined, REMOVAL)))
+        const fullId = (await findContainer(link, id))?.id;
+        if (fullId && !(await retryUntil(async () => !(await findContainer(link, fullId)) || undefined, REMOVAL_WAIT)))
           throw error;
       }
     }),
 
   renameContainer: (id, name) =>
-    link.act(
+    link.execute(
       `rename container "${id}" to "${name}"`,
       (docker) => docker.getContainer(id).rename({ name }),
       /same name as its current name/i,
     ),
 
   setRestartPolicy: (id, policy) =>
-    link.act(`set the restart policy of container "${id}"`, async (docker) => {
+    link.execute(`set the restart policy of container "${id}"`, async (docker) => {
       try {
         await retryWhile(
           isUpdateRace,
           () => docker.getContainer(id).update({ RestartPolicy: { Name: policy } }),
-          UPDATE,
+          UPDATE_RETRY,
         );
       } catch (error) {
         // The container may have been created with this policy, see `ContainerSpec.deferredRestart`.
@@ -101,7 +103,7 @@ export async function findContainer(link: DockerLink, idOrName: string): Promise
   if (found === undefined) return undefined;
   // The engine also accepts the beginning of an id. So "a1" must not find a container with another name whose id
   // happens to begin with it.
-  const isMeant =
+  const isExactMatch =
     found.Name === `/${idOrName}` || found.Id === idOrName || (idOrName.length >= 12 && found.Id.startsWith(idOrName));
-  return isMeant ? toContainerDetails(found as InspectedContainer) : undefined;
+  return isExactMatch ? toContainerDetails(found as InspectedContainer) : undefined;
 }

@@ -5,26 +5,32 @@ import { runExec } from './exec.js';
 import * as files from './files.js';
 import type { DockerLink } from './link.js';
 
-const reading = (id: string, path: string): string => `read ${path} of container "${id}"`;
-const writing = (id: string): string => `write files into container "${id}"`;
-const running = (id: string, [program = 'nothing']: readonly string[]): string => `run ${program} in container "${id}"`;
+const describeRead = (id: string, path: string): string => `read ${path} of container "${id}"`;
+const describeWrite = (id: string): string => `write files into container "${id}"`;
+const describeExec = (id: string, [program = 'nothing']: readonly string[]): string =>
+  `run ${program} in container "${id}"`;
 
 export const containerIoCalls = (link: DockerLink): ContainerIoCalls => ({
-  writeFiles: (id, entries) => link.act(writing(id), (docker) => files.writeFiles(docker, id, entries)),
-  writeArchive: (id, folder, tar) => link.act(writing(id), (docker) => files.writeArchive(docker, id, folder, tar)),
+  writeFiles: (id, entries) => link.execute(describeWrite(id), (docker) => files.writeFiles(docker, id, entries)),
+  writeArchive: (id, folder, tar) =>
+    link.execute(describeWrite(id), (docker) => files.writeArchive(docker, id, folder, tar)),
   findFile: (id, path) =>
     link.attempt(`look at ${path} of container "${id}"`, (docker) => files.findFile(docker, id, path)),
-  findChangeTime: (id, path) => link.attempt(reading(id, path), (docker) => files.findChangeTime(docker, id, path)),
-  readFile: (id, path) => link.attempt(reading(id, path), (docker) => files.readFile(docker, id, path)),
-  readEntry: (id, path) => link.attempt(reading(id, path), (docker) => files.readEntry(docker, id, path)),
-  readFiles: (id, path) => link.attempt(reading(id, path), (docker) => files.readFiles(docker, id, path)),
+  findChangeTime: (id, path) =>
+    link.attempt(describeRead(id, path), (docker) => files.findChangeTime(docker, id, path)),
+  readFile: (id, path) => link.attempt(describeRead(id, path), (docker) => files.readFile(docker, id, path)),
+  readEntry: (id, path) => link.attempt(describeRead(id, path), (docker) => files.readEntry(docker, id, path)),
+  readFiles: (id, path) => link.attempt(describeRead(id, path), (docker) => files.readFiles(docker, id, path)),
   streamFiles: (id, path) =>
-    link.stream(reading(id, path), undefined, async (docker) => files.streamFiles(docker, id, path)),
-  hasFile: (id, path, prefix) => link.attempt(reading(id, path), (docker) => files.hasFile(docker, id, path, prefix)),
-  exec: (id, options) => link.attempt(running(id, options.command), (docker) => runExec(docker, id, options)),
+    link.stream(describeRead(id, path), undefined, async (docker) => files.streamFiles(docker, id, path)),
+  hasFile: (id, path, prefix) =>
+    link.attempt(describeRead(id, path), (docker) => files.hasFile(docker, id, path, prefix)),
+  exec: (id, options) => link.attempt(describeExec(id, options.command), (docker) => runExec(docker, id, options)),
   attachExec(id, options) {
-    const what = running(id, options.command);
-    return link.attempt(what, (docker) => startAttachedExec(docker, id, options, { what, endpoint: link.endpoint }));
+    const action = describeExec(id, options.command);
+    return link.attempt(action, (docker) =>
+      startAttachedExec(docker, id, options, { action, endpoint: link.endpoint }),
+    );
   },
   logs: (id, options = {}) =>
     link.stream(`read the log of container "${id}"`, options.signal, (docker) =>

@@ -110,7 +110,7 @@ export interface EventMessage {
 /** The body of the call that creates a container and its missing volumes. */
 export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
   const ports = spec.ports ?? [];
-  return compact({
+  return omitUndefined({
     Image: spec.image,
     Entrypoint: spec.entrypoint,
     Cmd: spec.command,
@@ -120,10 +120,10 @@ export function toCreateBody(spec: ContainerSpec): Record<string, unknown> {
     User: spec.user,
     Healthcheck: spec.healthCheck && healthCheck(spec.healthCheck),
     ExposedPorts: Object.fromEntries(ports.map(({ containerPort }) => [`${containerPort}/tcp`, {}])),
-    HostConfig: compact({
-      Mounts: spec.mounts?.map(volumeMount),
+    HostConfig: omitUndefined({
+      Mounts: spec.mounts?.map(toMountBody),
       Tmpfs: spec.tmpfs,
-      RestartPolicy: compact({
+      RestartPolicy: omitUndefined({
         Name: spec.restart ?? 'no',
         MaximumRetryCount: spec.restart === 'on-failure' ? spec.restartRetries : undefined,
       }),
@@ -152,31 +152,31 @@ export function toContainerSummary(listed: ListedContainer): ContainerSummary {
   return {
     id: listed.Id,
     // A container has exactly one name without a second slash. Legacy links add others.
-    name: bareName(listed.Names?.find((name) => name.lastIndexOf('/') === 0) ?? listed.Names?.[0] ?? ''),
+    name: stripLeadingSlash(listed.Names?.find((name) => name.lastIndexOf('/') === 0) ?? listed.Names?.[0] ?? ''),
     image: listed.Image,
     imageId: listed.ImageID,
     labels: listed.Labels ?? {},
-    state: containerState(listed.State),
+    state: toContainerState(listed.State),
     createdAt: new Date(listed.Created * 1000).toISOString(),
     ports: publishedPorts(listed.Ports),
     exposedPorts: listedPorts(listed.Ports),
     networks: networks(listed.NetworkSettings?.Networks),
     networkMode: listed.HostConfig?.NetworkMode ?? '',
     volumes: volumes(listed.Mounts),
-    health: containerHealth(/\((?:health: )?(healthy|unhealthy|starting)\)$/.exec(listed.Status ?? '')?.[1]),
+    health: toContainerHealth(/\((?:health: )?(healthy|unhealthy|starting)\)$/.exec(listed.Status ?? '')?.[1]),
   };
 }
 
 /** Converts an inspected container. */
 export function toContainerDetails(inspected: InspectedContainer): ContainerDetails {
   const { State: state, Config: config, HostConfig: host, NetworkSettings: net } = inspected;
-  const startedAt = moment(state.StartedAt);
-  const word = containerState(state.Status);
+  const startedAt = parseTimestamp(state.StartedAt);
+  const word = toContainerState(state.Status);
   // After a power cut, podman 4 calls containers "created" that were running.
   const status = word === 'created' && startedAt !== null ? 'exited' : word;
   return {
     id: inspected.Id,
-    name: bareName(inspected.Name),
+    name: stripLeadingSlash(inspected.Name),
     image: config.Image,
     imageId: inspected.Image,
     labels: config.Labels ?? {},
@@ -192,9 +192,9 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
     outOfMemory: state.OOMKilled ?? false,
     startError: state.Error ?? '',
     startedAt,
-    finishedAt: moment(state.FinishedAt),
+    finishedAt: parseTimestamp(state.FinishedAt),
     restartPolicy: host.RestartPolicy?.Name || 'no',
-    health: status === 'running' ? containerHealth(state.Health?.Status) : null,
+    health: status === 'running' ? toContainerHealth(state.Health?.Status) : null,
     env: Object.fromEntries((config.Env ?? []).map(parseEnvEntry)),
     hostname: config.Hostname ?? '',
     networkAliases: aliasesByNetwork(net.Networks),
@@ -213,7 +213,7 @@ export function toContainerDetails(inspected: InspectedContainer): ContainerDeta
 const aliasesByNetwork = (attached: Networks): ContainerDetails['networkAliases'] =>
   Object.fromEntries(Object.entries(attached ?? {}).map(([name, { Aliases }]) => [name, Aliases ?? []]));
 
-const containerHealth = (word: string | undefined): ContainerHealth | null =>
+const toContainerHealth = (word: string | undefined): ContainerHealth | null =>
   word === 'healthy' || word === 'unhealthy' || word === 'starting' ? word : null;
 
 function lastHealthCheck(last: HealthCheckResult | undefined): ContainerDetails['lastHealthCheck'] {
@@ -269,17 +269,17 @@ export function parseEnvEntry(word: string): [string, string] {
  * ambiguous unless the id is repeated here (tested with 20.10.24).
  */
 function endpointSettings(network: string, { networkAliases }: ContainerSpec): Record<string, unknown> {
-  return compact({ Aliases: networkAliases, NetworkID: /^[0-9a-f]{64}$/.test(network) ? network : undefined });
+  return omitUndefined({ Aliases: networkAliases, NetworkID: /^[0-9a-f]{64}$/.test(network) ? network : undefined });
 }
 
-function volumeMount({ volume, hostPath, target, labels, noCopy, readOnly }: VolumeMount): Record<string, unknown> {
+function toMountBody({ volume, hostPath, target, labels, noCopy, readOnly }: VolumeMount): Record<string, unknown> {
   const mount = { Target: target, ReadOnly: readOnly };
-  if (hostPath !== undefined) return compact({ ...mount, Type: 'bind', Source: hostPath });
-  return compact({
+  if (hostPath !== undefined) return omitUndefined({ ...mount, Type: 'bind', Source: hostPath });
+  return omitUndefined({
     ...mount,
     Type: 'volume',
     Source: volume,
-    VolumeOptions: compact({ NoCopy: noCopy, Labels: labels }),
+    VolumeOptions: omitUndefined({ NoCopy: noCopy, Labels: labels }),
   });
 }
 
@@ -290,7 +290,7 @@ function healthCheck({ test, intervalMs, timeoutMs, startPeriodMs, retries }: He
     Timeout: nanoseconds(timeoutMs),
     StartPeriod: nanoseconds(startPeriodMs),
   };
-  return compact({ Test: test, ...times, Retries: retries });
+  return omitUndefined({ Test: test, ...times, Retries: retries });
 }
 
 function networks(attached: Networks): ContainerNetwork[] {
@@ -315,7 +315,7 @@ function volumes(mounts: Mounts): Record<string, string> {
   return Object.fromEntries(named);
 }
 
-function containerState(word: string): ContainerState {
+function toContainerState(word: string): ContainerState {
   const known: readonly string[] = [
     'created',
     'running',
@@ -328,15 +328,15 @@ function containerState(word: string): ContainerState {
   return known.includes(word) ? (word as ContainerState) : 'dead';
 }
 
-function bareName(name: string): string {
+function stripLeadingSlash(name: string): string {
   return name.replace(/^\//, '');
 }
 
-function moment(time: string): string | null {
+function parseTimestamp(time: string): string | null {
   return time === '' || time.startsWith('0001-01-01') ? null : toUtc(time);
 }
 
 /** Removes the keys whose value is undefined. */
-function compact(body: Readonly<Record<string, unknown>>): Record<string, unknown> {
+function omitUndefined(body: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(body).filter(([, value]) => value !== undefined));
 }

@@ -52,22 +52,22 @@ export const createDockerEngine = (link: DockerLink, findCredentials: FindCreden
     Date.parse((await link.attempt<DockerInfo>('get its time', (docker) => docker.info())).SystemTime),
 
   events({ labels, signal, since, until }) {
-    const what = 'follow events';
+    const action = 'follow events';
     const period: object = {
       ...(since && { since: formatTimeQuery(since) }),
       ...(until && { until: formatTimeQuery(until) }),
     };
     // Send the request at once: events count from this call, not from the first read.
-    const answer = link.attempt(what, (docker) =>
-      docker.until(signal).getEvents({ filters: formatFilters(labels), ...period }),
+    const response = link.attempt(action, (docker) =>
+      docker.withSignal(signal).getEvents({ filters: formatFilters(labels), ...period }),
     );
-    answer.catch(() => undefined);
+    response.catch(() => undefined);
     async function* read(): AsyncGenerator<EngineEvent, void, undefined> {
-      for await (const line of readLines((await answer) as AsyncIterable<Buffer>))
+      for await (const line of readLines((await response) as AsyncIterable<Buffer>))
         yield toEngineEvent(JSON.parse(line) as EventMessage, line);
       if (until === undefined) throw Object.assign(new Error(), { code: 'ECONNRESET' });
     }
-    return link.stream(what, signal, async () => read());
+    return link.stream(action, signal, async () => read());
   },
 
   close: () => link.close(),

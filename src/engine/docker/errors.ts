@@ -15,16 +15,16 @@ export class EngineApiError extends Error {
   constructor(
     readonly status: number,
     /** The engine's message. */
-    readonly words: string,
+    readonly engineMessage: string,
   ) {
-    super(`HTTP ${status}: ${words}`);
+    super(`HTTP ${status}: ${engineMessage}`);
   }
 }
 
 /** The operation that failed. */
 export interface EngineOperation {
   /** Completes "Cannot ...": `start container "zkd-dev-1"`. */
-  readonly what: string;
+  readonly action: string;
   readonly endpoint: EngineEndpoint;
   /** The reason for every refusal of this operation, except if the disk is full or the engine is unreachable. */
   readonly reason?: EngineErrorReason;
@@ -57,7 +57,7 @@ const EXIT_CODES: Readonly<Record<EngineErrorReason, ExitCodeName>> = {
 };
 
 /** The first match wins: a full disk can cause any other message, too, and "not found" is the least specific text. */
-const TEXTS: readonly (readonly [RegExp, EngineErrorReason])[] = [
+const MESSAGE_PATTERNS: readonly (readonly [RegExp, EngineErrorReason])[] = [
   // The last pattern appears if the kernel had no space for an overlay's directory: it continues without, and the
   // engine does not find it.
   [/no space left on device|disk quota exceeded|\/overlay2\/[\w-]+\/work\/work: no such file/i, 'disk-full'],
@@ -90,15 +90,15 @@ const TEXTS: readonly (readonly [RegExp, EngineErrorReason])[] = [
 ];
 
 /** Translates any error of an operation. A ZkdError is returned unchanged. */
-export function toZkdError(error: unknown, attempt: EngineOperation): ZkdError {
+export function toZkdError(error: unknown, operation: EngineOperation): ZkdError {
   if (error instanceof ZkdError) return error;
-  if (error instanceof EngineApiError) return refusal(error, attempt);
-  return connectionError(error, attempt);
+  if (error instanceof EngineApiError) return fromApiError(error, operation);
+  return fromConnectionError(error, operation);
 }
 
 /** Whether the engine refused the request with this message. */
-export function isApiError(error: unknown, words: RegExp): boolean {
-  return error instanceof EngineApiError && words.test(error.words);
+export function isApiError(error: unknown, engineMessage: RegExp): boolean {
+  return error instanceof EngineApiError && engineMessage.test(error.engineMessage);
 }
 
 /**
@@ -108,25 +108,28 @@ export function isApiError(error: unknown, words: RegExp): boolean {
  */
 export function isUpdateRace(error: unknown): boolean {
   if (!(error instanceof EngineApiError)) return false;
-  const { status, words } = error;
-  if (/cannot update a (?:stopped container|deleted process)|container not running/i.test(words)) return true;
+  const { status, engineMessage } = error;
+  if (/cannot update a (?:stopped container|deleted process)|container not running/i.test(engineMessage)) return true;
   // Any other failure below the engine. A full disk and similar causes have their own reasons.
-  return status >= 500 && /cannot update container/i.test(words) && reasonOf(words) === 'other';
+  return status >= 500 && /cannot update container/i.test(engineMessage) && reasonOf(engineMessage) === 'other';
 }
 
 /** Returns undefined if the engine refuses with this message. */
-export async function ignoreApiError<T>(answer: Promise<T>, words: RegExp | undefined): Promise<T | undefined> {
+export async function ignoreApiError<T>(
+  response: Promise<T>,
+  engineMessage: RegExp | undefined,
+): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
-    if (words !== undefined && isApiError(error, words)) return undefined;
+    if (engineMessage !== undefined && isApiError(error, engineMessage)) return undefined;
     throw error;
   }
 }
 
 /** Returns the reason that a refusal's message stands for. */
-export function reasonOf(words: string): EngineErrorReason {
-  return TEXTS.find(([text]) => text.test(words))?.[1] ?? 'other';
+export function reasonOf(engineMessage: string): EngineErrorReason {
+  return MESSAGE_PATTERNS.find(([text]) => text.test(engineMessage))?.[1] ?? 'other';
 }
 
 /**
@@ -134,29 +137,31 @@ export function reasonOf(words: string): EngineErrorReason {
  * failed: port is already allocated`, `listen tcp4 127.0.0.1:2181: bind: address already in use`, `failed to bind host
  * port 127.0.0.1:2181/tcp: address already in use`, `Bind for :::2181 failed`.
  */
-export function parsePortConflict(words: string): { address?: string; port?: number } {
-  const found = /(?:Bind for|listen tcp[46]?|host port(?: for)?) (\[[0-9a-f:]+\]|::|[0-9.]*):(\d+)/i.exec(words);
+export function parsePortConflict(engineMessage: string): { address?: string; port?: number } {
+  const found = /(?:Bind for|listen tcp[46]?|host port(?: for)?) (\[[0-9a-f:]+\]|::|[0-9.]*):(\d+)/i.exec(
+    engineMessage,
+  );
   if (found === null) return {};
   const address = (found[1] ?? '').replace(/^\[(.*)\]$/, '$1');
   return { ...(address === '' ? {} : { address }), port: Number(found[2]) };
 }
 
-function refusal(error: EngineApiError, attempt: EngineOperation): ZkdError {
-  const { what, reason: wanted } = attempt;
-  const found = reasonOf(error.words);
+function fromApiError(error: EngineApiError, operation: EngineOperation): ZkdError {
+  const { action, reason: wanted } = operation;
+  const found = reasonOf(error.engineMessage);
   const reason = wanted !== undefined && found !== 'disk-full' && found !== 'unreachable' ? wanted : found;
-  const details: Record<string, unknown> = { reason, engine: error.words };
-  let message = `Cannot ${what}: ${error.words}`;
+  const details: Record<string, unknown> = { reason, engine: error.engineMessage };
+  let message = `Cannot ${action}: ${error.engineMessage}`;
   if (reason === 'port-taken') {
-    const { address, port } = parsePortConflict(error.words);
+    const { address, port } = parsePortConflict(error.engineMessage);
     Object.assign(details, { ...(port !== undefined && { port }), ...(address !== undefined && { address }) });
     if (port !== undefined)
-      message = `Cannot ${what}: port ${address === undefined ? '' : `${address}:`}${port} is taken`;
+      message = `Cannot ${action}: port ${address === undefined ? '' : `${address}:`}${port} is taken`;
   }
   return new ZkdError(EXIT_CODES[reason], withShortIds(message), {
     cause: error,
     details,
-    suggestions: suggestions(reason, details, attempt),
+    suggestions: suggestFixes(reason, details, operation),
   });
 }
 
@@ -165,16 +170,16 @@ function withShortIds(text: string): string {
   return text.replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1');
 }
 
-function connectionError(error: unknown, attempt: EngineOperation): ZkdError {
-  const { what, endpoint } = attempt;
+function fromConnectionError(error: unknown, operation: EngineOperation): ZkdError {
+  const { action, endpoint } = operation;
   const code = errorCode(error);
   const denied = code === 'EACCES' || code === 'EPERM';
   const reason: EngineErrorReason = denied ? 'permission-denied' : 'unreachable';
   const where = `the container engine at ${endpoint.url} (${endpoint.source})`;
   const message = withShortIds(
     denied
-      ? `No permission to use ${where} to ${what}`
-      : `Cannot reach ${where} to ${what}: ${connectionWords(error, code, endpoint)}`,
+      ? `No permission to use ${where} to ${action}`
+      : `Cannot reach ${where} to ${action}: ${describeConnectionError(error, code, endpoint)}`,
   );
   const details = {
     reason,
@@ -185,13 +190,14 @@ function connectionError(error: unknown, attempt: EngineOperation): ZkdError {
   return new ZkdError(EXIT_CODES[reason], message, {
     cause: error,
     details,
-    suggestions: suggestions(reason, details, attempt),
+    suggestions: suggestFixes(reason, details, operation),
   });
 }
 
-function connectionWords(error: unknown, code: string | undefined, { kind }: EngineEndpoint): string {
+function describeConnectionError(error: unknown, code: string | undefined, { kind }: EngineEndpoint): string {
   if (code === 'ENOENT') return kind === 'ssh' ? 'the command ssh is not installed' : 'there is no such socket';
-  if (code !== undefined && UNTRUSTED.includes(code)) return `its certificate is not trusted (${messageOf(error)})`;
+  if (code !== undefined && UNTRUSTED_CERTIFICATE_CODES.includes(code))
+    return `its certificate is not trusted (${messageOf(error)})`;
   if (code === 'EPROTO' || code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'it does not speak TLS';
   if (/^ERR_SSL_\w*ALERT/.test(code ?? '')) return `it rejects the client certificate, or requires one (${code})`;
   if (code === 'ECONNREFUSED') return 'nothing is listening there';
@@ -202,7 +208,7 @@ function connectionWords(error: unknown, code: string | undefined, { kind }: Eng
 }
 
 /** Node's error codes for a certificate from an unknown authority, or for another host. */
-const UNTRUSTED = [
+const UNTRUSTED_CERTIFICATE_CODES = [
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
@@ -223,7 +229,7 @@ function sshLogin(url: string): string {
   return `${port === undefined ? '' : `-p ${port} `}${login}`;
 }
 
-function suggestions(
+function suggestFixes(
   reason: EngineErrorReason,
   details: Readonly<Record<string, unknown>>,
   { endpoint, platform = process.platform }: EngineOperation,

@@ -33,12 +33,12 @@ export async function runExec(
   const exec = await createExec(docker, id, { ...options, hasInput: stdin !== undefined });
   const output = await exec.start({ Detach: false, Tty: false, hijack: stdin !== undefined });
   if (stdin !== undefined) output.end(stdin);
-  const written = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-  for await (const { stream, data } of readFrames(output)) written[stream].push(data);
+  const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
+  for await (const { stream, data } of readFrames(output)) chunks[stream].push(data);
   return {
     exitCode: await waitForExitCode(exec),
-    stdout: Buffer.concat(written.stdout),
-    stderr: Buffer.concat(written.stderr),
+    stdout: Buffer.concat(chunks.stdout),
+    stderr: Buffer.concat(chunks.stderr),
   };
 }
 
@@ -47,8 +47,9 @@ export async function runExec(
  * polls.
  */
 export async function waitForExitCode(exec: Exec): Promise<number> {
-  const look = () => exec.inspect().then(({ Running, ExitCode }) => (Running ? undefined : (ExitCode ?? undefined)));
-  const exitCode = await retryUntil(look, { timeoutMs: 5000, intervalMs: 20 });
+  const readExitCode = () =>
+    exec.inspect().then(({ Running, ExitCode }) => (Running ? undefined : (ExitCode ?? undefined)));
+  const exitCode = await retryUntil(readExitCode, { timeoutMs: 5000, intervalMs: 20 });
   if (exitCode !== undefined) return exitCode;
   throw new EngineApiError(500, 'the output of the command has ended, but the command has not');
 }

@@ -15,19 +15,19 @@ import type { FileEntry, FileSummary } from '../engine.js';
 import { listMountPoints } from './podman.js';
 
 /** Type bits of a Go file mode. A regular file has none of them. */
-const NOT_REGULAR = 0x8000_0000 | 0x0800_0000 | 0x0400_0000 | 0x0200_0000 | 0x0100_0000;
+const NON_REGULAR_TYPE_BITS = 0x8000_0000 | 0x0800_0000 | 0x0400_0000 | 0x0200_0000 | 0x0100_0000;
 
-const at = (path: string) => ({ path: posix.resolve('/', path) });
+const pathQuery = (path: string) => ({ path: posix.resolve('/', path) });
 
 /**
  * Docker 20.10 has said this once of a container that had just been stopped, although it has the files. Why is not
  * known.
  */
-const NO_ROOT = /fallback to chroot: no such file or directory/;
+const MISSING_ROOT_ERROR = /fallback to chroot: no such file or directory/;
 
 /** Repeats a request for a second while the engine does not find the container's root directory. */
-const onceFound = <T>(send: () => Promise<T>): Promise<T> =>
-  retryWhile((error) => isApiError(error, NO_ROOT), send, { timeoutMs: 1000, intervalMs: 100 });
+const retryOnMissingRoot = <T>(send: () => Promise<T>): Promise<T> =>
+  retryWhile((error) => isApiError(error, MISSING_ROOT_ERROR), send, { timeoutMs: 1000, intervalMs: 100 });
 
 /**
  * Sends one call for each directory that must exist. The engine would create missing parents, owned by root; this way
@@ -39,7 +39,9 @@ export async function writeFiles(docker: DockerClient, id: string, files: readon
     [...groupByExistingDirectory(files, mounts)].map(async ([root, entries]) => {
       const archive = await packArchive(entries, root);
       // Otherwise the engine would replace a directory, including its contents, by a file of the same name.
-      await onceFound(() => docker.getContainer(id).putArchive(archive, { ...at(root), noOverwriteDirNonDir: true }));
+      await retryOnMissingRoot(() =>
+        docker.getContainer(id).putArchive(archive, { ...pathQuery(root), noOverwriteDirNonDir: true }),
+      );
     }),
   );
 }
@@ -52,7 +54,7 @@ async function openArchive(
   path: string,
 ): Promise<IncomingMessage | undefined> {
   try {
-    return await onceFound(() => docker.getContainer(id)[method](at(path)) as Promise<IncomingMessage>);
+    return await retryOnMissingRoot(() => docker.getContainer(id)[method](pathQuery(path)) as Promise<IncomingMessage>);
   } catch (error) {
     if (!(error instanceof EngineApiError) || error.status !== 404) throw error;
     // Engines say it in different words, and none to a HEAD request: check whether the container is missing.
@@ -63,16 +65,16 @@ async function openArchive(
 
 /** Returns size and mode of a file; undefined if it does not exist or is a directory, for example. */
 export async function findFile(docker: DockerClient, id: string, path: string): Promise<FileSummary | undefined> {
-  const answer = await openArchive(docker, 'infoArchive', id, path);
-  answer?.resume();
-  const stat = answer && pathStat(answer);
+  const response = await openArchive(docker, 'infoArchive', id, path);
+  response?.resume();
+  const stat = response && pathStat(response);
   return stat && isRegular(stat) ? { sizeBytes: stat.size, mode: stat.mode & 0o777 } : undefined;
 }
 
 export async function findChangeTime(docker: DockerClient, id: string, path: string): Promise<number | undefined> {
-  const answer = await openArchive(docker, 'infoArchive', id, path);
-  answer?.resume();
-  return answer && Date.parse(pathStat(answer).mtime);
+  const response = await openArchive(docker, 'infoArchive', id, path);
+  response?.resume();
+  return response && Date.parse(pathStat(response).mtime);
 }
 
 /** Returns the content of a regular file; undefined if there is none. */
@@ -101,21 +103,21 @@ export async function readFiles(docker: DockerClient, id: string, path: string):
 }
 
 export async function* streamFiles(docker: DockerClient, id: string, path: string): AsyncGenerator<StreamedFile> {
-  const answer = await openArchive(docker, 'getArchive', id, path);
-  if (answer === undefined) return;
+  const response = await openArchive(docker, 'getArchive', id, path);
+  if (response === undefined) return;
   try {
-    for await (const { name, type, content } of readTar(answer))
-      if (type === 'file') yield { path: posix.join(posix.dirname(at(path).path), name), content };
+    for await (const { name, type, content } of readTar(response))
+      if (type === 'file') yield { path: posix.join(posix.dirname(pathQuery(path).path), name), content };
   } finally {
-    answer.destroy();
+    response.destroy();
   }
 }
 
 export async function hasFile(docker: DockerClient, id: string, folder: string, prefix: string): Promise<boolean> {
-  const answer = await openArchive(docker, 'getArchive', id, folder);
+  const response = await openArchive(docker, 'getArchive', id, folder);
   return (
-    answer !== undefined &&
-    (await hasEntry(answer, `${posix.basename(folder)}/${prefix}`).finally(() => answer.destroy()))
+    response !== undefined &&
+    (await hasEntry(response, `${posix.basename(folder)}/${prefix}`).finally(() => response.destroy()))
   );
 }
 
@@ -124,12 +126,12 @@ async function readArchive(
   docker: DockerClient,
   id: string,
   path: string,
-  isWanted: (stat: PathStat) => boolean,
+  shouldRead: (stat: PathStat) => boolean,
 ): Promise<IncomingMessage | undefined> {
-  const answer = await openArchive(docker, 'getArchive', id, path);
-  if (answer === undefined) return undefined;
-  if (!isWanted(pathStat(answer))) return void answer.destroy();
-  return answer;
+  const response = await openArchive(docker, 'getArchive', id, path);
+  if (response === undefined) return undefined;
+  if (!shouldRead(pathStat(response))) return void response.destroy();
+  return response;
 }
 
 /** Sends an archive as it arrives. */
@@ -141,7 +143,7 @@ export async function writeArchive(
 ): Promise<void> {
   const body = Readable.from(archive, { objectMode: false });
   try {
-    await docker.getContainer(id).putArchive(body, at(directory));
+    await docker.getContainer(id).putArchive(body, pathQuery(directory));
   } finally {
     // An engine that refuses does not read the rest.
     body.destroy();
@@ -155,10 +157,10 @@ interface PathStat {
   readonly mtime: string;
 }
 
-const isRegular = ({ mode }: PathStat): boolean => (mode & NOT_REGULAR) === 0;
+const isRegular = ({ mode }: PathStat): boolean => (mode & NON_REGULAR_TYPE_BITS) === 0;
 
 /** The information about a path that the engine sends together with the archive. */
-function pathStat(answer: IncomingMessage): PathStat {
-  const header = Buffer.from(String(answer.headers['x-docker-container-path-stat']), 'base64').toString();
+function pathStat(response: IncomingMessage): PathStat {
+  const header = Buffer.from(String(response.headers['x-docker-container-path-stat']), 'base64').toString();
   return JSON.parse(header) as PathStat;
 }

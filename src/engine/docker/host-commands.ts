@@ -3,7 +3,7 @@ import { asShellWord } from '../../runtime/text/encode-text.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 /** Engines that can be recognized by the path of their socket, on any system. */
-const BY_SOCKET: readonly (readonly [RegExp, string])[] = [
+const START_COMMANDS_BY_SOCKET: readonly (readonly [RegExp, string])[] = [
   [/\/\.orbstack\//, 'orb start'],
   [/\/\.rd\/docker\.sock$/, 'rdctl start'],
   [/\/podman\/machine\/|\/podman\/[^/]+-api\.sock$|\/pipe\/podman-/, 'podman machine start'],
@@ -17,7 +17,7 @@ const BY_SOCKET: readonly (readonly [RegExp, string])[] = [
 export function suggestEngineStart(url: string, platform: NodeJS.Platform): string {
   const profile = /\/\.?colima\/(?:([^/]+)\/)?docker\.sock$/.exec(url);
   if (profile) return colimaStart(profile[1]);
-  const known = BY_SOCKET.find(([socket]) => socket.test(url));
+  const known = START_COMMANDS_BY_SOCKET.find(([socket]) => socket.test(url));
   if (known) return known[1];
   if (platform === 'linux') return 'sudo systemctl start docker';
   if (platform !== 'darwin') return 'Start your container engine, for example Docker Desktop';

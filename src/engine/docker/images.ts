@@ -20,10 +20,10 @@ export const imageCalls = (link: DockerLink, findCredentials: FindCredentials): 
     const tracker = new PullTracker();
     const pull = async (docker: DockerClient): Promise<void> => {
       onRequest?.();
-      const answer = await docker
-        .until(signal)
+      const response = await docker
+        .withSignal(signal)
         .createImage(found.credentials ?? NO_CREDENTIALS, toPullQuery(reference));
-      for await (const line of readLines(answer as AsyncIterable<Buffer>)) {
+      for await (const line of readLines(response as AsyncIterable<Buffer>)) {
         const message = JSON.parse(line) as PullMessage;
         const { error, errorDetail } = message;
         // The status 200 was sent long before the pull failed.
@@ -67,10 +67,10 @@ const RATE_LIMIT = /toomanyrequests|too many requests/i;
 /** Suggests `docker login`, and says which credentials were sent, if a login could get the pull accepted. */
 export function withCredentialsHint(error: unknown, { registry, credentials, problem }: CredentialLookup): unknown {
   if (!(error instanceof ZkdError)) return error;
-  const words = error.details['engine'];
-  if (typeof words !== 'string') return error;
-  const isRateLimit = RATE_LIMIT.test(words);
-  if (!isRateLimit && !NEEDS_CREDENTIALS.test(words)) return error;
+  const engineMessage = error.details['engine'];
+  if (typeof engineMessage !== 'string') return error;
+  const isRateLimit = RATE_LIMIT.test(engineMessage);
+  if (!isRateLimit && !NEEDS_CREDENTIALS.test(engineMessage)) return error;
   const login = registry === 'docker.io' ? cmd`docker login` : cmd`docker login ${registry}`;
   const missing = `zkd has no credentials for ${registry}${problem === null ? '' : `: ${problem}`}`;
   const sent = credentials ? `zkd sent the credentials that are stored for ${registry}` : missing;
@@ -78,7 +78,7 @@ export function withCredentialsHint(error: unknown, { registry, credentials, pro
   const hint = isRateLimit && !credentials ? `${sent}; "${String(login)}" may raise the limit` : sent;
   return new ZkdError(error.code, `${error.message} (${hint})`, {
     cause: error,
-    details: { ...error.details, engine: `${words} (${hint})` },
+    details: { ...error.details, engine: `${engineMessage} (${hint})` },
     suggestions: [login],
   });
 }

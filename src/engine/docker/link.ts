@@ -22,35 +22,35 @@ export class DockerLink {
     this.#transport = transport;
   }
 
-  /** `what` completes "Cannot ...". `reason`: see {@link Attempt}. */
-  async attempt<T>(what: string, request: DockerRequest<T>, reason?: EngineErrorReason): Promise<T> {
+  /** `action` completes "Cannot ...". `reason`: see {@link Attempt}. */
+  async attempt<T>(action: string, request: DockerRequest<T>, reason?: EngineErrorReason): Promise<T> {
     try {
       return await request(await this.#client.get(() => this.#connect()));
     } catch (error) {
-      throw toZkdError(error, { what, endpoint: this.endpoint, ...(reason && { reason }) });
+      throw toZkdError(error, { action, endpoint: this.endpoint, ...(reason && { reason }) });
     }
   }
 
-  /** Undefined if the refusal matches `absent`. */
-  find<T>(what: string, request: DockerRequest<T>, absent?: RegExp): Promise<T | undefined> {
-    return this.attempt(what, (docker) => ignoreApiError(Promise.resolve(docker).then(request), absent));
+  /** Undefined if the refusal matches `notFoundPattern`. */
+  find<T>(action: string, request: DockerRequest<T>, notFoundPattern?: RegExp): Promise<T | undefined> {
+    return this.attempt(action, (docker) => ignoreApiError(Promise.resolve(docker).then(request), notFoundPattern));
   }
 
-  /** For a request whose answer does not matter. A refusal that matches `alreadySo` means that nothing was to do. */
-  async act(what: string, request: DockerRequest<unknown>, alreadySo?: RegExp): Promise<void> {
-    await this.find(what, request, alreadySo);
+  /** For a request whose answer does not matter. A refusal that matches `noOpPattern` means that nothing was to do. */
+  async execute(action: string, request: DockerRequest<unknown>, noOpPattern?: RegExp): Promise<void> {
+    await this.find(action, request, noOpPattern);
   }
 
   /** Yields the parts of a long answer, until the signal aborts. */
   async *stream<T>(
-    what: string,
+    action: string,
     signal: AbortSignal | undefined,
     open: DockerRequest<AsyncIterable<T>>,
   ): AsyncGenerator<T, void, undefined> {
     try {
-      yield* await this.attempt(what, (docker) => open(docker.until(signal)));
+      yield* await this.attempt(action, (docker) => open(docker.withSignal(signal)));
     } catch (error) {
-      if (signal?.aborted !== true) throw toZkdError(error, { what, endpoint: this.endpoint });
+      if (signal?.aborted !== true) throw toZkdError(error, { action, endpoint: this.endpoint });
     }
   }
 

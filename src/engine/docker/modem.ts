@@ -22,7 +22,7 @@ export interface ModemRequest {
 
 /** The part of docker-modem used here. */
 export interface Modem {
-  dial(request: object, callback: (error: Error | null, answer: unknown) => void): void;
+  dial(request: object, callback: (error: Error | null, response: unknown) => void): void;
 }
 
 /** Sends a request. Returns the parsed body; for a stream the unread response, or the upgraded connection. */
@@ -40,7 +40,7 @@ export function createSender(modem: Modem, version?: string): SendRequest {
     const logEnd = log?.(`${request.method} ${path}`);
     let outcome = 'no answer';
     try {
-      const answer = (await dial({
+      const response = (await dial({
         ...request,
         path: `${version === undefined ? '' : `/v${version}`}${path}?`,
         options: queryAndBody(request.options ?? {}),
@@ -49,8 +49,8 @@ export function createSender(modem: Modem, version?: string): SendRequest {
         isStream: true,
         statusCodes: ANY_STATUS,
       })) as Duplex | IncomingMessage;
-      outcome = 'statusCode' in answer ? String(answer.statusCode) : 'attached';
-      return 'headers' in answer ? await read(answer, request, signal) : answer;
+      outcome = 'statusCode' in response ? String(response.statusCode) : 'attached';
+      return 'headers' in response ? await readResponse(response, request, signal) : response;
     } finally {
       logEnd?.(outcome);
     }
@@ -59,42 +59,42 @@ export function createSender(modem: Modem, version?: string): SendRequest {
 
 /** In Docker's API the fields of a body begin with a capital letter, and the parameters of a query do not. */
 function queryAndBody(options: object): { readonly _query: object; readonly _body: object } {
-  const given = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'hijack');
-  const part = (first: RegExp): object => Object.fromEntries(given.filter(([name]) => first.test(name)));
+  const entries = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'hijack');
+  const part = (first: RegExp): object => Object.fromEntries(entries.filter(([name]) => first.test(name)));
   return { _query: part(/^[a-z]/), _body: part(/^[A-Z]/) };
 }
 
-async function read(
-  answer: IncomingMessage,
+async function readResponse(
+  response: IncomingMessage,
   { method, isStream, hijack }: ModemRequest,
   signal?: AbortSignal,
 ): Promise<unknown> {
   // The reader of the body gets the error. Without a listener, that of an unread answer would end the process.
-  answer.on('error', () => undefined);
-  endOnAbort(answer, signal);
-  const status = answer.statusCode ?? 0;
+  response.on('error', () => undefined);
+  endOnAbort(response, signal);
+  const status = response.statusCode ?? 0;
   if (hijack || (status >= 300 && status !== 304))
-    throw new EngineApiError(status, refusalWords((await text(answer)).trim(), answer));
-  if (isStream) return answer;
-  const body = await text(answer);
+    throw new EngineApiError(status, extractErrorMessage((await text(response)).trim(), response));
+  if (isStream) return response;
+  const body = await text(response);
   return method === 'GET' || body.startsWith('{') ? JSON.parse(body) : undefined;
 }
 
 /** docker-modem's signal only aborts a request, not an answer that has begun. */
-function endOnAbort(answer: IncomingMessage, signal: AbortSignal | undefined): void {
+function endOnAbort(response: IncomingMessage, signal: AbortSignal | undefined): void {
   if (signal === undefined) return;
-  const end = (): void => void answer.destroy();
+  const end = (): void => void response.destroy();
   if (signal.aborted) return end();
   signal.addEventListener('abort', end, { once: true });
-  answer.once('close', () => signal.removeEventListener('abort', end));
+  response.once('close', () => signal.removeEventListener('abort', end));
 }
 
-function refusalWords(body: string, answer: IncomingMessage): string {
+function extractErrorMessage(body: string, response: IncomingMessage): string {
   try {
     const parsed: unknown = JSON.parse(body);
     if (typeof parsed === 'object' && parsed !== null && 'message' in parsed) return String(parsed.message).trim();
   } catch {
     // A proxy, or a server that is no engine, answers with text.
   }
-  return body.slice(0, 500) || `HTTP ${answer.statusCode ?? ''} ${answer.statusMessage ?? ''}`.trim();
+  return body.slice(0, 500) || `HTTP ${response.statusCode ?? ''} ${response.statusMessage ?? ''}`.trim();
 }

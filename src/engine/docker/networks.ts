@@ -27,21 +27,21 @@ export const networkCalls = (link: DockerLink): NetworkCalls => ({
   },
 
   removeNetwork: (id) =>
-    link.act(
+    link.execute(
       `remove network "${id}"`,
       (docker) => docker.getNetwork(id).remove(),
       /network .* not found|no such network/i,
     ),
 
   connectNetwork: (id, Container, aliases) =>
-    link.act(
+    link.execute(
       `connect container "${Container}" to network "${id}"`,
       (docker) => docker.getNetwork(id).connect({ Container, EndpointConfig: { Aliases: aliases && [...aliases] } }),
       /already exists in network|already (?:connected|attached)/i,
     ),
 
   disconnectNetwork: (id, Container) =>
-    link.act(`disconnect container "${Container}" from network "${id}"`, async (docker) => {
+    link.execute(`disconnect container "${Container}" from network "${id}"`, async (docker) => {
       // The rules for the ports would stay, and keep the next container from being reached.
       if (docker.isPodman && (await findContainer(link, Container))?.ports.length)
         throw new EngineApiError(409, 'podman would not release its published ports');

@@ -29,7 +29,7 @@ export function publishedPorts(listed: ListedPorts): PortBinding[] {
       ? [{ containerPort: PrivatePort, hostAddress: IP, hostPort: PublicPort }]
       : [],
   );
-  return ipv4Once(published);
+  return uniqueIpv4Bindings(published);
 }
 
 /** Returns the ports of an inspection that are published, or will be at the next start. */
@@ -43,7 +43,7 @@ export function toPortBindings(map: PortMap): PortBinding[] {
         }))
       : [],
   );
-  return ipv4Once(all);
+  return uniqueIpv4Bindings(all);
 }
 
 /** Returns all ports of an inspection, published or not, by `<port>/<protocol>`. */
@@ -59,7 +59,7 @@ export function exposedPorts(map: Nullable<Readonly<Record<string, unknown>>>): 
     );
     return [{ port: Number.parseInt(port, 10), protocol, bindings: ipv4Only(toPortBindings) } as const];
   });
-  return byNumber(exposed);
+  return sortByPort(exposed);
 }
 
 /** Returns all ports of a listing, which has one entry for each binding. */
@@ -72,22 +72,22 @@ export function listedPorts(listed: ListedPorts): ExposedPort[] {
     const more = PublicPort !== undefined && IP !== undefined ? [{ hostAddress: IP, hostPort: PublicPort }] : [];
     exposed.set(key, { port, protocol, bindings: ipv4Only([...before, ...more]) });
   }
-  return byNumber([...exposed.values()]);
+  return sortByPort([...exposed.values()]);
 }
 
 function ipv4Only(toPortBindings: ExposedPort['bindings']): ExposedPort['bindings'] {
   return toPortBindings.filter(({ hostAddress }) => !hostAddress.includes(':'));
 }
 
-function byNumber(exposed: readonly ExposedPort[]): ExposedPort[] {
+function sortByPort(exposed: readonly ExposedPort[]): ExposedPort[] {
   return [...exposed].sort((a, b) => a.port - b.port || compare(a.protocol, b.protocol));
 }
 
 /** A port published on all addresses is listed twice, once as `::`. */
-function ipv4Once(ports: readonly PortBinding[]): PortBinding[] {
+function uniqueIpv4Bindings(ports: readonly PortBinding[]): PortBinding[] {
   const ipv4 = ports.filter(({ hostAddress }) => !hostAddress.includes(':'));
   const key = ({ containerPort, hostAddress, hostPort }: PortBinding): string =>
     `${containerPort} ${hostAddress} ${hostPort}`;
   const unique = [...new Map(ipv4.map((port) => [key(port), port])).values()];
-  return unique.sort((one, other) => one.containerPort - other.containerPort || one.hostPort - other.hostPort);
+  return unique.sort((a, b) => a.containerPort - b.containerPort || a.hostPort - b.hostPort);
 }

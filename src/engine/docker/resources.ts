@@ -87,10 +87,10 @@ export function toNetworkBody({
 /** The `formatFilters` parameter of a listing. */
 export function formatFilters(
   labels: LabelFilter | undefined,
-  more: Readonly<Record<string, readonly string[]>> = {},
+  otherFilters: Readonly<Record<string, readonly string[]>> = {},
 ): string {
   const label = Object.entries(labels ?? {}).map(([key, value]) => (value === true ? key : `${key}=${value}`));
-  return JSON.stringify({ ...more, ...(label.length > 0 && { label }) });
+  return JSON.stringify({ ...otherFilters, ...(label.length > 0 && { label }) });
 }
 
 /**

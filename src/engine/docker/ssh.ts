@@ -21,10 +21,10 @@ type SshTarget = EngineTransport & { readonly kind: 'ssh' };
  * the logins for streams below that.
  */
 const MAX_CONNECTIONS = 6;
-const LANES = 3;
+const MAX_CONCURRENT_LOGINS = 3;
 const LOGIN_TIMEOUT_MS = 3000;
 /** Requests with long-lasting answers. They must not occupy the connections that other requests wait for. */
-const LASTING = /\/events\?|[?&]follow=true|\/images\/create\?|\/exec\/[^/]+\/start|\/attach\b/;
+const STREAMING_PATHS = /\/events\?|[?&]follow=true|\/images\/create\?|\/exec\/[^/]+\/start|\/attach\b/;
 const CONFIGURATION_TIMEOUT_MS = 5000;
 
 /** The login arguments for ssh(1). */
@@ -45,23 +45,23 @@ export async function resolveSshHost(target: SshTarget): Promise<string> {
 /** Connections through `ssh`. They are reused, because each one costs a login. */
 export class SshAgent extends HttpAgent {
   readonly #target: SshTarget;
-  readonly #lasting: LastingAgent;
+  readonly #streamingAgent: StreamingAgent;
 
   constructor(target: SshTarget) {
     super({ keepAlive: true, maxSockets: MAX_CONNECTIONS });
     this.#target = target;
-    this.#lasting = new LastingAgent(target);
+    this.#streamingAgent = new StreamingAgent(target);
   }
 
   /** Node calls this method, but its types do not declare it. */
   addRequest(request: ClientRequest, options: RequestOptions): void {
     const { addRequest } = HttpAgent.prototype as unknown as { addRequest: SshAgent['addRequest'] };
-    addRequest.call(LASTING.test(options.path ?? '') ? this.#lasting : this, request, options);
+    addRequest.call(STREAMING_PATHS.test(options.path ?? '') ? this.#streamingAgent : this, request, options);
   }
 
   override destroy(): void {
     super.destroy();
-    this.#lasting.destroy();
+    this.#streamingAgent.destroy();
   }
 
   override createConnection(): Duplex {
@@ -70,9 +70,9 @@ export class SshAgent extends HttpAgent {
 }
 
 /** Any number of connections for long-lasting answers, with only a few concurrent logins. */
-class LastingAgent extends HttpAgent {
+class StreamingAgent extends HttpAgent {
   readonly #target: SshTarget;
-  readonly #lanes = Array.from({ length: LANES }, () => Promise.resolve());
+  readonly #loginQueues = Array.from({ length: MAX_CONCURRENT_LOGINS }, () => Promise.resolve());
   #count = 0;
   #isClosed = false;
 
@@ -87,19 +87,19 @@ class LastingAgent extends HttpAgent {
   }
 
   override createConnection(_options: unknown, callback?: (error: Error | null, stream: Duplex) => void): undefined {
-    const lane = this.#count++ % LANES;
-    this.#lanes[lane] = (this.#lanes[lane] ?? Promise.resolve()).then(() => {
+    const queueIndex = this.#count++ % MAX_CONCURRENT_LOGINS;
+    this.#loginQueues[queueIndex] = (this.#loginQueues[queueIndex] ?? Promise.resolve()).then(() => {
       const socket = dial(this.#target);
       callback?.(null, socket);
       if (this.#isClosed) socket.destroy();
-      return isLoggedIn(socket);
+      return waitForLogin(socket);
     });
   }
 }
 
 function dial(target: SshTarget): ChildSocket {
   const { socketPath } = target;
-  const words = [...(socketPath === undefined ? [] : ['--host', `unix://${socketPath}`]), 'system', 'dial-stdio'];
+  const dockerArgs = [...(socketPath === undefined ? [] : ['--host', `unix://${socketPath}`]), 'system', 'dial-stdio'];
   return new ChildSocket('ssh', [
     '-o',
     'ConnectTimeout=15',
@@ -107,7 +107,7 @@ function dial(target: SshTarget): ChildSocket {
     ...sshLoginArgs(target),
     'docker',
     // The remote shell splits the arguments again.
-    ...words.map(asShellWord),
+    ...dockerArgs.map(asShellWord),
   ]);
 }
 
@@ -115,26 +115,26 @@ function dial(target: SshTarget): ChildSocket {
  * ssh does not report a successful login. So this waits for an answer or the end of the connection, but only for a
  * limited time, because a silent stream must not block the next login for ever.
  */
-async function isLoggedIn(socket: ChildSocket): Promise<void> {
-  const patience = new AbortController();
-  const options = { signal: patience.signal };
+async function waitForLogin(socket: ChildSocket): Promise<void> {
+  const controller = new AbortController();
+  const options = { signal: controller.signal };
   await Promise.race([
     once(socket, 'answered', options),
     once(socket, 'close', options),
     delay(LOGIN_TIMEOUT_MS, undefined, options),
   ]).catch(() => undefined);
-  patience.abort();
+  controller.abort();
 }
 
 /**
  * Shortens ssh's error output to one line. ssh prints a frame around the message about a changed host key, and its
  * advice is meant for users who run `ssh` themselves. Pure.
  */
-export function summarizeSshError(complaint: string): string {
-  if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(complaint))
+export function summarizeSshError(stderr: string): string {
+  if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(stderr))
     return 'its host key has changed: another machine may be answering there';
-  if (/Host key verification failed|No \S+ host key is known/.test(complaint)) return 'its host key is unknown';
-  const lines = complaint.split(/\r?\n/).map((line) => line.trim());
+  if (/Host key verification failed|No \S+ host key is known/.test(stderr)) return 'its host key is unknown';
+  const lines = stderr.split(/\r?\n/).map((line) => line.trim());
   return lines.filter((line) => line !== '' && !/^(Warning: Permanently added|Pseudo-terminal)/.test(line)).join('; ');
 }
 
@@ -151,20 +151,19 @@ class ChildSocket extends Duplex {
       detached: true,
     }) as ChildProcessWithoutNullStreams;
     this.#child = child;
-    let complaint = '';
-    let ended = false;
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (complaint = (complaint + text).slice(-2000)));
+    let stderr = '';
+    let hasOutputEnded = false;
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-2000)));
     child.stdout.once('data', () => this.emit('answered'));
     child.stdout.on('data', (chunk: Buffer) => {
       if (!this.push(chunk)) child.stdout.pause();
     });
-    child.stdout.on('end', () => (ended = true));
+    child.stdout.on('end', () => (hasOutputEnded = true));
     child.stdin.on('error', () => undefined);
     child.on('error', (error) => this.destroy(error));
     child.on('close', (status) => {
-      if (status === 0 && ended) this.push(null);
-      else
-        this.destroy(new Error(summarizeSshError(complaint) || `${command} ended with status ${status ?? 'unknown'}`));
+      if (status === 0 && hasOutputEnded) this.push(null);
+      else this.destroy(new Error(summarizeSshError(stderr) || `${command} ended with status ${status ?? 'unknown'}`));
     });
   }
 
@@ -201,17 +200,17 @@ class ChildSocket extends Duplex {
   }
 
   ref(): this {
-    return this.#hold('ref');
+    return this.#setRef('ref');
   }
 
   unref(): this {
-    return this.#hold('unref');
+    return this.#setRef('unref');
   }
 
-  #hold(how: 'ref' | 'unref'): this {
-    this.#child[how]();
+  #setRef(method: 'ref' | 'unref'): this {
+    this.#child[method]();
     for (const stream of [this.#child.stdin, this.#child.stdout, this.#child.stderr] as unknown as Socket[])
-      stream[how]();
+      stream[method]();
     return this;
   }
 

@@ -9,21 +9,21 @@ import { MIB } from '../../runtime/bytes.js';
 
 export type Frame = OutputChunk;
 
-const HEADER = 8;
+const HEADER_BYTES = 8;
 const NEWLINE = 0x0a;
-const RETURN = 0x0d;
+const CARRIAGE_RETURN = 0x0d;
 /** Longer lines are split, so that a log without line ends does not fill the memory. */
-const LONGEST_LINE = MIB;
+const MAX_LINE_BYTES = MIB;
 
 /**
- * Splits a multiplexed stream into frames, regardless of its chunks. Frames of more than `wholeBytes` are yielded in
+ * Splits a multiplexed stream into frames, regardless of its chunks. Frames of more than `maxBufferedBytes` are yielded in
  * parts as they arrive, so that they are not copied. Rejects at an error frame of the engine.
  */
 export async function* readFrames(
   source: AsyncIterable<Buffer>,
-  wholeBytes = Number.POSITIVE_INFINITY,
+  maxBufferedBytes = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<Frame, void, undefined> {
-  for await (const some of framesByChunk(source, wholeBytes)) yield* some;
+  for await (const batch of framesByChunk(source, maxBufferedBytes)) yield* batch;
 }
 
 /**
@@ -32,31 +32,31 @@ export async function* readFrames(
  */
 async function* framesByChunk(
   source: AsyncIterable<Buffer>,
-  wholeBytes = Number.POSITIVE_INFINITY,
+  maxBufferedBytes = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<Iterable<Frame>, void, undefined> {
   let pending: Buffer = Buffer.alloc(0);
   let stream: Frame['stream'] = 'stdout';
   /** How much of the last frame is still to come. */
-  let missing = 0;
+  let remainingBytes = 0;
   function* split(chunk: Buffer): Generator<Frame, void, undefined> {
-    if (missing > 0) yield { stream, data: chunk.subarray(0, missing) };
-    const next = chunk.subarray(missing);
-    missing = Math.max(missing - chunk.length, 0);
+    if (remainingBytes > 0) yield { stream, data: chunk.subarray(0, remainingBytes) };
+    const next = chunk.subarray(remainingBytes);
+    remainingBytes = Math.max(remainingBytes - chunk.length, 0);
     pending = pending.length === 0 ? next : Buffer.concat([pending, next]);
-    while (pending.length >= HEADER) {
+    while (pending.length >= HEADER_BYTES) {
       const kind = pending[0];
-      const end = HEADER + pending.readUInt32BE(4);
-      if (pending.length < end && (kind === 3 || end - HEADER <= wholeBytes)) break;
-      const data = pending.subarray(HEADER, end);
+      const end = HEADER_BYTES + pending.readUInt32BE(4);
+      if (pending.length < end && (kind === 3 || end - HEADER_BYTES <= maxBufferedBytes)) break;
+      const data = pending.subarray(HEADER_BYTES, end);
       if (kind === 3) throw new EngineApiError(500, data.toString('utf8').trim());
-      missing = Math.max(end - pending.length, 0);
+      remainingBytes = Math.max(end - pending.length, 0);
       pending = pending.subarray(end);
       stream = kind === 2 ? 'stderr' : 'stdout';
       yield { stream, data };
     }
   }
   for await (const chunk of source) yield split(chunk);
-  if (pending.length > 0 || missing > 0) throw new Error('the stream ended in the middle of a frame');
+  if (pending.length > 0 || remainingBytes > 0) throw new Error('the stream ended in the middle of a frame');
 }
 
 /**
@@ -64,24 +64,24 @@ async function* framesByChunk(
  * lines in parts of 16 KiB; they are joined again, with the time of the first part.
  */
 export async function* readLogLines(source: AsyncIterable<Buffer>): AsyncGenerator<LogLine, void, undefined> {
-  const open = new Map<Frame['stream'], { time: string; parts: Buffer[]; size: number }>();
+  const partialLines = new Map<Frame['stream'], { time: string; parts: Buffer[]; size: number }>();
   function* completedBy({ stream, data }: Frame): Generator<LogLine, void, undefined> {
     for (const part of splitAfterNewlines(data)) {
       const { time, text } = splitTimestamp(part);
-      const line = open.get(stream) ?? { time, parts: [], size: 0 };
+      const line = partialLines.get(stream) ?? { time, parts: [], size: 0 };
       line.parts.push(text);
       line.size += text.length;
-      if (text.at(-1) === NEWLINE || line.size >= LONGEST_LINE) {
-        open.delete(stream);
+      if (text.at(-1) === NEWLINE || line.size >= MAX_LINE_BYTES) {
+        partialLines.delete(stream);
         yield logLine(stream, line);
       } else {
-        open.set(stream, line);
+        partialLines.set(stream, line);
       }
     }
   }
-  for await (const some of logFrames(source))
-    for (const frame of some) for (const line of completedBy(frame)) yield line;
-  for (const [stream, line] of open) yield logLine(stream, line);
+  for await (const batch of logFrames(source))
+    for (const frame of batch) for (const line of completedBy(frame)) yield line;
+  for (const [stream, line] of partialLines) yield logLine(stream, line);
 }
 
 /** Formats a time for the log call as `seconds.nanoseconds`. A number would lose the nanoseconds. */
@@ -99,12 +99,12 @@ export async function* readLines(source: AsyncIterable<Buffer>): AsyncGenerator<
     for (const part of splitAfterNewlines(chunk)) {
       parts.push(part);
       if (part.at(-1) !== NEWLINE) continue;
-      const line = textOf(parts);
+      const line = decodeLine(parts);
       parts = [];
       if (line !== '') yield line;
     }
   }
-  const rest = textOf(parts);
+  const rest = decodeLine(parts);
   if (rest !== '') yield rest;
 }
 
@@ -118,9 +118,9 @@ async function* logFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Iterabl
   try {
     const first = await iterator.next();
     if (first.done === true) return;
-    const whole = prepend(first.value, iterator);
-    if ((first.value[0] ?? 0) <= 3) yield* framesByChunk(whole);
-    else for await (const line of readLines(whole)) yield [{ stream: 'stdout', data: Buffer.from(`${line}\n`) }];
+    const chunks = prepend(first.value, iterator);
+    if ((first.value[0] ?? 0) <= 3) yield* framesByChunk(chunks);
+    else for await (const line of readLines(chunks)) yield [{ stream: 'stdout', data: Buffer.from(`${line}\n`) }];
   } finally {
     await iterator.return?.();
   }
@@ -147,13 +147,13 @@ function splitTimestamp(part: Buffer): { time: string; text: Buffer } {
 }
 
 function logLine(stream: Frame['stream'], { time, parts }: { time: string; parts: readonly Buffer[] }): LogLine {
-  return { time, stream, line: textOf(parts) };
+  return { time, stream, line: decodeLine(parts) };
 }
 
 /** Decode only complete lines, because a chunk may end in the middle of a character. */
-function textOf(parts: readonly Buffer[]): string {
+function decodeLine(parts: readonly Buffer[]): string {
   const [first] = parts;
   const bytes = first && parts.length === 1 ? first : Buffer.concat(parts);
-  const lineEnd = bytes.at(-1) === NEWLINE ? (bytes.at(-2) === RETURN ? 2 : 1) : 0;
+  const lineEnd = bytes.at(-1) === NEWLINE ? (bytes.at(-2) === CARRIAGE_RETURN ? 2 : 1) : 0;
   return bytes.toString('utf8', 0, bytes.length - lineEnd);
 }

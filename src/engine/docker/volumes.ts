@@ -6,7 +6,7 @@ import { formatFilters, toVolumeSummary, type DockerVolume } from './resources.j
 
 export const volumeCalls = (link: DockerLink): VolumeCalls => ({
   createVolume: (Name, Labels = {}) =>
-    link.act(`create volume "${Name}"`, (docker) => docker.createVolume({ Name, Labels })),
+    link.execute(`create volume "${Name}"`, (docker) => docker.createVolume({ Name, Labels })),
 
   async listVolumes({ labels, names }) {
     if (names?.length === 0) return [];
@@ -20,5 +20,5 @@ export const volumeCalls = (link: DockerLink): VolumeCalls => ({
   },
 
   removeVolume: (name) =>
-    link.act(`remove volume "${name}"`, (docker) => docker.getVolume(name).remove(), /no such volume/i),
+    link.execute(`remove volume "${name}"`, (docker) => docker.getVolume(name).remove(), /no such volume/i),
 });

@@ -8,44 +8,45 @@ import { advice, cmd } from '../../runtime/text/suggestion.js';
 import type { VolumeLocation } from './swarm-volumes.js';
 import type { Services } from './services.js';
 
-type Emptied = VolumeLocation & { readonly name: string };
+type VolumeToEmpty = VolumeLocation & { readonly name: string };
 
-interface Round {
-  readonly volumes: Emptied[];
+interface Batch {
+  readonly volumes: VolumeToEmpty[];
   /** By host. */
   readonly done: Promise<ReadonlyMap<string, Promise<void>>>;
 }
 
 /** Millions of files take a while. */
-const REMOVAL_MS = 600_000;
+const REMOVAL_TIMEOUT_MS = 600_000;
 /** How long the first one waits for others. */
-const GATHER_MS = 20;
+const BATCH_DELAY_MS = 20;
 
 export class VolumeEmptier {
   readonly #services: Services;
-  #next: Round | undefined;
+  #nextBatch: Batch | undefined;
 
   constructor(services: Services) {
     this.#services = services;
   }
 
-  async empty(volume: Emptied): Promise<void> {
-    const next = (this.#next ??= this.#begin());
+  async empty(volume: VolumeToEmpty): Promise<void> {
+    const next = (this.#nextBatch ??= this.#startBatch());
     next.volumes.push(volume);
     await (await next.done).get(volume.host);
   }
 
-  #begin(): Round {
-    const volumes: Emptied[] = [];
+  #startBatch(): Batch {
+    const volumes: VolumeToEmpty[] = [];
     const begin = async (): Promise<ReadonlyMap<string, Promise<void>>> => {
-      await sleep(GATHER_MS);
-      this.#next = undefined;
+      await sleep(BATCH_DELAY_MS);
+      this.#nextBatch = undefined;
       const hosts = await this.#services.hosts();
       const jobs = [...new Set(volumes.map(({ host }) => host))].map((id): readonly [string, Promise<void>] => {
         const host = hosts.find((other) => other.id === id);
         // With a host that is no longer in the swarm, its data is gone.
         if (!host) return [id, Promise.resolve()];
-        if (host.unavailableReason !== null) return [id, Promise.reject(away(host.name, host.unavailableReason))];
+        if (host.unavailableReason !== null)
+          return [id, Promise.reject(hostUnavailableError(host.name, host.unavailableReason))];
         return [
           id,
           this.#emptyOn(
@@ -60,7 +61,7 @@ export class VolumeEmptier {
     return { volumes, done: begin() };
   }
 
-  async #emptyOn(host: string, volumes: readonly Emptied[]): Promise<void> {
+  async #emptyOn(host: string, volumes: readonly VolumeToEmpty[]): Promise<void> {
     const [first] = volumes;
     const template = {
       ContainerSpec: {
@@ -74,7 +75,7 @@ export class VolumeEmptier {
       },
       Placement: { Constraints: [`node.id==${host}`] },
     };
-    const job = { name: 'zkd-remove-data', template, timeoutMs: REMOVAL_MS };
+    const job = { name: 'zkd-remove-data', template, timeoutMs: REMOVAL_TIMEOUT_MS };
     const work = this.#services.jobs.run(job, { onlyErrors: true });
     const ended = await work.catch((error: unknown) => {
       // No container has ever run there, unless its image was removed since.
@@ -87,7 +88,7 @@ export class VolumeEmptier {
   }
 }
 
-const away = (name: string, obstacle: string): ZkdError =>
+const hostUnavailableError = (name: string, obstacle: string): ZkdError =>
   new ZkdError('failure', `its data is on host ${name}, which is ${obstacle}`, {
     suggestions: [advice`If the host is gone for good: ${cmd`docker node rm --force ${name}`}`],
   });

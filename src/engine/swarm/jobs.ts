@@ -7,10 +7,10 @@ import { readServiceLog } from './service-log.js';
 import type { SwarmApi } from './swarm-api.js';
 import type { SwarmTask } from './swarm-json.js';
 
-const JOB = 'zkd.swarm.job';
-const LOOK_EVERY_MS = 50;
+const JOB_LABEL = 'zkd.swarm.job';
+const POLL_INTERVAL_MS = 50;
 /** The zkd that has started a job reads its output within this time after the end. */
-const ABANDONED_MS = 60_000;
+const ABANDONED_AFTER_MS = 60_000;
 
 export interface Job {
   /** The name of the service begins with it. */
@@ -32,7 +32,7 @@ export class Jobs {
    * come back, although that host runs jobs.
    */
   run(job: Job, { onlyErrors = false } = {}): Promise<ExecResult> {
-    return this.#with(
+    return this.#runUntil(
       job,
       (task) => !isActive(task),
       async (id, container) => {
@@ -47,34 +47,34 @@ export class Jobs {
   }
 
   /** Calls `work` with the id that the job's container has on its host, while it runs. */
-  during<T>(job: Job, work: (container: string) => Promise<T>): Promise<T> {
-    return this.#with(
+  whileRunning<T>(job: Job, work: (container: string) => Promise<T>): Promise<T> {
+    return this.#runUntil(
       job,
       (task) => isRunning(task) || !isActive(task),
       (_, { ContainerID = '' }) => work(ContainerID),
     );
   }
 
-  async #with<T>(
+  async #runUntil<T>(
     { name, template, timeoutMs }: Job,
     isReached: (task: SwarmTask) => boolean,
     work: (service: string, container: NonNullable<SwarmTask['Status']['ContainerStatus']>) => Promise<T>,
   ): Promise<T> {
     const body = {
       Name: `${name}-${randomBytes(4).toString('hex')}`,
-      Labels: { [JOB]: name },
+      Labels: { [JOB_LABEL]: name },
       TaskTemplate: { ...template, RestartPolicy: { Condition: 'none' }, ForceUpdate: 0 },
       Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
     };
     const ID = await this.#api.createService(body);
     try {
-      const look = async (): Promise<SwarmTask | undefined> => (await this.#api.tasks([ID])).find(isReached);
-      const task = await retryUntil(look, { timeoutMs, intervalMs: LOOK_EVERY_MS });
+      const findTask = async (): Promise<SwarmTask | undefined> => (await this.#api.tasks([ID])).find(isReached);
+      const task = await retryUntil(findTask, { timeoutMs, intervalMs: POLL_INTERVAL_MS });
       const container = task?.Status.ContainerStatus;
       if (container?.ContainerID) return await work(ID, container);
-      const error = await this.#api.refusal(`run "${name}"`, task?.Status.Err ?? 'no host has run it in time');
-      return await this.#with(
-        { name, timeoutMs, template: await this.#api.byImageId(template, error) },
+      const error = await this.#api.toApiError(`run "${name}"`, task?.Status.Err ?? 'no host has run it in time');
+      return await this.#runUntil(
+        { name, timeoutMs, template: await this.#api.fallBackToImageId(template, error) },
         isReached,
         work,
       );
@@ -84,9 +84,9 @@ export class Jobs {
   }
 
   /** Removes jobs that have ended and whose zkd was killed. They would keep the files of an ensemble. */
-  async sweep(): Promise<void> {
-    const jobs = await this.#api.services({ [JOB]: true });
-    const isOld = (time: string): boolean => Date.now() - Date.parse(time) > ABANDONED_MS;
+  async removeAbandoned(): Promise<void> {
+    const jobs = await this.#api.services({ [JOB_LABEL]: true });
+    const isOld = (time: string): boolean => Date.now() - Date.parse(time) > ABANDONED_AFTER_MS;
     const old = jobs.filter(({ CreatedAt }) => isOld(CreatedAt)).map(({ ID }) => ID);
     if (old.length === 0) return;
     const current = (await this.#api.tasks(old)).filter((task) => isActive(task) || !isOld(task.Status.Timestamp));

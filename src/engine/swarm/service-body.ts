@@ -30,10 +30,10 @@ export interface ObjectReference {
 }
 
 /** How long a server may take to end before the engine kills it. */
-const GRACE_NS = 10e9;
+const STOP_GRACE_PERIOD_NS = 10e9;
 const RESTART_DELAY_NS = 1e9;
 
-const fileAt = ({ path, mode }: SwarmFile, user = '0:0'): Record<string, unknown> => {
+const toFileTarget = ({ path, mode }: SwarmFile, user = '0:0'): Record<string, unknown> => {
   const [uid, gid = uid] = user.split(':');
   return { Name: path, UID: uid, GID: gid, Mode: mode };
 };
@@ -64,7 +64,7 @@ export function toServiceBody(
         User: user,
         CapabilityDrop: spec.dropAllCapabilities === true ? ['ALL'] : undefined,
         Privileges: { NoNewPrivileges: spec.noNewPrivileges === true },
-        StopGracePeriod: GRACE_NS,
+        StopGracePeriod: STOP_GRACE_PERIOD_NS,
         // Names of a task are known only once it is healthy. A check that needs the others would wait for ever.
         Healthcheck: { Test: ['NONE'] },
         // Names of hosts that are down are asked of the host's own name server, which may not answer.
@@ -86,10 +86,10 @@ export function toServiceBody(
           .map((file) => ({
             ConfigID: configs.get(file)?.id,
             ConfigName: configs.get(file)?.name,
-            File: fileAt(file, user),
+            File: toFileTarget(file, user),
           })),
         Secrets: [[placement.secret, secret] as const, ...[...configs].filter(([{ isSecret }]) => isSecret)].map(
-          ([file, { id, name }]) => ({ SecretID: id, SecretName: name, File: fileAt(file, user) }),
+          ([file, { id, name }]) => ({ SecretID: id, SecretName: name, File: toFileTarget(file, user) }),
         ),
       },
       Resources: {
@@ -125,9 +125,9 @@ export function toServiceBody(
 }
 
 /** From the words of `docker run --tmpfs`: `mode=1777,size=64m`. */
-function tmpfsOptions(words: string): { Mode?: number; SizeBytes?: number } {
-  const mode = /\bmode=([0-7]+)/.exec(words)?.[1];
-  const size = /\bsize=(\d+)m/.exec(words)?.[1];
+function tmpfsOptions(options: string): { Mode?: number; SizeBytes?: number } {
+  const mode = /\bmode=([0-7]+)/.exec(options)?.[1];
+  const size = /\bsize=(\d+)m/.exec(options)?.[1];
   return {
     ...(mode === undefined ? {} : { Mode: Number.parseInt(mode, 8) }),
     ...(size === undefined ? {} : { SizeBytes: Number(size) * MIB }),

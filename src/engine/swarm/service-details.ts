@@ -11,19 +11,19 @@ export function toSwarmHost(
   { ID, Spec, Description, Status, ManagerStatus }: SwarmNode,
   own: string | undefined,
 ): SwarmHost {
-  const asManager = ManagerStatus?.Addr?.replace(/:\d+$/, '');
+  const managerAddress = ManagerStatus?.Addr?.replace(/:\d+$/, '');
   return {
     id: ID,
     name: Description.Hostname,
-    address: !Status.Addr || Status.Addr === '0.0.0.0' ? (asManager ?? '') : Status.Addr,
-    unavailableReason: obstacleOf(Status.State, Spec.Availability),
+    address: !Status.Addr || Status.Addr === '0.0.0.0' ? (managerAddress ?? '') : Status.Addr,
+    unavailableReason: unavailableReasonOf(Status.State, Spec.Availability),
     isManager: Boolean(ManagerStatus),
     isLocal: ID === own,
     labels: Spec.Labels ?? {},
   };
 }
 
-function obstacleOf(state: string, availability: string): string | null {
+function unavailableReasonOf(state: string, availability: string): string | null {
   if (state !== 'ready') return state === 'down' ? 'down' : `in the state "${state}"`;
   if (availability === 'active') return null;
   return availability === 'drain' ? 'drained' : 'paused';
@@ -34,8 +34,8 @@ export const compareNewestFirst = (a: SwarmTask, b: SwarmTask): number => compar
 
 export const isRunning = ({ Status }: SwarmTask): boolean => Status.State === 'running';
 /** States in which a task has a container that may run, or is going to have one. */
-const LIVING = ['new', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting', 'running'];
-export const isActive = ({ Status }: SwarmTask): boolean => LIVING.includes(Status.State);
+const ACTIVE_STATES = ['new', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting', 'running'];
+export const isActive = ({ Status }: SwarmTask): boolean => ACTIVE_STATES.includes(Status.State);
 const hasFailed = ({ Status }: SwarmTask): boolean => ['failed', 'rejected'].includes(Status.State);
 
 /** The name in a description of a volume, whose name on the host has a random end. */
@@ -56,7 +56,7 @@ export function toServiceDetails(
   const [newest, ...older] = [...tasks].sort(compareNewestFirst);
   const failures = tasks.filter((task) => hasFailed(task) && started !== null && task.CreatedAt >= started);
   const state = stateOf(service, newest, failures.length);
-  const swarmError = shouldRun(service) ? troubleOf(newest, host) : undefined;
+  const swarmError = shouldRun(service) ? swarmErrorOf(newest, host) : undefined;
   const last = [newest, ...older].find((task) => task && !isActive(task));
   const mounts = (container.Mounts ?? []).filter(({ Type }) => Type === 'volume');
   const ports = (spec.EndpointSpec?.Ports ?? []).map(({ TargetPort, PublishedPort }) => ({
@@ -71,7 +71,7 @@ export function toServiceDetails(
     name: spec.Name,
     image: container.Image,
     imageId: container.Image,
-    labels: Object.fromEntries(Object.entries(own).filter(([key]) => !isOwnLabel(key))),
+    labels: Object.fromEntries(Object.entries(own).filter(([key]) => !isInternalLabel(key))),
     state,
     createdAt: toUtc(service.CreatedAt),
     ports: isUp ? ports : [],
@@ -103,7 +103,7 @@ export function toServiceDetails(
   };
 }
 
-const isOwnLabel = (key: string): boolean => Object.values<string>(SERVICE_LABEL).includes(key);
+const isInternalLabel = (key: string): boolean => Object.values<string>(SERVICE_LABEL).includes(key);
 
 function stateOf(service: SwarmService, newest: SwarmTask | undefined, failures: number): ContainerState {
   if (!shouldRun(service)) {
@@ -115,12 +115,12 @@ function stateOf(service: SwarmService, newest: SwarmTask | undefined, failures:
 }
 
 /** The manager notices a lost host after some seconds, and goes on to call its containers running. */
-function troubleOf(newest: SwarmTask | undefined, host: SwarmHost | undefined): string | undefined {
+function swarmErrorOf(newest: SwarmTask | undefined, host: SwarmHost | undefined): string | undefined {
   if (!host) return 'its host is no longer in the swarm';
-  const isPlaced = newest !== undefined && isRunning(newest);
-  if (host.unavailableReason !== null && !(isPlaced && ['paused', 'drained'].includes(host.unavailableReason)))
+  const isTaskRunning = newest !== undefined && isRunning(newest);
+  if (host.unavailableReason !== null && !(isTaskRunning && ['paused', 'drained'].includes(host.unavailableReason)))
     return `its host ${host.name} is ${host.unavailableReason}`;
-  return !isPlaced && newest?.Status.Err ? `on host ${host.name}: ${newest.Status.Err}` : undefined;
+  return !isTaskRunning && newest?.Status.Err ? `on host ${host.name}: ${newest.Status.Err}` : undefined;
 }
 
 export const onAnotherHostError = (name: string, host: SwarmHost | undefined): ZkdError =>

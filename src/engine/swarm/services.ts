@@ -27,21 +27,21 @@ import { readServiceLog } from './service-log.js';
 import { SwarmApi, type CallEngine } from './swarm-api.js';
 import type { LocalNodeInfo, ServiceSpec, SwarmNode, SwarmService, SwarmTask } from './swarm-json.js';
 
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** How long a host may take to start or end a container before others judge what is wrong with it. */
-const TASK_MS = 30_000;
+const TASK_TIMEOUT_MS = 30_000;
 /** A manager forgets an ended container within a second. */
-const FORGOTTEN_MS = 5000;
+const TASK_CLEANUP_TIMEOUT_MS = 5000;
 /** A port may still be taken for a moment by the container before. */
-const PENDING_MS = 5000;
+const MAX_PENDING_MS = 5000;
 
 export class Services {
   readonly volumes: SwarmVolumes;
   readonly jobs: Jobs;
   readonly api: SwarmApi;
   readonly #files: SwarmFiles;
-  readonly #own = new Lazy<LocalNodeInfo | undefined>();
-  #isAlone = false;
+  readonly #localNode = new Lazy<LocalNodeInfo | undefined>();
+  #isNotManager = false;
 
   constructor(attempt: CallEngine, answerMs?: number, findCredentials?: FindCredentials) {
     this.api = new SwarmApi(attempt, answerMs, findCredentials);
@@ -52,35 +52,35 @@ export class Services {
 
   /** Undefined while the swarm is locked, and if the engine manages none; then it is asked only once. */
   async ifManager<T>(work: () => Promise<T>): Promise<T | undefined> {
-    if (this.#isAlone) return undefined;
+    if (this.#isNotManager) return undefined;
     try {
       return await work();
     } catch (error) {
       if (!hasReason(error, 'no-manager', 'swarm-locked')) throw error;
-      this.#isAlone = hasReason(error, 'no-manager');
+      this.#isNotManager = hasReason(error, 'no-manager');
       return undefined;
     }
   }
 
   async hosts(): Promise<SwarmHost[]> {
-    const what = 'list the hosts of the swarm';
+    const action = 'list the hosts of the swarm';
     const [nodes, own] = await Promise.all([
       this.api
-        .ask(what, (docker) => docker.listNodes() as Promise<SwarmNode[]>)
-        .catch((error: unknown) => this.#nameManagers(error)),
-      this.#own.get(() => this.#findOwn()),
+        .request(action, (docker) => docker.listNodes() as Promise<SwarmNode[]>)
+        .catch((error: unknown) => this.#rethrowWithManagers(error)),
+      this.#localNode.get(() => this.#findLocalNode()),
     ]);
     return nodes.map((node) => toSwarmHost(node, own?.NodeID)).sort((a, b) => compare(a.name, b.name));
   }
 
-  async #findOwn(): Promise<LocalNodeInfo | undefined> {
-    return (await this.api.ask<{ Swarm?: LocalNodeInfo }>('get its ID', (docker) => docker.info())).Swarm;
+  async #findLocalNode(): Promise<LocalNodeInfo | undefined> {
+    return (await this.api.request<{ Swarm?: LocalNodeInfo }>('get its ID', (docker) => docker.info())).Swarm;
   }
 
   /** A worker knows where the managers are. */
-  async #nameManagers(error: unknown): Promise<never> {
+  async #rethrowWithManagers(error: unknown): Promise<never> {
     if (!(error instanceof ZkdError && hasReason(error, 'no-manager'))) throw error;
-    const known = (await this.#own.peek())?.RemoteManagers ?? [];
+    const known = (await this.#localNode.peek())?.RemoteManagers ?? [];
     const managers = known.map(({ Addr }) => Addr.replace(/:\d+$/, '')).sort(compare);
     if (managers.length === 0) throw error;
     throw new ZkdError(error.code, error.message, {
@@ -109,14 +109,14 @@ export class Services {
     const body = toServiceBody(spec, { sources, ...files }, { replicas: 0 });
     const id = await this.api.createService(body);
     // After the service, so that a kill in between leaves no volumes without a container.
-    await this.volumes.keep(spec, sources);
+    await this.volumes.register(spec, sources);
     return id;
   }
 
   /** See `SwarmCalls.changeContainer`. */
   async change(id: string, spec: SwarmContainerSpec, signal?: AbortSignal): Promise<void> {
     const [sources, files] = await Promise.all([this.volumes.sourcesFor(spec), this.#files.create(spec)]);
-    await this.volumes.keep(spec, sources);
+    await this.volumes.register(spec, sources);
     const before = await this.#get(id);
     const changed = ({ Spec }: SwarmService): ServiceSpec => {
       const started = Spec.Labels?.[SERVICE_LABEL.started];
@@ -149,7 +149,7 @@ export class Services {
       const tasks = await this.api.tasks([id]);
       return tasks.some((task) => isActive(task) && present.has(task.NodeID ?? '')) ? undefined : true;
     };
-    await retryUntil(hasEnded, { timeoutMs: TASK_MS, intervalMs: LOOK_EVERY_MS });
+    await retryUntil(hasEnded, { timeoutMs: TASK_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
   }
 
   async restart(id: string): Promise<void> {
@@ -162,10 +162,13 @@ export class Services {
     const service = await this.#find(id);
     if (!service) return;
     if (shouldRun(service) && !force)
-      throw await this.api.refusal(`remove container "${service.Spec.Name}"`, 'You cannot remove a running container');
+      throw await this.api.toApiError(
+        `remove container "${service.Spec.Name}"`,
+        'You cannot remove a running container',
+      );
     await this.#awaitForgotten(id);
     await this.api.remove(`remove service "${service.Spec.Name}"`, 'Service', id);
-    await this.jobs.sweep();
+    await this.jobs.removeAbandoned();
     await this.#files.remove(service.Spec);
   }
 
@@ -175,7 +178,7 @@ export class Services {
       const tasks = await this.api.tasks([id]);
       return tasks.some((task) => task.DesiredState === 'remove' && !isActive(task)) ? undefined : true;
     };
-    await retryUntil(isForgotten, { timeoutMs: FORGOTTEN_MS, intervalMs: LOOK_EVERY_MS });
+    await retryUntil(isForgotten, { timeoutMs: TASK_CLEANUP_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
   }
 
   async *logs(id: string, options: LogOptions): AsyncGenerator<LogLine, void, undefined> {
@@ -185,7 +188,7 @@ export class Services {
   }
 
   /** The id of a container on this engine's own host. */
-  async containerHere(id: string): Promise<string> {
+  async findLocalContainerId(id: string): Promise<string> {
     const { Spec } = await this.#get(id);
     const [tasks, hosts] = await Promise.all([this.api.tasks([id]), this.hosts()]);
     const task = tasks.find(isRunning);
@@ -193,12 +196,12 @@ export class Services {
     const container = task?.Status.ContainerStatus?.ContainerID;
     if (host?.isLocal && container) return container;
     throw host?.isLocal
-      ? await this.api.refusal(`look into container "${Spec.Name}"`, 'it is not running')
+      ? await this.api.toApiError(`look into container "${Spec.Name}"`, 'it is not running')
       : onAnotherHostError(Spec.Name, host);
   }
 
   /** A container of this engine with the image and the volumes of one that is placed on its host. */
-  async twinHere(id: string): Promise<ContainerSpec> {
+  async describeVolumeHelper(id: string): Promise<ContainerSpec> {
     const [{ Spec }, hosts] = await Promise.all([this.#get(id), this.hosts()]);
     const host = hosts.find((one) => one.id === Spec.Labels?.[SERVICE_LABEL.host]);
     if (!host?.isLocal) throw onAnotherHostError(Spec.Name, host);
@@ -210,7 +213,7 @@ export class Services {
   /** See `SwarmCalls.execInSidecar`. */
   async execInSidecar(
     id: string,
-    { command, canWrite = false, timeoutMs = TASK_MS }: SidecarExecOptions,
+    { command, canWrite = false, timeoutMs = TASK_TIMEOUT_MS }: SidecarExecOptions,
   ): Promise<ExecResult> {
     const { Spec } = await this.#get(id);
     const { ContainerSpec, ...rest } = Spec.TaskTemplate;
@@ -256,10 +259,10 @@ export class Services {
       // A port that a program of the host has, for example.
       const hasNotStarted =
         State === 'rejected' || (State === 'failed' && /^starting container failed/.test(Err ?? ''));
-      const isHopeless = hasNotStarted || (State === 'pending' && performance.now() - since > PENDING_MS);
+      const isHopeless = hasNotStarted || (State === 'pending' && performance.now() - since > MAX_PENDING_MS);
       if (Err && isHopeless) {
         const host = (await this.hosts()).find(({ id }) => id === Spec.Labels?.[SERVICE_LABEL.host]);
-        throw await this.api.refusal(
+        throw await this.api.toApiError(
           `start container "${Spec.Name}" on ${host?.name ?? 'a host that has left the swarm'}`,
           Err,
         );
@@ -268,11 +271,11 @@ export class Services {
     };
     const wait = async (): Promise<void> => {
       // A pull has no time limit, provided that the caller can end the wait.
-      do await retryUntil(look, { timeoutMs: TASK_MS, intervalMs: LOOK_EVERY_MS });
+      do await retryUntil(look, { timeoutMs: TASK_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS });
       while (isPulling && signal?.aborted === false);
     };
     await wait().catch(async (error: unknown) => {
-      const TaskTemplate = await this.api.byImageId((await this.#get(ID)).Spec.TaskTemplate, error);
+      const TaskTemplate = await this.api.fallBackToImageId((await this.#get(ID)).Spec.TaskTemplate, error);
       // Failures count from the last start.
       const started = { [SERVICE_LABEL.started]: new Date().toISOString() };
       await this.#replace(ID, (now) => ({ ...now.Spec, Labels: { ...now.Spec.Labels, ...started }, TaskTemplate }));
@@ -287,13 +290,13 @@ export class Services {
     };
     await retryWhile((error) => /out of sequence/.test(messageOf(error)), update, {
       timeoutMs: 5000,
-      intervalMs: LOOK_EVERY_MS,
+      intervalMs: POLL_INTERVAL_MS,
     });
   }
 
   async #get(id: string): Promise<SwarmService> {
     const service = await this.#find(id);
-    if (!service) throw await this.api.refusal(`find container "${id}"`, `No such container: ${id}`);
+    if (!service) throw await this.api.toApiError(`find container "${id}"`, `No such container: ${id}`);
     return service;
   }
 

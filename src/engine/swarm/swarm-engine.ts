@@ -16,7 +16,7 @@ import type { SwarmContainerSpec } from './service-body.js';
 import { isServiceId, Services } from './services.js';
 
 /** An overlay network is gone some seconds after it was removed. Until then its name is taken. */
-const NETWORK = { timeoutMs: 20_000, intervalMs: 200 };
+const NETWORK_REMOVAL_WAIT = { timeoutMs: 20_000, intervalMs: 200 };
 
 /** Connects at the first call. `answerMs`: how long the managers of the swarm may take for an answer. */
 export function createSwarmEngine(
@@ -26,31 +26,31 @@ export function createSwarmEngine(
 ): Engine {
   const link = new DockerLink(connection);
   const local = createDockerEngine(link, findCredentials);
-  const services = new Services((what, request) => link.attempt(what, request), answerMs, findCredentials);
+  const services = new Services((action, request) => link.attempt(action, request), answerMs, findCredentials);
   return {
     ...local,
-    ...containersOn(services, local),
-    ...volumesOn(services, local),
-    ...networksOn(services, local),
+    ...withSwarmContainers(services, local),
+    ...withSwarmVolumes(services, local),
+    ...withSwarmNetworks(services, local),
     swarm: {
       ...secretCalls(services, local),
       listHosts: () => services.hosts(),
       renameVolume: (name, to, labels) => services.volumes.rename(name, to, labels),
       execInSidecar: (id, options) => services.execInSidecar(id, options),
-      findLocalMounts: async (id) => (await services.twinHere(id)).mounts ?? [],
+      findLocalMounts: async (id) => (await services.describeVolumeHelper(id)).mounts ?? [],
       async changeContainer(id, spec, signal) {
-        if (!isPlaced(spec)) throw new TypeError(`Container "${spec.name}" has no place on a swarm`);
+        if (!isSwarmSpec(spec)) throw new TypeError(`Container "${spec.name}" has no place on a swarm`);
         await services.change(id, spec, signal);
       },
     },
   };
 }
 
-function containersOn(services: Services, local: LocalEngine): Partial<LocalEngine> {
+function withSwarmContainers(services: Services, local: LocalEngine): Partial<LocalEngine> {
   /** The id that this engine has for a container. Only the engine of its own host can look into one on a swarm. */
-  const here = async (id: string): Promise<string> => (isServiceId(id) ? services.containerHere(id) : id);
+  const here = async (id: string): Promise<string> => (isServiceId(id) ? services.findLocalContainerId(id) : id);
   return {
-    createContainer: (spec) => (isPlaced(spec) ? services.create(spec) : local.createContainer(spec)),
+    createContainer: (spec) => (isSwarmSpec(spec) ? services.create(spec) : local.createContainer(spec)),
     startContainer: (id, signal) => (isServiceId(id) ? services.start(id, signal) : local.startContainer(id)),
     stopContainer: (id, options) => (isServiceId(id) ? services.stop(id) : local.stopContainer(id, options)),
     restartContainer: (id, options) => (isServiceId(id) ? services.restart(id) : local.restartContainer(id, options)),
@@ -65,7 +65,7 @@ function containersOn(services: Services, local: LocalEngine): Partial<LocalEngi
     listContainers(labels) {
       const own = local.listContainers(labels);
       // A list of all containers has those of this engine only.
-      return Object.keys(labels).length === 0 ? own : together(own, services, () => services.list(labels));
+      return Object.keys(labels).length === 0 ? own : mergeWithSwarm(own, services, () => services.list(labels));
     },
     logs: (id, options = {}) => (isServiceId(id) ? services : local).logs(id, options),
     exec: async (id, options) => local.exec(await here(id), options),
@@ -75,11 +75,11 @@ function containersOn(services: Services, local: LocalEngine): Partial<LocalEngi
     async writeArchive(id, folder, archive) {
       if (!isServiceId(id)) return local.writeArchive(id, folder, archive);
       // A service has a container only while it runs.
-      const twin = await services.twinHere(id);
-      const remove = () => local.removeContainer(twin.name, { force: true, anonymousVolumes: true });
+      const helper = await services.describeVolumeHelper(id);
+      const remove = () => local.removeContainer(helper.name, { force: true, anonymousVolumes: true });
       await remove();
       try {
-        await local.writeArchive(await local.createContainer(twin), folder, archive);
+        await local.writeArchive(await local.createContainer(helper), folder, archive);
       } finally {
         await remove();
       }
@@ -90,34 +90,34 @@ function containersOn(services: Services, local: LocalEngine): Partial<LocalEngi
   };
 }
 
-function volumesOn(services: Services, local: LocalEngine): VolumeCalls {
+function withSwarmVolumes(services: Services, local: LocalEngine): VolumeCalls {
   const { volumes } = services;
   const emptier = new VolumeEmptier(services);
   return {
     createVolume: (name, labels = {}, { isShared = false } = {}) =>
       isShared ? volumes.create(name, labels, null) : local.createVolume(name, labels),
     listVolumes: (filter) =>
-      together(local.listVolumes(filter), services, async () =>
+      mergeWithSwarm(local.listVolumes(filter), services, async () =>
         (await volumes.list(filter.labels))
           .filter(({ name }) => filter.names?.includes(name) ?? true)
           .map(({ name, labels, createdAt }) => ({ name, labels, createdAt })),
       ),
     async removeVolume(name) {
-      const entry = (await services.ifManager(() => volumes.list()))?.find((other) => other.name === name);
+      const entry = (await services.ifManager(() => volumes.list()))?.find((volume) => volume.name === name);
       if (!entry) return local.removeVolume(name);
       if (entry.data) await emptier.empty({ ...entry.data, name });
-      await volumes.forget(entry);
+      await volumes.unregister(entry);
     },
   };
 }
 
-const networksOn = (services: Services, local: LocalEngine): Partial<NetworkCalls> => ({
+const withSwarmNetworks = (services: Services, local: LocalEngine): Partial<NetworkCalls> => ({
   /** On an overlay network the engine lists its own containers only, by the names of their tasks. */
   async listAttachments(networkId) {
-    const known = (await local.listAttachments(networkId)).map(async (one) => {
-      const [, service] = /^(.+)\.\d+\.[0-9a-z]{25}$/.exec(one.containerName) ?? [];
+    const known = (await local.listAttachments(networkId)).map(async (attachment) => {
+      const [, service] = /^(.+)\.\d+\.[0-9a-z]{25}$/.exec(attachment.containerName) ?? [];
       const found = service === undefined ? undefined : await services.find(service);
-      return found ? { containerId: found.id, containerName: found.name } : one;
+      return found ? { containerId: found.id, containerName: found.name } : attachment;
     });
     // The network's own end on this host.
     return (await Promise.all(known)).filter(({ containerId }) => !containerId.startsWith('lb-'));
@@ -129,18 +129,18 @@ const networksOn = (services: Services, local: LocalEngine): Partial<NetworkCall
     if ((await find())?.driver !== 'overlay') return remove();
     await retryUntil(async () => {
       // Containers leave it a moment after they have ended.
-      await retryWhile((error) => hasReason(error, 'network-in-use'), remove, NETWORK);
+      await retryWhile((error) => hasReason(error, 'network-in-use'), remove, NETWORK_REMOVAL_WAIT);
       return !(await find()) || undefined;
-    }, NETWORK);
+    }, NETWORK_REMOVAL_WAIT);
   },
 });
 
 /** Adds what is on the swarm. If its managers do not answer, that must not hide what runs here. */
-async function together<T>(here: Promise<T[]>, services: Services, list: () => Promise<T[]>): Promise<T[]> {
+async function mergeWithSwarm<T>(here: Promise<T[]>, services: Services, list: () => Promise<T[]>): Promise<T[]> {
   const [own, [others]] = await Promise.all([here, Promise.allSettled([services.ifManager(list)])]);
   if (others.status === 'fulfilled') return [...own, ...(others.value ?? [])];
   if (own.length === 0) throw others.reason;
   return own;
 }
 
-const isPlaced = (spec: ContainerSpec): spec is SwarmContainerSpec => spec.placement !== undefined;
+const isSwarmSpec = (spec: ContainerSpec): spec is SwarmContainerSpec => spec.placement !== undefined;

@@ -28,11 +28,11 @@ export class SwarmFiles {
           async (file) =>
             [
               file,
-              await this.#find(file.isSecret ? 'Secret' : 'Config', `${file.name}-${hashOf(file)}`, file),
+              await this.#ensureExists(file.isSecret ? 'Secret' : 'Config', `${file.name}-${hashOf(file)}`, file),
             ] as const,
         ),
       ),
-      this.#find('Secret', placement.secret.name, placement.secret),
+      this.#ensureExists('Secret', placement.secret.name, placement.secret),
     ]);
     return { configs: new Map(configs), secret };
   }
@@ -49,15 +49,15 @@ export class SwarmFiles {
     ]);
   }
 
-  async #find(kind: Kind, name: string, { content }: SwarmFile): Promise<ObjectReference> {
+  async #ensureExists(kind: Kind, name: string, { content }: SwarmFile): Promise<ObjectReference> {
     const body = { Name: name, Labels: {}, Data: Buffer.from(content).toString('base64') };
-    const what = `give the swarm the file "${name}"`;
+    const action = `give the swarm the file "${name}"`;
     try {
-      const { id } = await this.#api.ask<{ id: string }>(what, (docker) => docker[`create${kind}`](body));
+      const { id } = await this.#api.request<{ id: string }>(action, (docker) => docker[`create${kind}`](body));
       return { id, name };
     } catch (error) {
       if (!hasReason(error, 'name-taken')) throw error;
-      const { ID } = await this.#api.ask<{ ID: string }>(what, (docker) => docker[`get${kind}`](name).inspect());
+      const { ID } = await this.#api.request<{ ID: string }>(action, (docker) => docker[`get${kind}`](name).inspect());
       return { id: ID, name };
     }
   }

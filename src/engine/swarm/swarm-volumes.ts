@@ -12,7 +12,7 @@ import type { SwarmApi } from './swarm-api.js';
 import type { SwarmConfig } from './swarm-json.js';
 
 /** Marks the entries, and is removed from the labels that they show. */
-const ENTRY = 'zkd.swarm.volume';
+const VOLUME_LABEL = 'zkd.swarm.volume';
 
 /** Where the data of a volume is. */
 export interface VolumeLocation {
@@ -24,7 +24,7 @@ export interface VolumeLocation {
   readonly folders: readonly string[];
 }
 
-interface Entry extends VolumeSummary {
+interface VolumeEntry extends VolumeSummary {
   readonly id: string;
   readonly data: VolumeLocation | null;
 }
@@ -36,21 +36,21 @@ export class SwarmVolumes {
     this.#api = api;
   }
 
-  async list(labels: LabelFilter = {}): Promise<Entry[]> {
-    const query = { filters: formatFilters({ ...labels, [ENTRY]: true }) };
-    const found = await this.#api.ask('list volumes', (docker) => docker.listConfigs(query));
-    return (found as SwarmConfig[]).map(entry);
+  async list(labels: LabelFilter = {}): Promise<VolumeEntry[]> {
+    const query = { filters: formatFilters({ ...labels, [VOLUME_LABEL]: true }) };
+    const found = await this.#api.request('list volumes', (docker) => docker.listConfigs(query));
+    return (found as SwarmConfig[]).map(toVolumeEntry);
   }
 
   /** Succeeds if there is one of this name. */
   async create(name: string, labels: Labels, data: VolumeLocation | null): Promise<void> {
     const body = {
       Name: name,
-      Labels: { ...labels, [ENTRY]: 'true' },
+      Labels: { ...labels, [VOLUME_LABEL]: 'true' },
       Data: Buffer.from(JSON.stringify(data)).toString('base64'),
     };
     try {
-      await this.#api.ask(`create volume "${name}"`, (docker) => docker.createConfig(body));
+      await this.#api.request(`create volume "${name}"`, (docker) => docker.createConfig(body));
     } catch (error) {
       if (!hasReason(error, 'name-taken')) throw error;
     }
@@ -65,7 +65,7 @@ export class SwarmVolumes {
   }
 
   /** Notes where the data of a container's volumes is. */
-  async keep(
+  async register(
     { mounts = [], tmpfs = {}, placement, image }: SwarmContainerSpec,
     sources: ReadonlyMap<string, string>,
   ): Promise<void> {
@@ -78,19 +78,19 @@ export class SwarmVolumes {
   }
 
   async rename(name: string, to: string, labels: Labels): Promise<void> {
-    const found = (await this.list()).find((other) => other.name === name);
+    const found = (await this.list()).find((volume) => volume.name === name);
     if (!found) return;
     await this.create(to, labels, found.data);
-    await this.forget(found);
+    await this.unregister(found);
   }
 
-  async forget({ id, name }: Entry): Promise<void> {
+  async unregister({ id, name }: VolumeEntry): Promise<void> {
     await this.#api.remove(`remove volume "${name}"`, 'Config', id);
   }
 }
 
-function entry({ ID, CreatedAt, Spec }: SwarmConfig): Entry {
-  const { [ENTRY]: _, ...labels } = Spec.Labels ?? {};
+function toVolumeEntry({ ID, CreatedAt, Spec }: SwarmConfig): VolumeEntry {
+  const { [VOLUME_LABEL]: _, ...labels } = Spec.Labels ?? {};
   const data = JSON.parse(Buffer.from(Spec.Data ?? '', 'base64').toString('utf8') || 'null') as VolumeLocation | null;
   return { id: ID, name: Spec.Name, labels, createdAt: toUtc(CreatedAt), data };
 }

@@ -43,38 +43,41 @@ export class NpmClient implements Client, ClientRequests {
   readonly requests: ClientRequests = this;
   /** This client never requests a read-only connection. */
   readonly isReadOnly = false;
-  readonly pass: ResumeToken;
+  readonly resumeToken: ResumeToken;
   readonly timeoutMs: number;
-  readonly askedAt: Timestamp;
+  readonly requestedAt: Timestamp;
   readonly #client: NativeClient;
   readonly #protocol: ProtocolSession;
   #events: ClientEvents | undefined;
   #isLost = false;
   #isClosed = false;
-  #toDo: (() => void)[] = [];
+  #deferred: (() => void)[] = [];
   /** One function for all watches of a kind, because the library never frees a callback. */
-  readonly #fired = { node: this.#listener('node'), children: this.#listener('children') };
+  readonly #watchCallbacks = {
+    node: this.#createWatchCallback('node'),
+    children: this.#createWatchCallback('children'),
+  };
 
   /** Takes over a client that is connected at this moment. */
   constructor(client: NativeClient, askedAt: Timestamp, protocol: ProtocolSession) {
     const { client_id, client_password, timeout } = client.native;
     // A new library instance cannot tell the server which zxid the session has seen.
-    this.pass = { id: client_id, password: Buffer.from(client_password), server: undefined, zxid: 0n };
+    this.resumeToken = { id: client_id, password: Buffer.from(client_password), server: undefined, zxid: 0n };
     this.timeoutMs = timeout;
-    this.askedAt = askedAt;
+    this.requestedAt = askedAt;
     this.#client = client;
     this.#protocol = protocol;
-    client.on('connecting', () => this.#lose());
+    client.on('connecting', () => this.#handleLoss());
     client.on('close', (_client, code) =>
       this.#events?.onEnd(code === AUTH_FAILED ? 'auth-failed' : 'session-expired'),
     );
   }
 
-  defer(toDo: () => void): void {
-    this.#toDo.push(toDo);
-    if (this.#toDo.length > 1) return;
+  defer(task: () => void): void {
+    this.#deferred.push(task);
+    if (this.#deferred.length > 1) return;
     setImmediate(() => {
-      for (const each of this.#toDo.splice(0)) each();
+      for (const deferred of this.#deferred.splice(0)) deferred();
     });
   }
 
@@ -83,28 +86,28 @@ export class NpmClient implements Client, ClientRequests {
   }
 
   get(path: string, isWatched: boolean, done: Callback<RawNode>): void {
-    const answered = (code: number, _text: string, stat: RawStat | null, data: Buffer | null): void =>
-      done(codeOf(code), stat ? { stat, data: data ?? NULL_DATA } : undefined);
-    this.#ask(done, (native) =>
-      isWatched ? native.aw_get(path, this.#fired.node, answered) : native.a_get(path, false, answered),
+    const onReply = (code: number, _text: string, stat: RawStat | null, data: Buffer | null): void =>
+      done(normalizeCode(code), stat ? { stat, data: data ?? NULL_DATA } : undefined);
+    this.#send(done, (native) =>
+      isWatched ? native.aw_get(path, this.#watchCallbacks.node, onReply) : native.a_get(path, false, onReply),
     );
   }
 
   exists(path: string, isWatched: boolean, done: Callback<WithStat>): void {
-    const answered = (code: number, _text: string, stat: RawStat | null): void =>
-      done(codeOf(code), stat ? { stat } : undefined);
-    this.#ask(done, (native) =>
-      isWatched ? native.aw_exists(path, this.#fired.node, answered) : native.a_exists(path, false, answered),
+    const onReply = (code: number, _text: string, stat: RawStat | null): void =>
+      done(normalizeCode(code), stat ? { stat } : undefined);
+    this.#send(done, (native) =>
+      isWatched ? native.aw_exists(path, this.#watchCallbacks.node, onReply) : native.a_exists(path, false, onReply),
     );
   }
 
   children(path: string, isWatched: boolean, done: Callback<RawChildren>): void {
-    const answered = (code: number, _text: string, names: string[] | null, stat: RawStat | null): void =>
-      done(codeOf(code), stat ? { stat, names: names ?? [] } : undefined);
-    this.#ask(done, (native) =>
+    const onReply = (code: number, _text: string, names: string[] | null, stat: RawStat | null): void =>
+      done(normalizeCode(code), stat ? { stat, names: names ?? [] } : undefined);
+    this.#send(done, (native) =>
       isWatched
-        ? native.aw_get_children2(path, this.#fired.children, answered)
-        : native.a_get_children2(path, false, answered),
+        ? native.aw_get_children2(path, this.#watchCallbacks.children, onReply)
+        : native.a_get_children2(path, false, onReply),
     );
   }
 
@@ -116,49 +119,49 @@ export class NpmClient implements Client, ClientRequests {
     const { flags, ttlMs } = creation;
     // The library cannot send null. An ephemeral node has to belong to the library's session, so it gets empty data.
     if (data === NULL_DATA && !EPHEMERAL_FLAGS.includes(flags)) {
-      this.#protocol.create(path, data, creation, (code, answer) => this.#awaitWrites(() => done(code, answer)));
+      this.#protocol.create(path, data, creation, (code, response) => this.#awaitWrites(() => done(code, response)));
       return;
     }
-    const answered = (code: number, _text: string, made: string): void => done(codeOf(code), made);
+    const onReply = (code: number, _text: string, createdPath: string): void => done(normalizeCode(code), createdPath);
     const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-    this.#ask(done, (native) =>
+    this.#send(done, (native) =>
       ttlMs === undefined
-        ? native.a_create(path, bytes, flags, answered)
-        : native.a_create_ttl(path, bytes, flags, ttlMs, answered),
+        ? native.a_create(path, bytes, flags, onReply)
+        : native.a_create_ttl(path, bytes, flags, ttlMs, onReply),
     );
   }
 
   /** The library does not know this request. */
   createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
-    this.#protocol.createWithStat(path, data, (code, answer) => this.#awaitWrites(() => done(code, answer)));
+    this.#protocol.createWithStat(path, data, (code, response) => this.#awaitWrites(() => done(code, response)));
   }
 
   set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void {
     if (data === NULL_DATA) {
-      this.#protocol.set(path, data, version, (code, answer) => this.#awaitWrites(() => done(code, answer)));
+      this.#protocol.set(path, data, version, (code, response) => this.#awaitWrites(() => done(code, response)));
       return;
     }
     const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-    this.#ask(done, (native) =>
-      native.a_set(path, bytes, version, (code, _text, stat) => done(codeOf(code), stat ? { stat } : undefined)),
+    this.#send(done, (native) =>
+      native.a_set(path, bytes, version, (code, _text, stat) => done(normalizeCode(code), stat ? { stat } : undefined)),
     );
   }
 
   delete(path: string, version: number, done: Callback): void {
-    this.#ask(done, (native) => native.a_delete_(path, version, (code) => done(codeOf(code))));
+    this.#send(done, (native) => native.a_delete_(path, version, (code) => done(normalizeCode(code))));
   }
 
   /** The library does not return the node's new stat, and afterwards the session may have no permission to read it. */
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void {
-    this.#protocol.setAcl(path, acl, version, (code, answer) => this.#awaitWrites(() => done(code, answer)));
+    this.#protocol.setAcl(path, acl, version, (code, response) => this.#awaitWrites(() => done(code, response)));
   }
 
   sync(path: string, done: Callback): void {
-    this.#ask(done, (native) => native.a_sync(path, (code) => done(codeOf(code))));
+    this.#send(done, (native) => native.a_sync(path, (code) => done(normalizeCode(code))));
   }
 
   transact(steps: readonly TransactionStep[], done: Parameters<ClientRequests['transact']>[1]): void {
-    this.#protocol.transact(steps, (code, answer) => this.#awaitWrites(() => done(code, answer)));
+    this.#protocol.transact(steps, (code, response) => this.#awaitWrites(() => done(code, response)));
   }
 
   /**
@@ -167,16 +170,16 @@ export class NpmClient implements Client, ClientRequests {
    * applied in order everywhere, and this one changes nothing, because the parent does not exist.
    */
   #awaitWrites(done: () => void): void {
-    this.#ask(done, (native) => native.a_delete_('/zkd-no-such-znode/x', -1, done));
+    this.#send(done, (native) => native.a_delete_('/zkd-no-such-znode/x', -1, done));
   }
 
   /** The library sends credentials only together with another request. */
   authenticate(scheme: string, credential: string, done: Callback): void {
     this.#protocol.authenticate(scheme, credential);
-    this.#ask(done, (native) => {
-      const refusal = native.add_auth(scheme, credential, (code) => done(codeOf(code)));
-      if (refusal === 0) native.a_exists('/', false, () => undefined);
-      return refusal;
+    this.#send(done, (native) => {
+      const errorCode = native.add_auth(scheme, credential, (code) => done(normalizeCode(code)));
+      if (errorCode === 0) native.a_exists('/', false, () => undefined);
+      return errorCode;
     });
   }
 
@@ -187,8 +190,8 @@ export class NpmClient implements Client, ClientRequests {
   restore(watches: Watches): void {
     this.#catchUp();
     for (const { kind, path } of watches.all()) {
-      const compare = (code: number, answer?: WithStat): void => {
-        if (code === 0) watches.compare(kind, path, watchedState(kind, answer?.stat));
+      const compare = (code: number, response?: WithStat): void => {
+        if (code === 0) watches.compare(kind, path, watchedState(kind, response?.stat));
         else if (code === NO_NODE) watches.compare(kind, path, watchedState(kind, null));
         // For other errors, fire the watch: its owner then reads the node and gets the error. After another connection
         // loss, do nothing, because the next client restores the watches.
@@ -226,7 +229,7 @@ export class NpmClient implements Client, ClientRequests {
     });
   }
 
-  #listener(kind: WatchKind) {
+  #createWatchCallback(kind: WatchKind) {
     return (type: number, _state: number, path: string): void => {
       if (type !== SESSION_EVENT) this.#events?.onFired(kind, path, type === DELETED_EVENT);
     };
@@ -236,16 +239,16 @@ export class NpmClient implements Client, ClientRequests {
    * If the library cannot send a request, it closes its socket without reporting it. `send` returns the library's error
    * code, or 0.
    */
-  #ask(done: (code: number) => void, send: (native: NativeRequests) => number): void {
-    const refusal = this.#isLost ? CONNECTION_LOST : send(this.#client.native);
-    if (refusal !== 0) done(refusal);
+  #send(done: (code: number) => void, send: (native: NativeRequests) => number): void {
+    const errorCode = this.#isLost ? CONNECTION_LOST : send(this.#client.native);
+    if (errorCode !== 0) done(errorCode);
     if (this.#client.native.state === CONNECTED || this.#isLost) return;
     // Close the instance before the event loop polls the closed socket.
     this.drop();
-    this.#lose();
+    this.#handleLoss();
   }
 
-  #lose(): void {
+  #handleLoss(): void {
     if (this.#isLost) return;
     this.#isLost = true;
     this.#events?.onLost();
@@ -253,4 +256,4 @@ export class NpmClient implements Client, ClientRequests {
 }
 
 /** A client that closes reports this code for all pending requests. */
-const codeOf = (code: number): number => (code === CLOSING ? CONNECTION_LOST : code);
+const normalizeCode = (code: number): number => (code === CLOSING ? CONNECTION_LOST : code);

@@ -17,24 +17,24 @@ import type { CreationSteps, WriteOptions } from '../session/writes.js';
  * that fails, too, `details.left` names the node.
  */
 export function makeStepwiseCreate(): NonNullable<WriteOptions['createInSteps']> {
-  const only = new Lazy<readonly AclEntry[]>();
+  const sessionAcl = new Lazy<readonly AclEntry[]>();
   return async (steps, acl, isEmpty) => {
-    const closed = isEmpty ? undefined : await only.get(() => identify(steps));
+    const privateAcl = isEmpty ? undefined : await sessionAcl.get(() => createSessionAcl(steps));
     const path = await steps.createEmpty();
     try {
-      if (closed) {
-        await steps.setAcl(path, closed, 0);
+      if (privateAcl) {
+        await steps.setAcl(path, privateAcl, 0);
         await steps.set(path, 0);
       }
-      await steps.setAcl(path, acl, closed ? 1 : 0);
+      await steps.setAcl(path, acl, privateAcl ? 1 : 0);
       return path;
     } catch (error) {
-      throw await removed(steps, path, error);
+      throw await cleanUpAfter(steps, path, error);
     }
   };
 }
 
-async function removed(steps: CreationSteps, path: string, error: unknown): Promise<unknown> {
+async function cleanUpAfter(steps: CreationSteps, path: string, error: unknown): Promise<unknown> {
   try {
     await steps.remove(path);
     return error;
@@ -52,7 +52,7 @@ async function removed(steps: CreationSteps, path: string, error: unknown): Prom
 const ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512', 'sha3-256', 'sha3-512'];
 
 /** Returns an ACL that matches only this session, by adding a random credential to it. */
-async function identify(steps: CreationSteps): Promise<readonly AclEntry[]> {
+async function createSessionAcl(steps: CreationSteps): Promise<readonly AclEntry[]> {
   const credential = `zkd-${randomBytes(8).toString('hex')}:${randomBytes(24).toString('hex')}`;
   await steps.authenticate('digest', credential);
   const permissions = OPEN_ACL[0]?.permissions ?? [];

@@ -2,14 +2,14 @@
 import { openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { ExtraStdio } from '../../runtime/process/extra-stdio.js';
 
-const DESCRIPTORS = '/proc/self/fd';
+const DESCRIPTOR_DIRECTORY = '/proc/self/fd';
 /** The value in Linux's `fcntl.h` on every architecture that Node supports. */
 const CLOSE_ON_EXEC = 0o2000000;
 
-let nothing: number | undefined;
+let devNull: number | undefined;
 
 /** Descriptors 0 to 2 are configured separately. */
-const FIRST = 3;
+const FIRST_DESCRIPTOR = 3;
 
 /**
  * Returns `/dev/null` for each socket that a child would inherit. A child with a copy of the socket would keep the
@@ -19,24 +19,24 @@ const FIRST = 3;
  */
 export function maskInheritedSockets(): ExtraStdio {
   const inherited = openDescriptors().filter(isInheritedSocket);
-  const length = Math.max(FIRST, ...inherited.map((fd) => fd + 1)) - FIRST;
+  const length = Math.max(FIRST_DESCRIPTOR, ...inherited.map((fd) => fd + 1)) - FIRST_DESCRIPTOR;
   return Array.from({ length }, (_, index) =>
-    inherited.includes(index + FIRST) ? (nothing ??= openSync('/dev/null', 'r')) : 'ignore',
+    inherited.includes(index + FIRST_DESCRIPTOR) ? (devNull ??= openSync('/dev/null', 'r')) : 'ignore',
   );
 }
 
 function openDescriptors(): number[] {
   try {
-    return readdirSync(DESCRIPTORS).map(Number);
+    return readdirSync(DESCRIPTOR_DIRECTORY).map(Number);
   } catch {
     return [];
   }
 }
 
 function isInheritedSocket(fd: number): boolean {
-  if (fd < FIRST) return false;
+  if (fd < FIRST_DESCRIPTOR) return false;
   try {
-    if (!readlinkSync(`${DESCRIPTORS}/${fd}`).startsWith('socket:')) return false;
+    if (!readlinkSync(`${DESCRIPTOR_DIRECTORY}/${fd}`).startsWith('socket:')) return false;
     const flags = /^flags:\s*([0-7]+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, 'latin1'))?.[1] ?? '';
     return (Number.parseInt(flags, 8) & CLOSE_ON_EXEC) === 0;
   } catch {

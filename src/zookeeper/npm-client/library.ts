@@ -4,9 +4,9 @@
  */
 import type { RawStat } from '../stat.js';
 
-type Done<Answer extends unknown[]> = (code: number, text: string, ...answer: Answer) => void;
+type NativeCallback<Response extends unknown[]> = (code: number, text: string, ...response: Response) => void;
 /** `type` is -1 for a session event, which says nothing about the node. */
-type Fired = (type: number, state: number, path: string) => void;
+type WatchCallback = (type: number, state: number, path: string) => void;
 
 /**
  * Requests return 0 if they were accepted; otherwise the callback is never called. All arguments are required:
@@ -21,18 +21,30 @@ export interface NativeRequests {
   readonly timeout: number;
   /** 0 without a handle, 3 while connected. */
   readonly state: number;
-  a_get(path: string, watch: false, done: Done<[stat: RawStat | null, data: Buffer | null]>): number;
-  aw_get(path: string, fired: Fired, done: Done<[stat: RawStat | null, data: Buffer | null]>): number;
-  a_exists(path: string, watch: false, done: Done<[stat: RawStat | null]>): number;
-  aw_exists(path: string, fired: Fired, done: Done<[stat: RawStat | null]>): number;
-  a_get_children2(path: string, watch: false, done: Done<[names: string[] | null, stat: RawStat | null]>): number;
-  aw_get_children2(path: string, fired: Fired, done: Done<[names: string[] | null, stat: RawStat | null]>): number;
-  a_create(path: string, data: Buffer, flags: number, done: Done<[path: string]>): number;
-  a_create_ttl(path: string, data: Buffer, flags: number, ttlMs: number, done: Done<[path: string]>): number;
-  a_set(path: string, data: Buffer, version: number, done: Done<[stat: RawStat | null]>): number;
-  a_delete_(path: string, version: number, done: Done<[]>): number;
-  a_sync(path: string, done: Done<[]>): number;
-  add_auth(scheme: string, credential: string, done: Done<[]>): number;
+  a_get(path: string, watch: false, done: NativeCallback<[stat: RawStat | null, data: Buffer | null]>): number;
+  aw_get(
+    path: string,
+    onEvent: WatchCallback,
+    done: NativeCallback<[stat: RawStat | null, data: Buffer | null]>,
+  ): number;
+  a_exists(path: string, watch: false, done: NativeCallback<[stat: RawStat | null]>): number;
+  aw_exists(path: string, onEvent: WatchCallback, done: NativeCallback<[stat: RawStat | null]>): number;
+  a_get_children2(
+    path: string,
+    watch: false,
+    done: NativeCallback<[names: string[] | null, stat: RawStat | null]>,
+  ): number;
+  aw_get_children2(
+    path: string,
+    onEvent: WatchCallback,
+    done: NativeCallback<[names: string[] | null, stat: RawStat | null]>,
+  ): number;
+  a_create(path: string, data: Buffer, flags: number, done: NativeCallback<[path: string]>): number;
+  a_create_ttl(path: string, data: Buffer, flags: number, ttlMs: number, done: NativeCallback<[path: string]>): number;
+  a_set(path: string, data: Buffer, version: number, done: NativeCallback<[stat: RawStat | null]>): number;
+  a_delete_(path: string, version: number, done: NativeCallback<[]>): number;
+  a_sync(path: string, done: NativeCallback<[]>): number;
+  add_auth(scheme: string, credential: string, done: NativeCallback<[]>): number;
 }
 
 /** The handle of one session. A second `init` aborts the process. */

@@ -12,9 +12,9 @@ import type { ProtocolSession } from './protocol-session.js';
 
 const SESSION_TIMEOUT_MS = 10_000;
 /** With a shorter session timeout the library never connects. */
-const LEAST_SESSION_TIMEOUT_MS = 1000;
+const MIN_SESSION_TIMEOUT_MS = 1000;
 /** By default the library gives up a session after 10 partial reads, but a large answer needs more. */
-const PARTIAL_READS = 2 ** 31 - 1;
+const MAX_PARTIAL_READS = 2 ** 31 - 1;
 
 const AUTH_FAILED = -113;
 /** The library's `state` while connected. */
@@ -42,19 +42,19 @@ async function loadClient(): Promise<NativeClientClass> {
 
 export const makeOpenClient =
   (protocol: ProtocolSession): OpenClient =>
-  async (addresses, { chroot = '', sessionTimeoutMs = SESSION_TIMEOUT_MS, pass, tls }, over) => {
+  async (addresses, { chroot = '', sessionTimeoutMs = SESSION_TIMEOUT_MS, resumeToken, tls }, signal) => {
     if (tls) throw new ZkdError('usage', 'ZKD_CLIENT=zookeeper cannot use TLS: unset it');
     const Client = await loadClient();
-    if (over.aborted || addresses.length === 0) return undefined;
+    if (signal.aborted || addresses.length === 0) return undefined;
     return await new Promise((resolve) => {
       const askedAt = currentTimestamp();
       const client = new Client({
         // The library takes everything after the last colon as the port, so IPv6 addresses need no brackets.
         connect: `${addresses.map(({ host, port }) => `${host}:${port}`).join()}${chroot}`,
-        timeout: Math.max(Math.ceil(sessionTimeoutMs), LEAST_SESSION_TIMEOUT_MS),
+        timeout: Math.max(Math.ceil(sessionTimeoutMs), MIN_SESSION_TIMEOUT_MS),
         debug_level: 0,
-        response_counter_limit: PARTIAL_READS,
-        ...(pass && { client_id: pass.id, client_password: pass.password.toString() }),
+        response_counter_limit: MAX_PARTIAL_READS,
+        ...(resumeToken && { client_id: resumeToken.id, client_password: resumeToken.password.toString() }),
       });
       const giveUp = (): void => {
         // The connection is established and its event will follow. Closing the client now would end the session.
@@ -65,15 +65,15 @@ export const makeOpenClient =
       };
       // Settle outside of the library's callbacks, in which no requests may be sent.
       const settle = (outcome: () => Awaited<ReturnType<OpenClient>>): void => {
-        over.removeEventListener('abort', giveUp);
+        signal.removeEventListener('abort', giveUp);
         client.removeAllListeners();
         const settled = outcome();
         setImmediate(() => resolve(settled));
       };
-      over.addEventListener('abort', giveUp, { once: true });
+      signal.addEventListener('abort', giveUp, { once: true });
       client.on('connect', () => settle(() => new NpmClient(client, askedAt, protocol)));
       client.on('close', (_client, code) =>
-        settle(() => pass && (code === AUTH_FAILED ? 'auth-failed' : 'session-expired')),
+        settle(() => resumeToken && (code === AUTH_FAILED ? 'auth-failed' : 'session-expired')),
       );
       client.init({});
     });

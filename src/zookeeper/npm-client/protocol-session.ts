@@ -25,33 +25,36 @@ export class ProtocolSession {
     this.#send(done, {
       verb: 'read the ACL of',
       path,
-      send: (client, answered) => {
+      send: (client, onReply) => {
         // This write changes nothing. It ensures that the following read reflects everything the other session has
         // written.
         client.transact([{ kind: 'check', path: '/' }], () => undefined);
-        client.getAcl(path, answered);
+        client.getAcl(path, onReply);
       },
     });
   }
 
   create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void {
-    this.#write(done, 'create', path, (client, answered) => client.create(path, data, creation, answered));
+    this.#write(done, 'create', path, (client, onReply) => client.create(path, data, creation, onReply));
   }
 
   set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void {
-    this.#write(done, 'set', path, (client, answered) => client.set(path, data, version, answered));
+    this.#write(done, 'set', path, (client, onReply) => client.set(path, data, version, onReply));
   }
 
   createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
-    this.#write(done, 'create', path, (client, answered) => client.createWithStat(path, data, answered));
+    this.#write(done, 'create', path, (client, onReply) => client.createWithStat(path, data, onReply));
   }
 
-  transact(steps: readonly TransactionStep[], done: Callback<{ readonly refused: TransactionStep | undefined }>): void {
-    this.#write(done, 'write', steps[0]?.path ?? '/', (client, answered) => client.transact(steps, answered));
+  transact(
+    steps: readonly TransactionStep[],
+    done: Callback<{ readonly failedStep: TransactionStep | undefined }>,
+  ): void {
+    this.#write(done, 'write', steps[0]?.path ?? '/', (client, onReply) => client.transact(steps, onReply));
   }
 
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void {
-    this.#write(done, 'set the ACL of', path, (client, answered) => client.setAcl(path, acl, version, answered));
+    this.#write(done, 'set the ACL of', path, (client, onReply) => client.setAcl(path, acl, version, onReply));
   }
 
   /** Uses the same credentials as the library's session. */
@@ -69,11 +72,11 @@ export class ProtocolSession {
     );
   }
 
-  #write<Answer>(done: Callback<Answer>, verb: string, path: string, send: Request<Answer>['send']): void {
+  #write<Response>(done: Callback<Response>, verb: string, path: string, send: Request<Response>['send']): void {
     this.#send(done, { verb, path, isWrite: true, send, lookUp: () => Promise.resolve('unknown') });
   }
 
-  #send<Answer>(done: Callback<Answer>, request: Omit<Request<Answer>, 'deadline'>): void {
+  #send<Response>(done: Callback<Response>, request: Omit<Request<Response>, 'deadline'>): void {
     const { timeoutMs = TIMEOUT_MS } = this.#options;
     this.#opening ??= openConnection(openProtocolClient, { ...this.#options, auth: this.#credentials });
     void this.#opening
@@ -81,7 +84,7 @@ export class ProtocolSession {
         new SessionRequests(connection, timeoutMs).send({ ...request, deadline: performance.now() + timeoutMs }),
       )
       .then(
-        ({ code, answer }) => done(code, answer),
+        ({ code, response }) => done(code, response),
         () => {
           this.#opening = undefined;
           done(CONNECTION_LOST);

@@ -8,18 +8,18 @@ const AUTH_FAILED = -115;
 
 export class Authentication {
   readonly #queue: RequestQueue;
-  readonly #onRefused: () => void;
+  readonly #onRejected: () => void;
   readonly #waiting: Callback<SaslProblem>[] = [];
 
-  /** `onRefused`: the server refuses the credentials, and closes the connection. */
-  constructor(queue: RequestQueue, onRefused: () => void) {
+  /** `onRejected`: the server refuses the credentials, and closes the connection. */
+  constructor(queue: RequestQueue, onRejected: () => void) {
     this.#queue = queue;
-    this.#onRefused = onRefused;
+    this.#onRejected = onRejected;
   }
 
   authenticate(scheme: string, credential: string, done: Callback<SaslProblem>): void {
     if (scheme === 'sasl') this.#handshake(credential, done);
-    else if (this.#queue.isOver) done(CONNECTION_LOST);
+    else if (this.#queue.isStopped) done(CONNECTION_LOST);
     else {
       this.#waiting.push(done);
       this.#queue.write(authPacket(scheme, credential));
@@ -27,9 +27,9 @@ export class Authentication {
   }
 
   /** Handles the answer to a credential of any scheme but `sasl`. */
-  answer(code: number): void {
+  handleReply(code: number): void {
     this.#waiting.shift()?.(code === 0 ? 0 : AUTH_FAILED);
-    if (code !== 0) this.#onRefused();
+    if (code !== 0) this.#onRejected();
   }
 
   /** Handles the loss of the connection. */
@@ -41,9 +41,9 @@ export class Authentication {
     const end = (code: number, problem?: SaslProblem): void => {
       this.#queue.release();
       done(code, problem);
-      if (code === AUTH_FAILED) this.#onRefused();
+      if (code === AUTH_FAILED) this.#onRejected();
     };
-    const step = (token: string, answered: (text: string) => void, problem?: SaslProblem): void =>
+    const sendStep = (token: string, answered: (text: string) => void, problem?: SaslProblem): void =>
       this.#queue.sendStep(
         (xid) => saslPacket(xid, Buffer.from(token)),
         (code, reader) => {
@@ -53,10 +53,10 @@ export class Authentication {
         },
       );
     const respond = (challenge: string): void => {
-      const answer = respondToChallenge(challenge, credential);
-      if (answer) step(answer.response, (proof) => end(proof === answer.proof ? 0 : AUTH_FAILED));
+      const response = respondToChallenge(challenge, credential);
+      if (response) sendStep(response.response, (proof) => end(proof === response.proof ? 0 : AUTH_FAILED));
       else end(AUTH_FAILED, 'no-challenge');
     };
-    step('', respond, 'rejected');
+    sendStep('', respond, 'rejected');
   }
 }

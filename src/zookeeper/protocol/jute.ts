@@ -20,26 +20,26 @@ export class PacketWriter {
   }
 
   int(value: number): this {
-    this.#room(4);
+    this.#reserve(4);
     this.#end = this.#bytes.writeInt32BE(value, this.#end);
     return this;
   }
 
   long(value: bigint): this {
-    this.#room(8);
+    this.#reserve(8);
     this.#end = this.#bytes.writeBigInt64BE(value, this.#end);
     return this;
   }
 
   bool(value: boolean): this {
-    this.#room(1);
+    this.#reserve(1);
     this.#end = this.#bytes.writeUInt8(value ? 1 : 0, this.#end);
     return this;
   }
 
   buffer(value: Uint8Array): this {
     this.int(value === NULL_DATA ? -1 : value.byteLength);
-    this.#room(value.byteLength);
+    this.#reserve(value.byteLength);
     this.#bytes.set(value, this.#end);
     this.#end += value.byteLength;
     return this;
@@ -47,7 +47,7 @@ export class PacketWriter {
 
   string(value: string): this {
     // UTF-8 needs at most three bytes for each UTF-16 code unit.
-    this.#room(4 + value.length * 3);
+    this.#reserve(4 + value.length * 3);
     const length = this.#bytes.write(value, this.#end + 4, 'utf8');
     this.#bytes.writeInt32BE(length, this.#end);
     this.#end += 4 + length;
@@ -59,7 +59,7 @@ export class PacketWriter {
     return this.#bytes.subarray(0, this.#end);
   }
 
-  #room(length: number): void {
+  #reserve(length: number): void {
     if (this.#end + length <= this.#bytes.length) return;
     const larger = Buffer.allocUnsafe(2 * (this.#end + length));
     this.#bytes.copy(larger, 0, 0, this.#end);

@@ -13,7 +13,7 @@ const SESSION_TIMEOUT_MS = 10_000;
 /** How long to wait for one server before asking the next. Nearly always the first one answers within this time. */
 const HEAD_START_MS = 300;
 /** How long to wait for the grant of an unwanted session in order to end it. */
-const UNWANTED_MS = 2000;
+const LATE_GRANT_TIMEOUT_MS = 2000;
 
 type Outcome = ProtocolClient | EndReason | undefined;
 
@@ -21,37 +21,37 @@ type Outcome = ProtocolClient | EndReason | undefined;
  * For a new session, asks another server if one is slow, and takes the first session that is granted. To resume a
  * session, asks the servers one after the other, because the session belongs to the last server that was asked.
  */
-export const openProtocolClient: OpenClient = async (addresses, options, over) => {
-  if (over.aborted || addresses.length === 0) return undefined;
-  const { pass } = options;
-  return await (pass
-    ? resume(ownFirst(addresses, pass.server), options, over)
-    : begin(shuffled(addresses), options, over));
+export const openProtocolClient: OpenClient = async (addresses, options, abortSignal) => {
+  if (abortSignal.aborted || addresses.length === 0) return undefined;
+  const { resumeToken } = options;
+  return await (resumeToken
+    ? resume(lastServerFirst(addresses, resumeToken.server), options, abortSignal)
+    : begin(rotateRandomly(addresses), options, abortSignal));
 };
 
 async function begin(
   addresses: readonly ResolvedAddress[],
   options: OpenClientOptions,
-  over: AbortSignal,
+  abortSignal: AbortSignal,
 ): Promise<Outcome> {
-  const soon = new AbortController();
-  const end = (): void => soon.abort();
-  over.addEventListener('abort', end, { once: true });
+  const attempts = new AbortController();
+  const end = (): void => attempts.abort();
+  abortSignal.addEventListener('abort', end, { once: true });
   try {
     return await new Promise<Outcome>((resolve) => {
       const waiting = [...addresses];
-      let underWay = 0;
+      let inFlight = 0;
       const next = (): void => {
         clearTimeout(timer);
-        const address = soon.signal.aborted ? undefined : waiting.shift();
+        const address = attempts.signal.aborted ? undefined : waiting.shift();
         if (!address) {
-          if (underWay === 0) resolve(undefined);
+          if (inFlight === 0) resolve(undefined);
           return;
         }
-        underWay += 1;
+        inFlight += 1;
         if (!options.isProbe) timer = setTimeout(next, HEAD_START_MS);
-        void ask(address, options, soon.signal).then((outcome) => {
-          underWay -= 1;
+        void connectTo(address, options, attempts.signal).then((outcome) => {
+          inFlight -= 1;
           if (outcome !== undefined) {
             resolve(outcome);
             end();
@@ -59,72 +59,74 @@ async function begin(
         });
       };
       let timer: NodeJS.Timeout | undefined;
-      soon.signal.addEventListener('abort', () => clearTimeout(timer));
+      attempts.signal.addEventListener('abort', () => clearTimeout(timer));
       next();
     });
   } finally {
-    over.removeEventListener('abort', end);
+    abortSignal.removeEventListener('abort', end);
   }
 }
 
 async function resume(
   addresses: readonly ResolvedAddress[],
   options: OpenClientOptions,
-  over: AbortSignal,
+  abortSignal: AbortSignal,
 ): Promise<Outcome> {
-  const atMostMs = (options.sessionTimeoutMs ?? SESSION_TIMEOUT_MS) / 3;
+  const timeoutMs = (options.sessionTimeoutMs ?? SESSION_TIMEOUT_MS) / 3;
   for (const address of addresses) {
-    const outcome = await ask(address, options, over, atMostMs);
+    const outcome = await connectTo(address, options, abortSignal, timeoutMs);
     if (outcome !== undefined) return outcome;
   }
   return undefined;
 }
 
 /** A probe asks for the server's release first, because that takes a connection of its own. */
-function ask(
+function connectTo(
   address: ResolvedAddress,
   options: OpenClientOptions,
-  over: AbortSignal,
-  atMostMs?: number,
+  abortSignal: AbortSignal,
+  timeoutMs?: number,
 ): Promise<Outcome> {
-  const knowsUntil = (signal: AbortSignal): SupportCheck => createSupportCheck(address, options.tls, signal);
-  if (!options.isProbe) return requestSession(address, { ...options, knowsUntil }, over, atMostMs);
-  const knows = knowsUntil(over);
+  const supportCheckFor = (signal: AbortSignal): SupportCheck => createSupportCheck(address, options.tls, signal);
+  if (!options.isProbe) return requestSession(address, { ...options, supportCheckFor }, abortSignal, timeoutMs);
+  const knows = supportCheckFor(abortSignal);
   return knows('readGroup').then(() =>
-    over.aborted ? undefined : requestSession(address, { ...options, knowsUntil: () => knows }, over, atMostMs),
+    abortSignal.aborted
+      ? undefined
+      : requestSession(address, { ...options, supportCheckFor: () => knows }, abortSignal, timeoutMs),
   );
 }
 
 /** Requests a session from one server. If it is granted too late, it is ended at once. */
 function requestSession(
   address: ResolvedAddress,
-  options: OpenClientOptions & Pick<EstablishedConnection, 'knowsUntil'>,
-  over: AbortSignal,
-  atMostMs?: number,
+  options: OpenClientOptions & Pick<EstablishedConnection, 'supportCheckFor'>,
+  abortSignal: AbortSignal,
+  timeoutMs?: number,
 ): Promise<Outcome> {
-  const { pass, sessionTimeoutMs = SESSION_TIMEOUT_MS, chroot, mayBeReadOnly, tls, knowsUntil } = options;
+  const { resumeToken, sessionTimeoutMs = SESSION_TIMEOUT_MS, chroot, mayBeReadOnly, tls, supportCheckFor } = options;
   return new Promise((resolve) => {
-    const askedAt = currentTimestamp();
-    const cutter = new PacketSplitter();
+    const requestedAt = currentTimestamp();
+    const splitter = new PacketSplitter();
     let client: ProtocolClient | undefined;
-    let isAsked = false;
-    let isUnwanted = false;
+    let isRequestSent = false;
+    let isAbandoned = false;
     const settle = (outcome: Outcome): void => {
       stop();
-      over.removeEventListener('abort', giveUp);
+      abortSignal.removeEventListener('abort', giveUp);
       resolve(outcome);
     };
     const giveUp = (): void => {
       if (client) return;
       // The server may be granting a new session right now, which would exist until its timeout.
-      isUnwanted = isAsked && !pass;
-      if (isUnwanted) socket.setTimeout(UNWANTED_MS, () => socket.destroy()).unref();
+      isAbandoned = isRequestSent && !resumeToken;
+      if (isAbandoned) socket.setTimeout(LATE_GRANT_TIMEOUT_MS, () => socket.destroy()).unref();
       else socket.destroy();
       settle(undefined);
     };
     const begin = (packet: Buffer): void => {
       const grant = readConnectResponse(packet);
-      if (isUnwanted) {
+      if (isAbandoned) {
         socket.end(closePacket(1));
         return;
       }
@@ -138,10 +140,10 @@ function requestSession(
         {
           socket,
           grant,
-          askedAt,
+          requestedAt,
           server,
-          zxid: pass?.zxid ?? 0n,
-          knowsUntil,
+          zxid: resumeToken?.zxid ?? 0n,
+          supportCheckFor,
           awaitsEnd: options.isProbe === true,
         },
         chroot,
@@ -151,18 +153,18 @@ function requestSession(
     const lose = (): void => {
       if (client) client.lose();
       else {
-        isAsked = false;
+        isRequestSent = false;
         giveUp();
       }
     };
     const onReady = (ready: Socket): void => {
-      isAsked = true;
-      const key = pass && { id: BigInt(`0x${pass.id}`), password: pass.password };
-      ready.write(connectPacket(Math.ceil(sessionTimeoutMs), pass?.zxid ?? 0n, key, mayBeReadOnly));
+      isRequestSent = true;
+      const key = resumeToken && { id: BigInt(`0x${resumeToken.id}`), password: resumeToken.password };
+      ready.write(connectPacket(Math.ceil(sessionTimeoutMs), resumeToken?.zxid ?? 0n, key, mayBeReadOnly));
     };
     const onData = (chunk: Buffer): void => {
       try {
-        for (const packet of cutter.cut(chunk)) {
+        for (const packet of splitter.split(chunk)) {
           if (client) client.receive(packet);
           else begin(packet);
         }
@@ -175,19 +177,19 @@ function requestSession(
     const socket = openSocket(address, tls, onReady, onData);
     socket.on('error', lose);
     socket.on('close', lose);
-    const stop = atMostMs === undefined ? () => undefined : setLoopAwareTimeout(atMostMs, giveUp);
-    over.addEventListener('abort', giveUp, { once: true });
+    const stop = timeoutMs === undefined ? () => undefined : setLoopAwareTimeout(timeoutMs, giveUp);
+    abortSignal.addEventListener('abort', giveUp, { once: true });
   });
 }
 
 /** Rotates the addresses, so that not all clients use the first one. */
-function shuffled(addresses: readonly ResolvedAddress[]): ResolvedAddress[] {
+function rotateRandomly(addresses: readonly ResolvedAddress[]): ResolvedAddress[] {
   const from = Math.floor(Math.random() * addresses.length);
   return [...addresses.slice(from), ...addresses.slice(0, from)];
 }
 
 /** Puts the session's last server first: if sessions are local, only that server knows it. */
-const ownFirst = (addresses: readonly ResolvedAddress[], own: string | undefined): ResolvedAddress[] => {
-  const isOwn = ({ host, port }: ResolvedAddress): boolean => `${host}:${port}` === own;
-  return [...addresses.filter(isOwn), ...addresses.filter((address) => !isOwn(address))];
+const lastServerFirst = (addresses: readonly ResolvedAddress[], lastServer: string | undefined): ResolvedAddress[] => {
+  const isLastServer = ({ host, port }: ResolvedAddress): boolean => `${host}:${port}` === lastServer;
+  return [...addresses.filter(isLastServer), ...addresses.filter((address) => !isLastServer(address))];
 };

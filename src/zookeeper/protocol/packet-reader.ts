@@ -10,7 +10,7 @@ export class PacketReader {
   readonly #bytes: Buffer;
   /** Reads numbers several times faster than the buffer does. */
   readonly #view: DataView;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
@@ -24,51 +24,51 @@ export class PacketReader {
 
   /** How many bytes have been read. */
   get offset(): number {
-    return this.#at;
+    return this.#offset;
   }
 
   get isAtEnd(): boolean {
-    return this.#at >= this.#bytes.length;
+    return this.#offset >= this.#bytes.length;
   }
 
   int(): number {
-    this.#at += 4;
-    return this.#view.getInt32(this.#at - 4);
+    this.#offset += 4;
+    return this.#view.getInt32(this.#offset - 4);
   }
 
   long(): bigint {
-    this.#at += 8;
-    return this.#view.getBigInt64(this.#at - 8);
+    this.#offset += 8;
+    return this.#view.getBigInt64(this.#offset - 8);
   }
 
   /** Reads a long into a number, which is exact up to 2^53. */
   number(): number {
-    this.#at += 8;
-    return this.#view.getInt32(this.#at - 8) * 2 ** 32 + this.#view.getUint32(this.#at - 4);
+    this.#offset += 8;
+    return this.#view.getInt32(this.#offset - 8) * 2 ** 32 + this.#view.getUint32(this.#offset - 4);
   }
 
   bool(): boolean {
-    this.#at += 1;
-    return this.#view.getUint8(this.#at - 1) !== 0;
+    this.#offset += 1;
+    return this.#view.getUint8(this.#offset - 1) !== 0;
   }
 
   /** Returns a view into the packet, not a copy. */
   buffer(): Buffer {
-    const start = this.#at;
+    const start = this.#offset;
     const length = this.#length();
     if (length === 0 && this.#bytes.readInt32BE(start) < 0) return NULL_DATA;
-    return this.#bytes.subarray(this.#at - length, this.#at);
+    return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
 
   string(): string {
     const length = this.#length();
-    return this.#bytes.toString('utf8', this.#at - length, this.#at);
+    return this.#bytes.toString('utf8', this.#offset - length, this.#offset);
   }
 
   #length(): number {
     const length = Math.max(this.int(), 0);
-    if (this.#at + length > this.#bytes.length) throw new RangeError('The packet is too short');
-    this.#at += length;
+    if (this.#offset + length > this.#bytes.length) throw new RangeError('The packet is too short');
+    this.#offset += length;
     return length;
   }
 
@@ -116,7 +116,7 @@ export class PacketReader {
   }
 
   /** `MultiResponse`: the step that was refused and its error code; undefined if all steps were executed. */
-  refusedStep(): { readonly index: number; readonly code: number } | undefined {
+  failedStep(): { readonly index: number; readonly code: number } | undefined {
     for (let index = 0; ; index++) {
       const type = this.int();
       const isEnd = this.bool();
@@ -153,37 +153,37 @@ export class PacketReader {
  * Longer than any answer: even the names of a million children need only a quarter of it. So a server that announces
  * more does not speak the protocol.
  */
-const LONGEST_PACKET = 256 * MIB;
+const MAX_PACKET_BYTES = 256 * MIB;
 
 /** Splits a stream of bytes into packets. Throws a RangeError for an impossible length. */
 export class PacketSplitter {
   #rest: Buffer[] = [];
   #length = 0;
   /** Number of bytes needed for the next complete packet. */
-  #wanted = 4;
+  #requiredBytes = 4;
 
   /** Returns the packets that are complete so far. They share the memory of `chunk`, which can be reused afterwards. */
-  *cut(chunk: Buffer): Iterable<Buffer> {
+  *split(chunk: Buffer): Iterable<Buffer> {
     this.#length += chunk.length;
-    if (this.#length < this.#wanted) {
+    if (this.#length < this.#requiredBytes) {
       this.#rest.push(Buffer.from(chunk));
       return;
     }
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([...this.#rest, chunk], this.#length);
-    let at = 0;
-    this.#wanted = 4;
-    while (bytes.length - at >= 4) {
-      const length = bytes.readInt32BE(at);
-      if (length < 0 || length > LONGEST_PACKET) throw new RangeError(`No packet has ${length} bytes`);
-      const end = at + 4 + length;
+    let offset = 0;
+    this.#requiredBytes = 4;
+    while (bytes.length - offset >= 4) {
+      const length = bytes.readInt32BE(offset);
+      if (length < 0 || length > MAX_PACKET_BYTES) throw new RangeError(`No packet has ${length} bytes`);
+      const end = offset + 4 + length;
       if (bytes.length < end) {
-        this.#wanted = 4 + length;
+        this.#requiredBytes = 4 + length;
         break;
       }
-      yield bytes.subarray(at + 4, end);
-      at = end;
+      yield bytes.subarray(offset + 4, end);
+      offset = end;
     }
-    this.#length = bytes.length - at;
-    this.#rest = this.#length === 0 ? [] : [Buffer.from(bytes.subarray(at))];
+    this.#length = bytes.length - offset;
+    this.#rest = this.#length === 0 ? [] : [Buffer.from(bytes.subarray(offset))];
   }
 }

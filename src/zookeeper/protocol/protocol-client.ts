@@ -19,14 +19,14 @@ import type { SupportCheck } from '../server-release.js';
 import type { Watches, WatchKind } from '../watches.js';
 
 /** The session has moved to another server, or it must authenticate first. */
-const MOVED = -118;
+const SESSION_MOVED = -118;
 const NOT_AUTHENTICATED = -124;
 /** How long to wait for the end of a session that has ephemeral nodes. */
-const END_MS = 1500;
+const CLOSE_TIMEOUT_MS = 1500;
 /** The same with `awaitsEnd`: enough for a write to a slow disk. */
-const AWAITED_END_MS = 5000;
+const AWAITED_CLOSE_TIMEOUT_MS = 5000;
 /** Bytes of paths in one request: few, because the servers' `jute.maxbuffer` may be far below its default. */
-const WATCHES_AT_ONCE = 3000;
+const MAX_WATCH_BATCH_BYTES = 3000;
 
 /** The protocol's event types, with the kinds of watches that they fire. */
 const EVENTS: Readonly<Record<number, readonly WatchKind[]>> = {
@@ -40,13 +40,13 @@ const CHANGES: Readonly<Record<number, NodeChange['type']>> = { 1: 'created', 2:
 export interface EstablishedConnection {
   readonly socket: Socket;
   readonly grant: ConnectResponse;
-  readonly askedAt: Timestamp;
+  readonly requestedAt: Timestamp;
   /** The server's resolved address. */
   readonly server: string;
   /** The latest zxid that the session has seen. */
   readonly zxid: bigint;
   /** The signal aborts when the connection has ended. */
-  readonly knowsUntil: (over: AbortSignal) => SupportCheck;
+  readonly supportCheckFor: (onClosed: AbortSignal) => SupportCheck;
   /** Whether `end` waits until the server has committed the end of the session, and has closed the connection. */
   readonly awaitsEnd?: boolean;
 }
@@ -54,43 +54,43 @@ export interface EstablishedConnection {
 export class ProtocolClient implements Client {
   readonly requests: ProtocolRequests;
   readonly timeoutMs: number;
-  readonly askedAt: Timestamp;
-  readonly #granted: EstablishedConnection;
+  readonly requestedAt: Timestamp;
+  readonly #connection: EstablishedConnection;
   readonly #socket: Socket;
   readonly #chroot: string;
-  readonly #alive: NodeJS.Timeout;
+  readonly #heartbeatTimer: NodeJS.Timeout;
   readonly #queue: RequestQueue;
   readonly #authentication: Authentication;
-  readonly #over = new AbortController();
+  readonly #closed = new AbortController();
   #events: ClientEvents | undefined;
   /** The next server reports changes after this one only. So all events up to it must have arrived. */
   #zxid: bigint;
   /** Unanswered requests that set the watches again. Their events are still to come. */
-  #restoring = 0;
-  #heardAt = performance.now();
+  #pendingRestores = 0;
+  #lastReceivedAt = performance.now();
 
-  constructor(granted: EstablishedConnection, chroot: string | undefined) {
-    this.#granted = granted;
-    this.#socket = granted.socket;
+  constructor(connection: EstablishedConnection, chroot: string | undefined) {
+    this.#connection = connection;
+    this.#socket = connection.socket;
     this.#chroot = chroot === undefined || chroot === '/' ? '' : chroot;
-    this.#zxid = granted.zxid;
-    this.timeoutMs = granted.grant.timeoutMs;
-    this.askedAt = granted.askedAt;
-    const knows = granted.knowsUntil(this.#over.signal);
-    this.#queue = new RequestQueue(this.#socket, new ReadGroups(knows));
-    this.#authentication = new Authentication(this.#queue, () => this.#refuse());
+    this.#zxid = connection.zxid;
+    this.timeoutMs = connection.grant.timeoutMs;
+    this.requestedAt = connection.requestedAt;
+    const supports = connection.supportCheckFor(this.#closed.signal);
+    this.#queue = new RequestQueue(this.#socket, new ReadGroups(supports));
+    this.#authentication = new Authentication(this.#queue, () => this.#handleAuthFailure());
     this.requests = new ProtocolRequests({
       queue: this.#queue,
       authentication: this.#authentication,
       chroot: this.#chroot,
       zxid: () => this.#zxid,
-      knows,
+      supports,
     });
-    this.#alive = setInterval(() => this.#beAlive(), Math.ceil(this.timeoutMs / 6));
+    this.#heartbeatTimer = setInterval(() => this.#checkHeartbeat(), Math.ceil(this.timeoutMs / 6));
   }
 
-  get pass(): ResumeToken {
-    const { grant, server } = this.#granted;
+  get resumeToken(): ResumeToken {
+    const { grant, server } = this.#connection;
     return {
       id: BigInt.asUintN(64, grant.id).toString(16),
       password: grant.password,
@@ -100,11 +100,11 @@ export class ProtocolClient implements Client {
   }
 
   get isReadOnly(): boolean {
-    return this.#granted.grant.isReadOnly;
+    return this.#connection.grant.isReadOnly;
   }
 
-  defer(toDo: () => void): void {
-    toDo();
+  defer(task: () => void): void {
+    task();
   }
 
   listen(events: ClientEvents): void {
@@ -112,84 +112,84 @@ export class ProtocolClient implements Client {
   }
 
   restore(watches: Watches): void {
-    let paths = noPaths();
+    let paths = emptyWatchedPaths();
     let size = 0;
     for (const path of watches.trees()) paths.trees.push(addChroot(this.#chroot, path));
     // Without its watches, the session would miss changes. So drop the connection and let the next one try again.
     const restored = (code: number): void => {
-      if (code === 0) this.#restoring -= 1;
+      if (code === 0) this.#pendingRestores -= 1;
       else this.lose();
     };
     const flush = (): void => {
       if (size === 0 && paths.trees.length === 0) return;
       const sent = paths;
-      this.#restoring += 1;
+      this.#pendingRestores += 1;
       this.#queue.send((xid) => setWatchesPacket(xid, this.#zxid, sent), restored);
-      paths = noPaths();
+      paths = emptyWatchedPaths();
       size = 0;
     };
     for (const { kind, path, isAbsent } of watches.all()) {
-      const whole = addChroot(this.#chroot, path);
-      paths[kind === 'children' ? 'children' : isAbsent ? 'absent' : 'data'].push(whole);
-      size += Buffer.byteLength(whole) + 4;
-      if (size > WATCHES_AT_ONCE) flush();
+      const serverPath = addChroot(this.#chroot, path);
+      paths[kind === 'children' ? 'children' : isAbsent ? 'absent' : 'data'].push(serverPath);
+      size += Buffer.byteLength(serverPath) + 4;
+      if (size > MAX_WATCH_BATCH_BYTES) flush();
     }
     flush();
   }
 
   drop(): void {
-    this.#leave();
+    this.#stop();
     this.#socket.destroy();
   }
 
   async end(): Promise<void> {
-    if (this.#queue.isOver) return;
+    if (this.#queue.isStopped) return;
     this.#queue.flush();
-    this.#leave();
-    const { awaitsEnd } = this.#granted;
-    const limitMs = awaitsEnd ? AWAITED_END_MS : END_MS;
+    this.#stop();
+    const { awaitsEnd } = this.#connection;
+    const limitMs = awaitsEnd ? AWAITED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS;
     await new Promise<void>((resolve) => {
       const timer = setTimeout(() => {
         this.#socket.destroy();
         resolve();
       }, limitMs);
-      const over = (): void => {
+      const onClosed = (): void => {
         clearTimeout(timer);
         resolve();
       };
       // The server closes the connection when it has ended the session.
-      this.#socket.on('close', over);
+      this.#socket.on('close', onClosed);
       const packet = closePacket(this.#queue.nextXid());
       // A server that reads the end of the stream closes the connection at once, before it has committed anything.
       if (awaitsEnd) this.#socket.write(packet);
-      else this.#socket.end(packet, this.requests.hasEphemerals ? undefined : over);
+      else this.#socket.end(packet, this.requests.hasEphemerals ? undefined : onClosed);
     });
     this.#socket.unref();
   }
 
   /** Handles a packet from the server. Throws a RangeError if it is malformed. */
   receive(packet: Buffer): void {
-    this.#heardAt = performance.now();
+    this.#lastReceivedAt = performance.now();
     const reader = new PacketReader(packet);
     const xid = reader.int();
     const zxid = reader.long();
     const code = reader.int();
     // From 3.9 on an event has the zxid of its transaction, which may have further events.
-    if (xid !== XID.event && this.#restoring === 0 && zxid > this.#zxid) this.#zxid = zxid;
+    if (xid !== XID.event && this.#pendingRestores === 0 && zxid > this.#zxid) this.#zxid = zxid;
     if (xid === XID.ping) return;
     if (xid === XID.event) this.#fire(reader);
-    else if (xid === XID.auth) this.#authentication.answer(code);
+    else if (xid === XID.auth) this.#authentication.handleReply(code);
     else {
-      this.#queue.answer(xid, code, reader);
+      this.#queue.handleReply(xid, code, reader);
       // This connection is no longer usable: the session has moved to another one, or needs to.
-      if (code === MOVED) this.lose();
-      else if (code === NOT_AUTHENTICATED) this.#refuse();
+      if (code === SESSION_MOVED) this.lose();
+      else if (code === NOT_AUTHENTICATED) this.#handleAuthFailure();
     }
   }
 
   /** Handles the loss of the connection, or gives it up if it is unusable. */
   lose(): void {
-    if (this.#queue.isOver) return;
+    if (this.#queue.isStopped) return;
     this.drop();
     this.#events?.onLost();
     this.#authentication.fail();
@@ -206,8 +206,8 @@ export class ProtocolClient implements Client {
   }
 
   /** The server refuses the credentials. It closes the connection, and would refuse them again. */
-  #refuse(): void {
-    if (this.#queue.isOver) return;
+  #handleAuthFailure(): void {
+    if (this.#queue.isStopped) return;
     this.#events?.onEnd('auth-failed');
     this.lose();
   }
@@ -216,26 +216,26 @@ export class ProtocolClient implements Client {
    * On a busy machine, received data may not have been processed yet. So let one turn of the event loop pass before
    * giving up.
    */
-  #beAlive(): void {
-    const silentMs = (): number => performance.now() - this.#heardAt;
-    const mostMs = (2 / 3) * this.timeoutMs;
-    if (silentMs() > mostMs) {
+  #checkHeartbeat(): void {
+    const idleMs = (): number => performance.now() - this.#lastReceivedAt;
+    const maxIdleMs = (2 / 3) * this.timeoutMs;
+    if (idleMs() > maxIdleMs) {
       setImmediate(() => {
-        if (silentMs() > mostMs) this.lose();
+        if (idleMs() > maxIdleMs) this.lose();
       });
     } else if (performance.now() - this.#queue.sentAt >= this.timeoutMs / 3 - this.timeoutMs / 12) {
       this.#queue.write(PING);
     }
   }
 
-  #leave(): void {
+  #stop(): void {
     this.#queue.stop();
-    this.#over.abort();
-    clearInterval(this.#alive);
+    this.#closed.abort();
+    clearInterval(this.#heartbeatTimer);
   }
 }
 
-const noPaths = (): { readonly [Kind in keyof WatchedPaths]: string[] } => ({
+const emptyWatchedPaths = (): { readonly [Kind in keyof WatchedPaths]: string[] } => ({
   data: [],
   absent: [],
   children: [],

@@ -29,7 +29,7 @@ import { UNIMPLEMENTED, type RequestQueue } from './request-queue.js';
 import type { SupportCheck, NewerRequest } from '../server-release.js';
 
 /** Reads of longer paths are sent alone, because a request for several could become larger than servers allow. */
-const LONGEST_SHARED_PATH = 1000;
+const MAX_GROUPED_PATH_LENGTH = 1000;
 
 export interface ProtocolConnection {
   readonly queue: RequestQueue;
@@ -38,7 +38,7 @@ export interface ProtocolConnection {
   readonly chroot: string;
   /** Returns the latest zxid that the session has seen. */
   readonly zxid: () => bigint;
-  readonly knows: SupportCheck;
+  readonly supports: SupportCheck;
 }
 
 export class ProtocolRequests implements ClientRequests {
@@ -59,10 +59,10 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   get(path: string, isWatched: boolean, done: Callback<RawNode>): void {
-    const whole = this.#whole(path);
-    if (!isWatched && whole.length <= LONGEST_SHARED_PATH) this.#queue.read(whole, done);
+    const whole = this.#toServerPath(path);
+    if (!isWatched && whole.length <= MAX_GROUPED_PATH_LENGTH) this.#queue.read(whole, done);
     else
-      this.#ask(
+      this.#send(
         (xid) => readPacket(xid, 'get', whole, isWatched),
         done,
         (reader) => reader.node(),
@@ -70,24 +70,24 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   exists(path: string, isWatched: boolean, done: Callback<WithStat>): void {
-    this.#ask(
-      (xid) => readPacket(xid, 'exists', this.#whole(path), isWatched),
+    this.#send(
+      (xid) => readPacket(xid, 'exists', this.#toServerPath(path), isWatched),
       done,
       (reader) => ({ stat: reader.stat() }),
     );
   }
 
   children(path: string, isWatched: boolean, done: Callback<RawChildren>): void {
-    this.#ask(
-      (xid) => readPacket(xid, 'children', this.#whole(path), isWatched),
+    this.#send(
+      (xid) => readPacket(xid, 'children', this.#toServerPath(path), isWatched),
       done,
       (reader) => reader.children(),
     );
   }
 
   getAcl(path: string, done: Callback<RawAcl>): void {
-    this.#ask(
-      (xid) => pathPacket(xid, 'getAcl', this.#whole(path)),
+    this.#send(
+      (xid) => pathPacket(xid, 'getAcl', this.#toServerPath(path)),
       done,
       (reader) => reader.acl(),
     );
@@ -96,19 +96,19 @@ export class ProtocolRequests implements ClientRequests {
   create(path: string, data: Uint8Array, creation: CreateParameters, done: Callback<string>): void {
     this.#hasEphemerals ||= (creation.flags & 1) === 1;
     const send = (): void =>
-      this.#ask(
-        (xid) => createPacket(xid, this.#whole(path), data, creation),
+      this.#send(
+        (xid) => createPacket(xid, this.#toServerPath(path), data, creation),
         done,
         (reader) => stripChroot(this.#chroot, reader.string()),
       );
-    if (creation.flags === CONTAINER_FLAG) this.#unlessUnknown('createContainer', done, send);
+    if (creation.flags === CONTAINER_FLAG) this.#sendIfSupported('createContainer', done, send);
     else send();
   }
 
   createWithStat(path: string, data: Uint8Array, done: Callback<WithStat>): void {
-    this.#unlessUnknown('createWithStat', done, () =>
-      this.#ask(
-        (xid) => createWithStatPacket(xid, this.#whole(path), data),
+    this.#sendIfSupported('createWithStat', done, () =>
+      this.#send(
+        (xid) => createWithStatPacket(xid, this.#toServerPath(path), data),
         done,
         (reader) => reader.created(),
       ),
@@ -116,44 +116,44 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   set(path: string, data: Uint8Array, version: number, done: Callback<WithStat>): void {
-    this.#ask(
-      (xid) => setPacket(xid, this.#whole(path), data, version),
+    this.#send(
+      (xid) => setPacket(xid, this.#toServerPath(path), data, version),
       done,
       (reader) => ({ stat: reader.stat() }),
     );
   }
 
   delete(path: string, version: number, done: Callback): void {
-    this.#ask(
-      (xid) => deletePacket(xid, this.#whole(path), version),
+    this.#send(
+      (xid) => deletePacket(xid, this.#toServerPath(path), version),
       done,
       () => undefined,
     );
   }
 
   setAcl(path: string, acl: readonly AclEntry[], version: number, done: Callback<WithStat>): void {
-    this.#ask(
-      (xid) => setAclPacket(xid, this.#whole(path), acl, version),
+    this.#send(
+      (xid) => setAclPacket(xid, this.#toServerPath(path), acl, version),
       done,
       (reader) => ({ stat: reader.stat() }),
     );
   }
 
   sync(path: string, done: Callback): void {
-    this.#ask(
-      (xid) => pathPacket(xid, 'sync', this.#whole(path)),
+    this.#send(
+      (xid) => pathPacket(xid, 'sync', this.#toServerPath(path)),
       done,
       () => undefined,
     );
   }
 
   transact(steps: readonly TransactionStep[], done: Parameters<ClientRequests['transact']>[1]): void {
-    const whole = steps.map((step) => ({ ...step, path: this.#whole(step.path) }));
+    const whole = steps.map((step) => ({ ...step, path: this.#toServerPath(step.path) }));
     this.#queue.send(
       (xid) => transactionPacket(xid, whole),
       (code, reader) => {
-        const refusal = code === 0 ? reader.refusedStep() : undefined;
-        done(refusal?.code ?? code, { refused: refusal && steps[refusal.index] });
+        const failure = code === 0 ? reader.failedStep() : undefined;
+        done(failure?.code ?? code, { failedStep: failure && steps[failure.index] });
       },
     );
   }
@@ -163,9 +163,9 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   watchTree(path: string, done: Callback<bigint>): void {
-    this.#unlessUnknown('watchTree', done, () =>
-      this.#ask(
-        (xid) => watchTreePacket(xid, this.#whole(path)),
+    this.#sendIfSupported('watchTree', done, () =>
+      this.#send(
+        (xid) => watchTreePacket(xid, this.#toServerPath(path)),
         done,
         () => this.#connection.zxid(),
       ),
@@ -173,11 +173,11 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   countBelow(path: string, done: Callback<number>): void {
-    void this.#connection.knows('countBelow').then((isKnown) =>
+    void this.#connection.supports('countBelow').then((isSupported) =>
       // It is optional, and a server that does not know it closes the connection.
-      isKnown === true
-        ? this.#ask(
-            (xid) => pathPacket(xid, 'countBelow', this.#whole(path)),
+      isSupported === true
+        ? this.#send(
+            (xid) => pathPacket(xid, 'countBelow', this.#toServerPath(path)),
             done,
             (reader) => reader.int(),
           )
@@ -186,18 +186,24 @@ export class ProtocolRequests implements ClientRequests {
   }
 
   /** Requests that are made while the server is asked for its release go first. */
-  #unlessUnknown(request: NewerRequest, done: (code: number) => void, send: () => void): void {
-    void this.#connection.knows(request).then((isKnown) => (isKnown === false ? done(UNIMPLEMENTED) : send()));
+  #sendIfSupported(request: NewerRequest, done: (code: number) => void, send: () => void): void {
+    void this.#connection
+      .supports(request)
+      .then((isSupported) => (isSupported === false ? done(UNIMPLEMENTED) : send()));
   }
 
-  #ask<Answer>(packet: (xid: number) => Buffer, done: Callback<Answer>, read: (reader: PacketReader) => Answer): void {
+  #send<Response>(
+    packet: (xid: number) => Buffer,
+    done: Callback<Response>,
+    read: (reader: PacketReader) => Response,
+  ): void {
     this.#queue.send(packet, (code, reader) => {
       if (code === 0) done(0, read(reader));
       else done(code);
     });
   }
 
-  #whole(path: string): string {
+  #toServerPath(path: string): string {
     return addChroot(this.#chroot, path);
   }
 }

@@ -9,18 +9,18 @@ import { MIB } from '../../runtime/bytes.js';
 /** The server needs about three times the size of an answer while it builds it. */
 export const GROUP_SIZE = 8;
 /** Groups are not worth another connection, to ask for the release, before so many reads or bytes. */
-const MANY_READS = 256;
-const MANY_BYTES = 2 * MIB;
+const MIN_READS = 256;
+const MIN_BYTES = 2 * MIB;
 
 export class ReadGroups {
-  readonly #knows: SupportCheck;
+  readonly #supports: SupportCheck;
   #reads = 0;
   #bytes = 0;
-  #isAsked = false;
+  #hasCheckedSupport = false;
   #areUsed = false;
 
   constructor(knows: SupportCheck) {
-    this.#knows = knows;
+    this.#supports = knows;
   }
 
   get areUsed(): boolean {
@@ -31,8 +31,8 @@ export class ReadGroups {
   count(bytes: number): void {
     this.#reads += 1;
     this.#bytes += bytes;
-    if (this.#isAsked || (this.#reads < MANY_READS && this.#bytes < MANY_BYTES)) return;
-    this.#isAsked = true;
-    void this.#knows('readGroup').then((isKnown) => (this.#areUsed = isKnown === true));
+    if (this.#hasCheckedSupport || (this.#reads < MIN_READS && this.#bytes < MIN_BYTES)) return;
+    this.#hasCheckedSupport = true;
+    void this.#supports('readGroup').then((isSupported) => (this.#areUsed = isSupported === true));
   }
 }

@@ -11,14 +11,14 @@ import { GROUP_SIZE, type ReadGroups } from './read-groups.js';
 export const CONNECTION_LOST = -4;
 export const UNIMPLEMENTED = -6;
 /** Up to this total size, packets are copied into one buffer and sent with one system call. */
-const LARGEST_COPY = 64 * 1024;
-const NOTHING = new PacketReader(Buffer.alloc(0));
+const MAX_CONCAT_BYTES = 64 * 1024;
+const EMPTY_REPLY = new PacketReader(Buffer.alloc(0));
 
-type Answered = (code: number, reader: PacketReader) => void;
+type ReplyHandler = (code: number, reader: PacketReader) => void;
 
-interface Waiting {
+interface PendingReply {
   readonly xid: number;
-  readonly answered: Answered;
+  readonly onReply: ReplyHandler;
 }
 
 interface Read {
@@ -30,16 +30,16 @@ export class RequestQueue {
   readonly #socket: Socket;
   readonly #groups: ReadGroups;
   /** Pending requests, in the order of their answers. */
-  #waiting: Waiting[] = [];
-  #answeredCount = 0;
+  #waiting: PendingReply[] = [];
+  #replyCount = 0;
   /** Reads that were made after all other requests. They can share one. */
   #reads: Read[] = [];
   #unsent: Buffer[] = [];
-  #isFlushPlanned = false;
+  #isFlushScheduled = false;
   /** Requests made during a SASL handshake. They wait until the session is authenticated. */
   #held: (() => void)[] | undefined;
   #xid = 0;
-  #isOver = false;
+  #isStopped = false;
   #sentAt = performance.now();
 
   constructor(socket: Socket, groups: ReadGroups) {
@@ -52,8 +52,8 @@ export class RequestQueue {
     return this.#sentAt;
   }
 
-  get isOver(): boolean {
-    return this.#isOver;
+  get isStopped(): boolean {
+    return this.#isStopped;
   }
 
   /** Request numbers have 31 bits. */
@@ -61,14 +61,14 @@ export class RequestQueue {
     return (this.#xid = (this.#xid + 1) & 0x7fffffff);
   }
 
-  send(packet: (xid: number) => Buffer, answered: Answered): void {
+  send(packet: (xid: number) => Buffer, onReply: ReplyHandler): void {
     this.#sendReads();
-    this.#send(packet, answered);
+    this.#send(packet, onReply);
   }
 
   /** Reads a node without a watch, possibly together with others. */
   read(path: string, done: Callback<RawNode>): void {
-    if (this.#isOver) done(CONNECTION_LOST);
+    if (this.#isStopped) done(CONNECTION_LOST);
     else {
       this.#reads.push({ path, done });
       this.#flushSoon();
@@ -82,11 +82,11 @@ export class RequestQueue {
   }
 
   /** Sends a step of a handshake. Later requests wait until {@link release}. */
-  sendStep(packet: (xid: number) => Buffer, answered: Answered): void {
+  sendStep(packet: (xid: number) => Buffer, onReply: ReplyHandler): void {
     this.#sendReads();
     const held = this.#held ?? [];
     this.#held = undefined;
-    this.#send(packet, answered);
+    this.#send(packet, onReply);
     this.#held = held;
   }
 
@@ -99,13 +99,13 @@ export class RequestQueue {
 
   flush(): void {
     this.#sendReads();
-    this.#isFlushPlanned = false;
+    this.#isFlushScheduled = false;
     const packets = this.#unsent;
     this.#unsent = [];
-    if (this.#isOver || packets.length === 0) return;
+    if (this.#isStopped || packets.length === 0) return;
     this.#sentAt = performance.now();
     const size = packets.reduce((sum, { length }) => sum + length, 0);
-    if (size <= LARGEST_COPY)
+    if (size <= MAX_CONCAT_BYTES)
       this.#socket.write(packets.length === 1 && packets[0] ? packets[0] : Buffer.concat(packets, size));
     else {
       this.#socket.cork();
@@ -115,41 +115,41 @@ export class RequestQueue {
   }
 
   /** Passes on an answer. Throws a RangeError if it is malformed or belongs to no request. */
-  answer(xid: number, code: number, reader: PacketReader): void {
-    const next = this.#waiting[this.#answeredCount];
+  handleReply(xid: number, code: number, reader: PacketReader): void {
+    const next = this.#waiting[this.#replyCount];
     if (next?.xid !== xid) throw new RangeError(`Nobody has asked for the answer ${xid}`);
-    this.#answeredCount += 1;
-    if (this.#answeredCount === this.#waiting.length || this.#answeredCount > 1024) {
-      this.#waiting = this.#waiting.slice(this.#answeredCount);
-      this.#answeredCount = 0;
+    this.#replyCount += 1;
+    if (this.#replyCount === this.#waiting.length || this.#replyCount > 1024) {
+      this.#waiting = this.#waiting.slice(this.#replyCount);
+      this.#replyCount = 0;
     }
     try {
-      next.answered(code, reader);
+      next.onReply(code, reader);
     } catch (error) {
       // The answer is malformed and was not passed on.
-      next.answered(CONNECTION_LOST, NOTHING);
+      next.onReply(CONNECTION_LOST, EMPTY_REPLY);
       throw error;
     }
   }
 
   /** Sends nothing any more, and answers further requests with a connection loss. */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   /** Answers all pending requests with a connection loss. */
   fail(): void {
-    const waiting = this.#waiting.splice(0).slice(this.#answeredCount);
-    for (const { answered } of waiting) answered(CONNECTION_LOST, NOTHING);
+    const waiting = this.#waiting.splice(0).slice(this.#replyCount);
+    for (const { onReply } of waiting) onReply(CONNECTION_LOST, EMPTY_REPLY);
     this.release();
   }
 
-  #send(packet: (xid: number) => Buffer, answered: Answered): void {
-    if (this.#isOver) answered(CONNECTION_LOST, NOTHING);
-    else if (this.#held) this.#held.push(() => this.#send(packet, answered));
+  #send(packet: (xid: number) => Buffer, onReply: ReplyHandler): void {
+    if (this.#isStopped) onReply(CONNECTION_LOST, EMPTY_REPLY);
+    else if (this.#held) this.#held.push(() => this.#send(packet, onReply));
     else {
       const xid = this.nextXid();
-      this.#waiting.push({ xid, answered });
+      this.#waiting.push({ xid, onReply });
       this.#write(packet(xid));
     }
   }
@@ -175,7 +175,7 @@ export class RequestQueue {
   #sendGroup(reads: readonly Read[]): void {
     // After a malformed answer, this is called again for the other reads.
     let next = 0;
-    const answered = (code: number, reader: PacketReader): void => {
+    const onReply = (code: number, reader: PacketReader): void => {
       // The server closes the connection after this refusal, so the reads are repeated on the next one.
       const failure = code === UNIMPLEMENTED ? CONNECTION_LOST : code;
       while (next < reads.length) {
@@ -190,7 +190,7 @@ export class RequestQueue {
           xid,
           reads.map(({ path }) => path),
         ),
-      answered,
+      onReply,
     );
   }
 
@@ -200,8 +200,8 @@ export class RequestQueue {
   }
 
   #flushSoon(): void {
-    if (this.#isFlushPlanned) return;
-    this.#isFlushPlanned = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     setImmediate(() => this.flush());
   }
 }

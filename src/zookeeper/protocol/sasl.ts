@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 
 /** The same for every server, whatever its name. */
 const URI = 'zookeeper/zk-sasl-md5';
-const FIRST_USE = '00000001';
+const NONCE_COUNT = '00000001';
 
 /** The response to a challenge, and the proof that the server returns if it knows the password, too. */
 export interface SaslResponse {
@@ -12,7 +12,7 @@ export interface SaslResponse {
 }
 
 /** Random by default; fixed only in tests. */
-interface SaslTerms {
+interface SaslOverrides {
   readonly nonce?: string;
   readonly uri?: string;
 }
@@ -21,7 +21,7 @@ interface SaslTerms {
 export function respondToChallenge(
   challenge: string,
   credential: string,
-  { nonce: own = randomBytes(16).toString('hex'), uri = URI }: SaslTerms = {},
+  { nonce: clientNonce = randomBytes(16).toString('hex'), uri = URI }: SaslOverrides = {},
 ): SaslResponse | undefined {
   const directives = new Map(
     [...challenge.matchAll(/([\w-]+)=(?:"((?:[^"\\]|\\.)*)"|([^",]*))/g)].map(([, name, quoted, plain]) => [
@@ -32,23 +32,25 @@ export function respondToChallenge(
   const nonce = directives.get('nonce');
   if (nonce === undefined) return undefined;
   const realm = directives.get('realm') ?? '';
-  const cut = credential.indexOf(':');
-  const [user, password] = cut === -1 ? [credential, ''] : [credential.slice(0, cut), credential.slice(cut + 1)];
+  const colon = credential.indexOf(':');
+  const [user, password] = colon === -1 ? [credential, ''] : [credential.slice(0, colon), credential.slice(colon + 1)];
   // Text that fits into Latin-1 is hashed as Latin-1, even if the server supports UTF-8.
   const bytes = (text: string): Buffer =>
     Buffer.from(text, /^[\0-\xff]*$/.test(text) || !directives.has('charset') ? 'latin1' : 'utf8');
   const secret = md5(bytes(user), ':', bytes(realm), ':', bytes(password)).digest();
-  const session = md5(secret, `:${nonce}:${own}`).digest('hex');
+  const session = md5(secret, `:${nonce}:${clientNonce}`).digest('hex');
   const hashOf = (purpose: string): string =>
-    md5(`${session}:${nonce}:${FIRST_USE}:${own}:auth:${md5(`${purpose}:${uri}`).digest('hex')}`).digest('hex');
+    md5(`${session}:${nonce}:${NONCE_COUNT}:${clientNonce}:auth:${md5(`${purpose}:${uri}`).digest('hex')}`).digest(
+      'hex',
+    );
   const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, '\\$&')}"`;
   const response = [
     ...(directives.has('charset') ? ['charset=utf-8'] : []),
     `username=${quoted(user)}`,
     `realm=${quoted(realm)}`,
     `nonce=${quoted(nonce)}`,
-    `nc=${FIRST_USE}`,
-    `cnonce=${quoted(own)}`,
+    `nc=${NONCE_COUNT}`,
+    `cnonce=${quoted(clientNonce)}`,
     `digest-uri=${quoted(uri)}`,
     `response=${hashOf('AUTHENTICATE')}`,
     'qop=auth',

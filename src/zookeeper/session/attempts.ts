@@ -17,7 +17,7 @@ export const RETRY_DELAY_MS = 100;
 /** How long a server may refuse connections or stay silent, because it may still be starting. */
 export const STARTUP_GRACE_MS = 2500;
 
-const LONGEST_RAISED_TRY_MS = 40_000;
+const MAX_RAISED_ATTEMPT_MS = 40_000;
 
 /**
  * Time limit of the longest attempt, of which a probe gets a quarter. A timeout above the default raises it for a busy
@@ -27,7 +27,7 @@ export function maxAttemptTimeoutMs({
   sessionTimeoutMs = SESSION_TIMEOUT_MS,
   timeoutMs = DEFAULT_TIMEOUT_MS,
 }: Pick<SessionOptions, 'sessionTimeoutMs' | 'timeoutMs'>): number {
-  const raisedMs = timeoutMs > DEFAULT_TIMEOUT_MS ? Math.min(timeoutMs / 2, LONGEST_RAISED_TRY_MS) : 0;
+  const raisedMs = timeoutMs > DEFAULT_TIMEOUT_MS ? Math.min(timeoutMs / 2, MAX_RAISED_ATTEMPT_MS) : 0;
   return Math.max(sessionTimeoutMs / 2, raisedMs);
 }
 
@@ -35,19 +35,19 @@ interface TimeLimit {
   /** Time limit that does not count periods in which this process was blocked. */
   readonly timeMs: number;
   /** Time limit in any case. */
-  readonly atMostMs?: number | undefined;
+  readonly hardLimitMs?: number | undefined;
 }
 
 /** Runs `work` with a signal that aborts when the work is done, when its time is up, or when `over` aborts. */
 export async function withTimeLimit<T>(
-  { timeMs, atMostMs }: TimeLimit,
+  { timeMs, hardLimitMs }: TimeLimit,
   over: AbortSignal | undefined,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const round = new AbortController();
   const end = (): void => round.abort();
   const stop = setLoopAwareTimeout(timeMs, end);
-  const timer = atMostMs === undefined ? undefined : setTimeout(end, Math.ceil(atMostMs));
+  const timer = hardLimitMs === undefined ? undefined : setTimeout(end, Math.ceil(hardLimitMs));
   over?.addEventListener('abort', end, { once: true });
   if (over?.aborted) end();
   try {
@@ -60,19 +60,19 @@ export async function withTimeLimit<T>(
   }
 }
 
-interface Round {
+interface AttemptResult {
   readonly client: Client | EndReason | undefined;
-  readonly verdicts: Diagnoses;
+  readonly diagnoses: Diagnoses;
   /** Whether more time may help: a server was asked for a session, or has not finished its TLS handshake. */
-  readonly isTried: boolean;
+  readonly mayNeedMoreTime: boolean;
 }
 
-interface RoundOptions extends TimeLimit {
+interface AttemptOptions extends TimeLimit {
   /** How long there has been no connection. */
   readonly waitedMs: number;
   /** The first attempt skips the probe, because nearly all servers grant a session at once. */
   readonly isFirst?: boolean;
-  readonly pass?: ResumeToken;
+  readonly resumeToken?: ResumeToken;
 }
 
 /**
@@ -82,36 +82,36 @@ interface RoundOptions extends TimeLimit {
 export async function attemptConnection(
   open: OpenClient,
   options: SessionOptions,
-  round: RoundOptions,
-): Promise<Round> {
-  const { timeMs, waitedMs, isFirst = false, pass } = round;
-  const longestMs = maxAttemptTimeoutMs(options);
+  round: AttemptOptions,
+): Promise<AttemptResult> {
+  const { timeMs, waitedMs, isFirst = false, resumeToken } = round;
+  const maxAttemptMs = maxAttemptTimeoutMs(options);
   return await withTimeLimit(round, options.signal, async (over) => {
     const results = await (isFirst ? resolveServers(options.servers, over) : probeServers(options, timeMs / 2, over));
     // A server that accepts connections but does not answer four-letter words may still grant a session.
     const mayServe = waitedMs < STARTUP_GRACE_MS ? ['yes'] : ['yes', 'maybe'];
-    const addressesOf = (isWanted: (verdict: ServerDiagnosis | undefined) => boolean): ResolvedAddress[] =>
-      results.flatMap(({ server, address, verdict }) =>
-        address && isWanted(verdict) ? [{ ...address, name: server.host }] : [],
+    const addressesOf = (matches: (diagnosis: ServerDiagnosis | undefined) => boolean): ResolvedAddress[] =>
+      results.flatMap(({ server, address, diagnosis }) =>
+        address && matches(diagnosis) ? [{ ...address, name: server.host }] : [],
       );
-    const serving = addressesOf((verdict) => isFirst || mayServe.includes(verdict?.serves ?? ''));
+    const serving = addressesOf((diagnosis) => isFirst || mayServe.includes(diagnosis?.serves ?? ''));
     // Accept a read-only server only if no other one serves.
     const mayBeReadOnly = options.mayBeReadOnly === true && serving.length === 0;
-    const wanted = mayBeReadOnly ? addressesOf((verdict) => verdict?.isReadOnly === true) : serving;
-    const client = await withTimeLimit({ timeMs: longestMs, atMostMs: longestMs }, over, (soon) =>
-      open(wanted, { ...options, mayBeReadOnly, pass }, soon),
+    const candidates = mayBeReadOnly ? addressesOf((diagnosis) => diagnosis?.isReadOnly === true) : serving;
+    const client = await withTimeLimit({ timeMs: maxAttemptMs, hardLimitMs: maxAttemptMs }, over, (openSignal) =>
+      open(candidates, { ...options, mayBeReadOnly, resumeToken }, openSignal),
     );
-    const isSlow = options.tls !== undefined && results.some(({ verdict }) => verdict?.problem === 'silent');
-    return { client, verdicts: diagnosesByServer(results), isTried: wanted.length > 0 || isSlow };
+    const isSlow = options.tls !== undefined && results.some(({ diagnosis }) => diagnosis?.problem === 'silent');
+    return { client, diagnoses: diagnosesByServer(results), mayNeedMoreTime: candidates.length > 0 || isSlow };
   });
 }
 
 export function unreachableError(servers: readonly ServerAddress[], verdicts: Diagnoses): ZkdError {
   const problems = servers.map((server) => ({
     server: formatServer(server),
-    ...(verdicts.get(server) ?? { problem: 'silent', words: 'does not answer' }),
+    ...(verdicts.get(server) ?? { problem: 'silent', description: 'does not answer' }),
   }));
-  const why = problems.map(({ server, words }) => `${server} ${words}`).join('; ');
+  const why = problems.map(({ server, description }) => `${server} ${description}`).join('; ');
   return new ZkdError('zookeeper-unavailable', `Cannot connect to ZooKeeper: ${why}`, {
     details: {
       reason: 'connection-lost',

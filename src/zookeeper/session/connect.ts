@@ -28,10 +28,10 @@ import { Session } from './session.js';
 import type { WriteOptions } from './writes.js';
 
 /** Codes of a client for a request that the server did not answer. */
-const UNANSWERED: readonly number[] = [-2, -4, -7];
+const NO_REPLY_CODES: readonly number[] = [-2, -4, -7];
 /** The size of an `exists` request without its path. */
-const EXISTS_BYTES = 13;
-const LAST_LOOK_MS = 500;
+const EXISTS_REQUEST_BYTES = 13;
+const FINAL_PROBE_TIMEOUT_MS = 500;
 
 /** How to connect one kind of client, and how to make up for what it cannot do. */
 export interface ClientKind extends Pick<WriteOptions, 'createInSteps'> {
@@ -48,7 +48,7 @@ export async function openSessionWith(kind: ClientKind, options: SessionOptions)
     chroot: chroot === '/' ? null : chroot,
     hasCredentials: auth.length > 0 || options.tls?.cert !== undefined,
     isSuperUser: options.isSuperUser ?? false,
-    limit: new RequestLimit((size) => takesRequest(options, size)),
+    limit: new RequestLimit((size) => probeRequestSize(options, size)),
   });
 }
 
@@ -56,16 +56,16 @@ export async function openSessionWith(kind: ClientKind, options: SessionOptions)
  * Tries a harmless request of this size on a connection of its own, because a server closes the connection if it is too
  * large.
  */
-async function takesRequest(options: SessionOptions, requestSize: number): Promise<boolean> {
+async function probeRequestSize(options: SessionOptions, requestSize: number): Promise<boolean> {
   const { openProtocolClient } = await import('../protocol/open-protocol-client.js');
   const connection = await openConnection(openProtocolClient, await refreshOptions(options));
   try {
-    const path = '/'.padEnd(requestSize - EXISTS_BYTES - Buffer.byteLength(options.chroot ?? ''), 'x');
+    const path = '/'.padEnd(requestSize - EXISTS_REQUEST_BYTES - Buffer.byteLength(options.chroot ?? ''), 'x');
     const deadline = performance.now() + (options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
-    const reply = await connection.ask((client, done) => client.exists(path, false, done), deadline);
+    const reply = await connection.requestReply((client, done) => client.exists(path, false, done), deadline);
     if (reply === undefined) throw new ZkdError('zookeeper-unavailable', 'ZooKeeper does not answer');
     // Any answer, also a refusal for another reason, shows that the server has read the request.
-    return !UNANSWERED.includes(reply.code);
+    return !NO_REPLY_CODES.includes(reply.code);
   } finally {
     await connection.close();
   }
@@ -101,27 +101,27 @@ function checkOptions({ servers, chroot, auth = [] }: SessionOptions): void {
 async function connect(open: OpenClient, options: SessionOptions, deadline: number): Promise<Client> {
   const { servers, signal } = options;
   const startedAt = performance.now();
-  const longestMs = maxAttemptTimeoutMs(options);
-  const fullTryMs = Math.min(FIRST_ATTEMPT_TIMEOUT_MS, longestMs);
-  let tryMs = options.isProbe ? longestMs : Math.min(fullTryMs, (deadline - startedAt) / 2);
+  const maxAttemptMs = maxAttemptTimeoutMs(options);
+  const fullAttemptMs = Math.min(FIRST_ATTEMPT_TIMEOUT_MS, maxAttemptMs);
+  let attemptMs = options.isProbe ? maxAttemptMs : Math.min(fullAttemptMs, (deadline - startedAt) / 2);
   let verdicts: Diagnoses = new Map();
   for (let isFirst = true; ; isFirst = false) {
-    const leftMs = deadline - performance.now();
-    if (leftMs <= 1) throw unreachableError(servers, verdicts.size > 0 ? verdicts : await lastLook(options));
+    const remainingMs = deadline - performance.now();
+    if (remainingMs <= 1) throw unreachableError(servers, verdicts.size > 0 ? verdicts : await runFinalProbe(options));
     const waitedMs = performance.now() - startedAt;
-    const timeMs = Math.ceil(Math.min(tryMs, leftMs));
+    const timeMs = Math.ceil(Math.min(attemptMs, remainingMs));
     const current = isFirst ? options : await refreshOptions(options);
-    const round = await attemptConnection(open, current, { timeMs, atMostMs: leftMs, waitedMs, isFirst });
-    if (typeof round.client === 'object') return round.client;
+    const attempt = await attemptConnection(open, current, { timeMs, hardLimitMs: remainingMs, waitedMs, isFirst });
+    if (typeof attempt.client === 'object') return attempt.client;
     signal?.throwIfAborted();
     // If the last attempt was short, "silent" does not replace an earlier and more informative result.
-    const heard = [...round.verdicts].filter(
-      ([server, { problem }]) => timeMs >= fullTryMs || problem !== 'silent' || !verdicts.has(server),
+    const updates = [...attempt.diagnoses].filter(
+      ([server, { problem }]) => timeMs >= fullAttemptMs || problem !== 'silent' || !verdicts.has(server),
     );
-    verdicts = new Map([...verdicts, ...heard]);
-    if (servers.every((server) => isHopeless(verdicts.get(server), performance.now() - startedAt)))
+    verdicts = new Map([...verdicts, ...updates]);
+    if (servers.every((server) => isPermanentFailure(verdicts.get(server), performance.now() - startedAt)))
       throw unreachableError(servers, verdicts);
-    if (round.isTried) tryMs = Math.min(tryMs * 2, longestMs);
+    if (attempt.mayNeedMoreTime) attemptMs = Math.min(attemptMs * 2, maxAttemptMs);
     await sleep(Math.max(0, Math.min(RETRY_DELAY_MS, deadline - performance.now())));
   }
 }
@@ -130,17 +130,19 @@ async function connect(open: OpenClient, options: SessionOptions, deadline: numb
  * Probes the servers once more if no attempt has brought any result, as on a busy machine, so that the error names a
  * cause.
  */
-async function lastLook({ servers, tls, signal }: SessionOptions): Promise<Diagnoses> {
-  const results = await withTimeLimit({ timeMs: LAST_LOOK_MS, atMostMs: LAST_LOOK_MS }, signal, (over) =>
-    probeServers({ servers, tls }, LAST_LOOK_MS, over),
+async function runFinalProbe({ servers, tls, signal }: SessionOptions): Promise<Diagnoses> {
+  const results = await withTimeLimit(
+    { timeMs: FINAL_PROBE_TIMEOUT_MS, hardLimitMs: FINAL_PROBE_TIMEOUT_MS },
+    signal,
+    (probeSignal) => probeServers({ servers, tls }, FINAL_PROBE_TIMEOUT_MS, probeSignal),
   );
   signal?.throwIfAborted();
   return diagnosesByServer(results);
 }
 
 /** Whether waiting cannot solve the problem. */
-function isHopeless(verdict: ServerDiagnosis | undefined, waitedMs: number): boolean {
-  const lasting = [
+function isPermanentFailure(verdict: ServerDiagnosis | undefined, waitedMs: number): boolean {
+  const permanentProblems = [
     'unresolved',
     'foreign',
     'tls-only',
@@ -148,7 +150,7 @@ function isHopeless(verdict: ServerDiagnosis | undefined, waitedMs: number): boo
     'tls-failed',
     ...(waitedMs >= STARTUP_GRACE_MS ? ['refused'] : []),
   ];
-  return verdict !== undefined && lasting.includes(verdict.problem);
+  return verdict !== undefined && permanentProblems.includes(verdict.problem);
 }
 
 async function authenticate(
@@ -158,7 +160,7 @@ async function authenticate(
 ): Promise<void> {
   for (const { scheme, credential } of auth) {
     connection.remember(scheme, credential);
-    const reply = await connection.ask<SaslProblem>(
+    const reply = await connection.requestReply<SaslProblem>(
       (client, done) => client.authenticate(scheme, credential, done),
       deadline,
     );
@@ -172,9 +174,12 @@ async function authenticate(
       });
     }
     const details = { reason: 'auth-failed', path: null, scheme } as const;
-    if (reply?.answer !== undefined) {
-      const { why, suggestion } = SASL_PROBLEMS[reply.answer];
-      throw new ZkdError('denied', `Cannot authenticate to ZooKeeper: ${why}`, { details, suggestions: [suggestion] });
+    if (reply?.response !== undefined) {
+      const { explanation, suggestion } = SASL_PROBLEMS[reply.response];
+      throw new ZkdError('denied', `Cannot authenticate to ZooKeeper: ${explanation}`, {
+        details,
+        suggestions: [suggestion],
+      });
     }
     throw new ZkdError('denied', `ZooKeeper refuses the credentials of the scheme "${scheme}"`, {
       details,

@@ -23,22 +23,22 @@ const isOlderThan = (stat: Stat, zxid: bigint): boolean => BigInt(stat.czxid) <=
  * distinguished, but the node is as both requested.
  */
 export function evaluateSet(
-  asked: { readonly version: number; readonly data: Uint8Array },
-  now: NodeState | null,
+  request: { readonly version: number; readonly data: Uint8Array },
+  current: NodeState | null,
 ): WriteOutcome {
-  if (now === null || now.stat.version < asked.version) return 'unknown';
-  if (now.stat.version === asked.version) return 'not-applied';
-  if (now.stat.version > asked.version + 1 || now.data === null) return 'unknown';
-  return Buffer.compare(now.data, asked.data) === 0 ? 'applied' : 'not-applied';
+  if (current === null || current.stat.version < request.version) return 'unknown';
+  if (current.stat.version === request.version) return 'not-applied';
+  if (current.stat.version > request.version + 1 || current.data === null) return 'unknown';
+  return Buffer.compare(current.data, request.data) === 0 ? 'applied' : 'not-applied';
 }
 
 /** For a delete with an expected version. If the node is missing, this does not show who deleted it. */
 export function evaluateDelete(
-  asked: { readonly version: number; readonly knownZxid: bigint },
-  now: Stat | null,
+  request: { readonly version: number; readonly knownZxid: bigint },
+  current: Stat | null,
 ): WriteOutcome {
-  if (now === null) return 'unknown';
-  return now.version === asked.version || isOlderThan(now, asked.knownZxid) ? 'not-applied' : 'unknown';
+  if (current === null) return 'unknown';
+  return current.version === request.version || isOlderThan(current, request.knownZxid) ? 'not-applied' : 'unknown';
 }
 
 export interface CreateRequest {
@@ -54,14 +54,15 @@ export interface CreateRequest {
  * For a create with a fixed name. An ephemeral node names its session. Any other node counts as created by the request
  * if it is new, unmodified and as requested.
  */
-export function evaluateCreate(asked: CreateRequest, now: NodeState | null): WriteOutcome {
-  if (now === null) return 'not-applied';
-  const { stat, data } = now;
-  if (isOlderThan(stat, asked.knownZxid) || asked.isEphemeral !== (stat.ephemeralOwner !== null)) return 'not-applied';
-  if (asked.isEphemeral) return stat.ephemeralOwner === asked.sessionId ? 'applied' : 'not-applied';
+export function evaluateCreate(request: CreateRequest, current: NodeState | null): WriteOutcome {
+  if (current === null) return 'not-applied';
+  const { stat, data } = current;
+  if (isOlderThan(stat, request.knownZxid) || request.isEphemeral !== (stat.ephemeralOwner !== null))
+    return 'not-applied';
+  if (request.isEphemeral) return stat.ephemeralOwner === request.sessionId ? 'applied' : 'not-applied';
   if (stat.version > 0) return 'unknown';
-  if (data === null) return stat.aversion === 0 && !asked.hasAcl ? 'not-applied' : 'unknown';
-  return Buffer.compare(data, asked.data) === 0 ? 'applied' : 'not-applied';
+  if (data === null) return stat.aversion === 0 && !request.hasAcl ? 'not-applied' : 'unknown';
+  return Buffer.compare(data, request.data) === 0 ? 'applied' : 'not-applied';
 }
 
 const NUMBER = new RegExp(`^${SEQUENCE_NUMBER}$`);
@@ -73,5 +74,5 @@ const NUMBER = new RegExp(`^${SEQUENCE_NUMBER}$`);
 export function sequentialCandidates(name: string, children: readonly string[]): string[] {
   return children
     .filter((child) => child.startsWith(name) && NUMBER.test(child.slice(name.length)))
-    .sort((one, other) => compareSequence(other.slice(name.length), one.slice(name.length)));
+    .sort((a, b) => compareSequence(b.slice(name.length), a.slice(name.length)));
 }

@@ -19,7 +19,7 @@ export type ServerProblem =
 export interface ServerDiagnosis {
   readonly problem: ServerProblem;
   /** Completes "127.0.0.1:2181 ...". */
-  readonly words: string;
+  readonly description: string;
   /** Whether the server grants sessions; `maybe` if it accepts connections but does not answer the four-letter word. */
   readonly serves: 'yes' | 'maybe' | 'no';
   /** The server has no quorum, but accepts read-only clients. */
@@ -35,41 +35,43 @@ export interface ProbeOptions {
 /** Probes a server for at most `timeoutMs`. Never rejects. After an abort the result is `silent`. */
 export async function probeServer(server: SocketAddress, options: ProbeOptions): Promise<ServerDiagnosis> {
   const half = { ...options, timeoutMs: options.timeoutMs / 2 };
-  const first = await talk(server, half);
-  if (first.kind !== 'nothing') return first.verdict;
+  const first = await sendSrvr(server, half);
+  if (first.kind !== 'nothing') return first.diagnosis;
   if (options.tls) {
-    const plain = await talk(server, { ...half, tls: undefined });
-    return plain.verdict.serves === 'yes' ? { problem: 'no-tls', words: NO_TLS, serves: 'no' } : first.verdict;
+    const plain = await sendSrvr(server, { ...half, tls: undefined });
+    return plain.diagnosis.serves === 'yes'
+      ? { problem: 'no-tls', description: NO_TLS, serves: 'no' }
+      : first.diagnosis;
   }
-  const speaksTls = await shakesHands(server, half);
-  return speaksTls ? { problem: 'tls-only', words: TLS_ONLY, serves: 'no' } : first.verdict;
+  const speaksTls = await detectTls(server, half);
+  return speaksTls ? { problem: 'tls-only', description: TLS_ONLY, serves: 'no' } : first.diagnosis;
 }
 
-type Talk = { readonly kind: 'verdict' | 'nothing'; readonly verdict: ServerDiagnosis };
+type ProbeResponse = { readonly kind: 'verdict' | 'nothing'; readonly diagnosis: ServerDiagnosis };
 
-const said = (problem: ServerProblem, words: string): Talk => ({
+const notServing = (problem: ServerProblem, description: string): ProbeResponse => ({
   kind: 'verdict',
-  verdict: { problem, words, serves: 'no' },
+  diagnosis: { problem, description, serves: 'no' },
 });
-const HANGS_UP: Talk = {
+const CLOSES_CONNECTION: ProbeResponse = {
   kind: 'nothing',
-  verdict: {
+  diagnosis: {
     problem: 'hangs-up',
-    words: 'closes connections at once: it has no server behind it, or too many connections',
+    description: 'closes connections at once: it has no server behind it, or too many connections',
     serves: 'no',
   },
 };
-const SAYS_NOTHING: Talk = {
+const NO_RESPONSE: ProbeResponse = {
   kind: 'nothing',
-  verdict: { problem: 'silent', words: 'accepts connections but does not answer', serves: 'maybe' },
+  diagnosis: { problem: 'silent', description: 'accepts connections but does not answer', serves: 'maybe' },
 };
-const SERVES: Talk = {
+const SERVES: ProbeResponse = {
   kind: 'verdict',
-  verdict: { problem: 'no-session', words: 'answers, but does not open a session in time', serves: 'yes' },
+  diagnosis: { problem: 'no-session', description: 'answers, but does not open a session in time', serves: 'yes' },
 };
 
 /** Sends the only four-letter word that every server allows by default. */
-function talk(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOptions): Promise<Talk> {
+function sendSrvr(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOptions): Promise<ProbeResponse> {
   return new Promise((resolve) => {
     const socket = openSocket(server, tls, () => {
       isConnected = true;
@@ -77,62 +79,63 @@ function talk(server: SocketAddress, { timeoutMs, tls, signal }: ProbeOptions): 
     });
     const chunks: Buffer[] = [];
     let isConnected = false;
-    const end = (talked: Talk): void => {
-      stop();
-      clearTimeout(nudge);
-      signal?.removeEventListener('abort', onTime);
+    const end = (result: ProbeResponse): void => {
+      cancelTimeout();
+      clearTimeout(newlineTimer);
+      signal?.removeEventListener('abort', onTimeout);
       socket.destroy();
-      resolve(talked);
+      resolve(result);
     };
-    const judge = (): Talk => judgeAnswer(Buffer.concat(chunks));
-    const onTime = (): void => {
-      if (chunks.length > 0) end(judge());
-      else end(isConnected ? SAYS_NOTHING : said('silent', 'does not answer'));
+    const evaluate = (): ProbeResponse => evaluateResponse(Buffer.concat(chunks));
+    const onTimeout = (): void => {
+      if (chunks.length > 0) end(evaluate());
+      else end(isConnected ? NO_RESPONSE : notServing('silent', 'does not answer'));
     };
-    const stop = setLoopAwareTimeout(timeoutMs, onTime);
+    const cancelTimeout = setLoopAwareTimeout(timeoutMs, onTimeout);
     // Servers of line-based protocols, such as HTTP, identify themselves after the end of a line.
-    const nudge = setTimeout(() => isConnected && socket.write('\r\n\r\n'), timeoutMs / 2);
-    signal?.addEventListener('abort', onTime, { once: true });
+    const newlineTimer = setTimeout(() => isConnected && socket.write('\r\n\r\n'), timeoutMs / 2);
+    signal?.addEventListener('abort', onTimeout, { once: true });
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', (error: NodeJS.ErrnoException) => {
       const tlsFailure = tls && describeTlsFailure(error, tls);
-      if (tlsFailure !== undefined) end(said('tls-failed', tlsFailure));
+      if (tlsFailure !== undefined) end(notServing('tls-failed', tlsFailure));
       else if (isConnected) return;
-      else if (tls && error.code === 'ECONNRESET') end(HANGS_UP);
-      else if (error.code === 'ECONNREFUSED') end(said('refused', 'refuses connections'));
-      else if (error.code === 'ENOTFOUND' || error.code === 'EAI_AGAIN') end(said('unresolved', 'does not resolve'));
-      else end(said('silent', `cannot be reached (${error.code ?? error.message})`));
+      else if (tls && error.code === 'ECONNRESET') end(CLOSES_CONNECTION);
+      else if (error.code === 'ECONNREFUSED') end(notServing('refused', 'refuses connections'));
+      else if (error.code === 'ENOTFOUND' || error.code === 'EAI_AGAIN')
+        end(notServing('unresolved', 'does not resolve'));
+      else end(notServing('silent', `cannot be reached (${error.code ?? error.message})`));
     });
-    socket.on('close', () => end(judge()));
+    socket.on('close', () => end(evaluate()));
   });
 }
 
-function judgeAnswer(answer: Buffer): Talk {
+function evaluateResponse(response: Buffer): ProbeResponse {
   // A TLS server answers other protocols with an alert record.
-  if (answer.length === 0 || (answer[0] === 0x15 && answer[1] === 0x03)) return HANGS_UP;
-  const text = answer.toString('latin1');
-  const noQuorum = said('no-quorum', 'is up but has no quorum');
-  if (/^Mode: read-only/m.test(text)) return { ...noQuorum, verdict: { ...noQuorum.verdict, isReadOnly: true } };
+  if (response.length === 0 || (response[0] === 0x15 && response[1] === 0x03)) return CLOSES_CONNECTION;
+  const text = response.toString('latin1');
+  const noQuorum = notServing('no-quorum', 'is up but has no quorum');
+  if (/^Mode: read-only/m.test(text)) return { ...noQuorum, diagnosis: { ...noQuorum.diagnosis, isReadOnly: true } };
   if (NOT_SERVING.test(text)) return noQuorum;
   if (KEEPER_VERSION.test(text)) return SERVES;
   if (/^Zookeeper version: |is not executed because it is not in the whitelist/.test(text)) return SERVES;
-  return said('foreign', 'does not speak the ZooKeeper protocol');
+  return notServing('foreign', 'does not speak the ZooKeeper protocol');
 }
 
 /** Whether this is a TLS server: it completes a handshake, or answers one with an alert. */
-function shakesHands(server: SocketAddress, { timeoutMs, signal }: ProbeOptions): Promise<boolean> {
+function detectTls(server: SocketAddress, { timeoutMs, signal }: ProbeOptions): Promise<boolean> {
   return new Promise((resolve) => {
     // This connection only makes a handshake and sends no data, so the certificate does not matter.
     const socket = loadTls().connect({ host: server.host, port: server.port, rejectUnauthorized: false });
     const end = (speaksTls: boolean): void => {
-      stop();
-      signal?.removeEventListener('abort', onTime);
+      cancelTimeout();
+      signal?.removeEventListener('abort', onTimeout);
       socket.destroy();
       resolve(speaksTls);
     };
-    const onTime = (): void => end(false);
-    const stop = setLoopAwareTimeout(timeoutMs, onTime);
-    signal?.addEventListener('abort', onTime, { once: true });
+    const onTimeout = (): void => end(false);
+    const cancelTimeout = setLoopAwareTimeout(timeoutMs, onTimeout);
+    signal?.addEventListener('abort', onTimeout, { once: true });
     socket.on('secureConnect', () => end(true));
     socket.on('error', (error: NodeJS.ErrnoException) => end(/ALERT/.test(error.code ?? '')));
     socket.on('close', () => end(false));

@@ -8,36 +8,42 @@ import { probeServer, type ServerProblem, type ServerDiagnosis } from './probe-s
  * How long to wait for other servers after one has answered that it serves. Otherwise the fastest server would get all
  * clients.
  */
-const OTHERS_MS = 10;
+const OTHER_SERVERS_WAIT_MS = 10;
 
 /** How long to wait for the addresses of other servers once one is known. The names of lost hosts may not resolve. */
-const OTHER_NAMES_MS = 500;
+const OTHER_NAMES_WAIT_MS = 500;
 
 /** One address of a server; null if its host does not resolve. The verdict is undefined if the probe did not finish. */
 export interface ProbeResult {
   readonly server: ServerAddress;
   readonly address: ServerAddress | null;
-  readonly verdict: ServerDiagnosis | undefined;
+  readonly diagnosis: ServerDiagnosis | undefined;
 }
 
 /** Probe results of the servers that have one. */
 export type Diagnoses = ReadonlyMap<ServerAddress, ServerDiagnosis>;
 
 /**
- * Resolves every address of every server without probing it. Never rejects. A host that is not resolved when `over`
+ * Resolves every address of every server without probing it. Never rejects. A host that is not resolved when `signal`
  * aborts counts as unresolvable.
  */
-export async function resolveServers(servers: readonly ServerAddress[], over: AbortSignal): Promise<ProbeResult[]> {
-  const late = new AbortController();
+export async function resolveServers(servers: readonly ServerAddress[], signal: AbortSignal): Promise<ProbeResult[]> {
+  const cutoff = new AbortController();
   let timer: NodeJS.Timeout | undefined;
-  const ends = AbortSignal.any([over, late.signal]);
+  const stopSignal = AbortSignal.any([signal, cutoff.signal]);
   const found = await Promise.all(
     servers.map(async (server): Promise<ProbeResult[]> => {
-      const ips = await resolveUntil(server, ends);
-      if (ips.length > 0) timer ??= setTimeout(() => late.abort(), OTHER_NAMES_MS);
+      const ips = await resolveUntil(server, stopSignal);
+      if (ips.length > 0) timer ??= setTimeout(() => cutoff.abort(), OTHER_NAMES_WAIT_MS);
       if (ips.length === 0)
-        return [{ server, address: null, verdict: { problem: 'unresolved', words: 'does not resolve', serves: 'no' } }];
-      return ips.map((host) => ({ server, address: { host, port: server.port }, verdict: undefined }));
+        return [
+          {
+            server,
+            address: null,
+            diagnosis: { problem: 'unresolved', description: 'does not resolve', serves: 'no' },
+          },
+        ];
+      return ips.map((host) => ({ server, address: { host, port: server.port }, diagnosis: undefined }));
     }),
   );
   clearTimeout(timer);
@@ -51,33 +57,35 @@ export async function resolveServers(servers: readonly ServerAddress[], over: Ab
 export async function probeServers(
   { servers, tls }: Pick<SessionOptions, 'servers' | 'tls'>,
   timeMs: number,
-  over: AbortSignal,
+  signal: AbortSignal,
 ): Promise<ProbeResult[]> {
-  const results = await resolveServers(servers, over);
+  const results = await resolveServers(servers, signal);
   const verdicts = new Map<ProbeResult, ServerDiagnosis>();
   let onServing = (): void => undefined;
   const serving = new Promise<void>((resolve) => (onServing = resolve));
-  const looks = results.map(async (result) => {
+  const probes = results.map(async (result) => {
     if (!result.address) return;
-    const verdict = await probeServer(
+    const diagnosis = await probeServer(
       { ...result.address, name: result.server.host },
-      { timeoutMs: timeMs, tls, signal: over },
+      { timeoutMs: timeMs, tls, signal },
     );
-    verdicts.set(result, verdict);
-    if (verdict.serves === 'yes') onServing();
+    verdicts.set(result, diagnosis);
+    if (diagnosis.serves === 'yes') onServing();
   });
-  await Promise.race([Promise.all(looks), serving.then(() => sleep(OTHERS_MS))]);
-  return results.map((result) => ({ ...result, verdict: verdicts.get(result) ?? result.verdict }));
+  await Promise.race([Promise.all(probes), serving.then(() => sleep(OTHER_SERVERS_WAIT_MS))]);
+  return results.map((result) => ({ ...result, diagnosis: verdicts.get(result) ?? result.diagnosis }));
 }
 
-async function resolveUntil({ host }: ServerAddress, over: AbortSignal): Promise<string[]> {
-  const tooLate = new Promise<string[]>((resolve) => over.addEventListener('abort', () => resolve([]), { once: true }));
-  return await Promise.race([resolveHost(host), tooLate]);
+async function resolveUntil({ host }: ServerAddress, signal: AbortSignal): Promise<string[]> {
+  const aborted = new Promise<string[]>((resolve) =>
+    signal.addEventListener('abort', () => resolve([]), { once: true }),
+  );
+  return await Promise.race([resolveHost(host), aborted]);
 }
 
 /** Returns the most informative result among the addresses of each server. */
 export function diagnosesByServer(results: readonly ProbeResult[]): Diagnoses {
-  const best: readonly ServerProblem[] = [
+  const priority: readonly ServerProblem[] = [
     'no-session',
     'no-quorum',
     'tls-only',
@@ -90,10 +98,11 @@ export function diagnosesByServer(results: readonly ProbeResult[]): Diagnoses {
     'unresolved',
   ];
   const verdicts = new Map<ServerAddress, ServerDiagnosis>();
-  for (const { server, verdict } of results) {
-    if (!verdict) continue;
+  for (const { server, diagnosis } of results) {
+    if (!diagnosis) continue;
     const known = verdicts.get(server);
-    if (!known || best.indexOf(verdict.problem) < best.indexOf(known.problem)) verdicts.set(server, verdict);
+    if (!known || priority.indexOf(diagnosis.problem) < priority.indexOf(known.problem))
+      verdicts.set(server, diagnosis);
   }
   return verdicts;
 }

@@ -5,42 +5,42 @@
  */
 import { MIB } from '../../runtime/bytes.js';
 
-const BYTES_UNDER_WAY = 4 * MIB;
+const MAX_BYTES_IN_FLIGHT = 4 * MIB;
 /** The bound in the worst case: large znodes that follow a long row of small ones. */
-const MOST_READS = 32;
+const MAX_READS_IN_FLIGHT = 32;
 /** The largest znode with the servers' default settings. */
-const FIRST_ESTIMATE = MIB;
+const INITIAL_ESTIMATE_BYTES = MIB;
 /** How much of the estimate remains after a smaller answer. */
 const DECAY = 0.9;
 
 export class ReadWindow {
-  #bytesPerRead = FIRST_ESTIMATE;
-  #underWay = 0;
-  #answeredAt = -Infinity;
+  #bytesPerRead = INITIAL_ESTIMATE_BYTES;
+  #inFlight = 0;
+  #lastReplyAt = -Infinity;
   #waiting: (() => void)[] = [];
   #next = 0;
 
   /** When the server has last answered a read, by `performance.now()`. */
-  get answeredAt(): number {
-    return this.#answeredAt;
+  get lastReplyAt(): number {
+    return this.#lastReplyAt;
   }
 
   /** Returns undefined if the read may begin at once. Each call needs one of {@link leave}. */
   enter(): Promise<void> | undefined {
     if (!this.#hasRoom) return new Promise((resolve) => this.#waiting.push(resolve));
-    this.#underWay += 1;
+    this.#inFlight += 1;
     return undefined;
   }
 
   /** `bytes`: the size of the answer; undefined if there was none. */
   leave(bytes: number | undefined): void {
-    this.#underWay -= 1;
+    this.#inFlight -= 1;
     if (bytes !== undefined) {
-      this.#bytesPerRead = Math.max(bytes, this.#bytesPerRead * DECAY, BYTES_UNDER_WAY / MOST_READS);
-      this.#answeredAt = performance.now();
+      this.#bytesPerRead = Math.max(bytes, this.#bytesPerRead * DECAY, MAX_BYTES_IN_FLIGHT / MAX_READS_IN_FLIGHT);
+      this.#lastReplyAt = performance.now();
     }
     while (this.#next < this.#waiting.length && this.#hasRoom) {
-      this.#underWay += 1;
+      this.#inFlight += 1;
       this.#waiting[this.#next++]?.();
     }
     // Removing the first element of a long array is slow, so this is done for many at once.
@@ -51,6 +51,6 @@ export class ReadWindow {
   }
 
   get #hasRoom(): boolean {
-    return this.#underWay * this.#bytesPerRead < BYTES_UNDER_WAY;
+    return this.#inFlight * this.#bytesPerRead < MAX_BYTES_IN_FLIGHT;
   }
 }

@@ -21,37 +21,37 @@ export class Reads {
     this.#requests = requests;
   }
 
-  get(asked: ZnodeOperation, deadline: number): Promise<NodeData> {
-    const { verb, path } = asked;
-    return this.#requests.requireAnswer<RawNode, NodeData>(
+  get(operation: ZnodeOperation, deadline: number): Promise<NodeData> {
+    const { verb, path } = operation;
+    return this.#requests.requireResponse<RawNode, NodeData>(
       { verb, path, deadline, send: (client, done) => client.get(path, false, done) },
       ({ data, stat }) => ({ data, stat: toStat(stat) }),
     );
   }
 
-  async exists(asked: ZnodeOperation, deadline: number): Promise<Stat | null> {
-    const { path } = asked;
-    const { code, answer } = await this.#requests.send<WithStat>({
-      ...asked,
+  async exists(operation: ZnodeOperation, deadline: number): Promise<Stat | null> {
+    const { path } = operation;
+    const { code, response } = await this.#requests.send<WithStat>({
+      ...operation,
       deadline,
       send: (client, done) => client.exists(path, false, done),
     });
     if (code === NO_NODE) return null;
-    if (code !== 0 || !answer) throw codeError(code, asked);
-    return toStat(answer.stat);
+    if (code !== 0 || !response) throw codeError(code, operation);
+    return toStat(response.stat);
   }
 
-  children(asked: ZnodeOperation, deadline: number): Promise<NodeChildren> {
-    const { verb, path } = asked;
-    return this.#requests.requireAnswer<RawChildren, NodeChildren>(
+  children(operation: ZnodeOperation, deadline: number): Promise<NodeChildren> {
+    const { verb, path } = operation;
+    return this.#requests.requireResponse<RawChildren, NodeChildren>(
       { verb, path, deadline, send: (client, done) => client.children(path, false, done) },
       ({ names, stat }) => ({ children: names.sort(), stat: toStat(stat) }),
     );
   }
 
-  getAcl(asked: ZnodeOperation, deadline: number): Promise<NodeAcl> {
-    const { verb, path } = asked;
-    return this.#requests.requireAnswer<RawAcl, NodeAcl>(
+  getAcl(operation: ZnodeOperation, deadline: number): Promise<NodeAcl> {
+    const { verb, path } = operation;
+    return this.#requests.requireResponse<RawAcl, NodeAcl>(
       { verb, path, deadline, send: (client, done) => client.getAcl(path, done) },
       ({ acl, stat }) => ({
         acl: toAcl(acl),
@@ -60,25 +60,25 @@ export class Reads {
     );
   }
 
-  async countBelow(asked: ZnodeOperation, deadline: number): Promise<number | null> {
-    const { answer } = await this.#requests.send<number>({
-      ...asked,
+  async countBelow(operation: ZnodeOperation, deadline: number): Promise<number | null> {
+    const { response } = await this.#requests.send<number>({
+      ...operation,
       deadline,
-      send: (client, done) => (client.countBelow ? client.countBelow(asked.path, done) : done(0)),
+      send: (client, done) => (client.countBelow ? client.countBelow(operation.path, done) : done(0)),
     });
-    return answer ?? null;
+    return response ?? null;
   }
 
   async watchNode(
-    asked: ZnodeOperation,
+    operation: ZnodeOperation,
     deadline: number,
     isExpected: boolean,
   ): Promise<{ readonly node: NodeData | null; readonly watch: Watch }> {
-    const { path } = asked;
+    const { path } = operation;
     for (;;) {
       let watch: Watch | undefined;
-      const { code, answer } = await this.#requests.send<RawNode>({
-        ...asked,
+      const { code, response } = await this.#requests.send<RawNode>({
+        ...operation,
         deadline,
         send: (client, done) =>
           client.get(path, true, (code, found) => {
@@ -87,19 +87,19 @@ export class Reads {
             done(code, found);
           }),
       });
-      if (watch && answer) return { node: { data: answer.data, stat: toStat(answer.stat) }, watch };
-      if (code !== NO_NODE || isExpected) throw codeError(code, asked);
-      const awaited = await this.#watchAbsence(asked, deadline);
+      if (watch && response) return { node: { data: response.data, stat: toStat(response.stat) }, watch };
+      if (code !== NO_NODE || isExpected) throw codeError(code, operation);
+      const awaited = await this.#watchAbsence(operation, deadline);
       if (awaited) return { node: null, watch: awaited };
     }
   }
 
   /** Sets a watch on a node that does not exist. Returns undefined if it has been created meanwhile. */
-  async #watchAbsence(asked: ZnodeOperation, deadline: number): Promise<Watch | undefined> {
-    const { path } = asked;
+  async #watchAbsence(operation: ZnodeOperation, deadline: number): Promise<Watch | undefined> {
+    const { path } = operation;
     let watch: Watch | undefined;
     const { code } = await this.#requests.send({
-      ...asked,
+      ...operation,
       deadline,
       send: (client, done) =>
         client.exists(path, true, (code) => {
@@ -107,15 +107,15 @@ export class Reads {
           done(code);
         }),
     });
-    if (code !== 0 && code !== NO_NODE) throw codeError(code, asked);
+    if (code !== 0 && code !== NO_NODE) throw codeError(code, operation);
     return watch;
   }
 
-  async watchChildren(asked: ZnodeOperation, deadline: number): Promise<NodeChildren & { readonly watch: Watch }> {
-    const { path } = asked;
+  async watchChildren(operation: ZnodeOperation, deadline: number): Promise<NodeChildren & { readonly watch: Watch }> {
+    const { path } = operation;
     let watch: Watch | undefined;
-    const { code, answer } = await this.#requests.send<RawChildren>({
-      ...asked,
+    const { code, response } = await this.#requests.send<RawChildren>({
+      ...operation,
       deadline,
       send: (client, done) =>
         client.children(path, true, (code, found) => {
@@ -123,21 +123,21 @@ export class Reads {
           done(code, found);
         }),
     });
-    if (!watch || !answer) throw codeError(code, asked);
-    return { children: answer.names.sort(), stat: toStat(answer.stat), watch };
+    if (!watch || !response) throw codeError(code, operation);
+    return { children: response.names.sort(), stat: toStat(response.stat), watch };
   }
 
   /** Returns null if the server or the client does not support such watches. */
   async watchTree(
-    asked: ZnodeOperation,
+    operation: ZnodeOperation,
     deadline: number,
     onChange: (change: NodeChange) => void,
   ): Promise<TreeWatch | null> {
-    const { path } = asked;
+    const { path } = operation;
     const { watches } = this.#connection;
     let connection: Watch | undefined;
-    const { code, answer } = await this.#requests.send<bigint>({
-      ...asked,
+    const { code, response } = await this.#requests.send<bigint>({
+      ...operation,
       deadline,
       send: (client, done) =>
         client.watchTree(path, (code, zxid) => {
@@ -147,7 +147,7 @@ export class Reads {
         }),
     });
     if (NO_TREE_WATCHES.includes(code)) return null;
-    if (!connection || answer === undefined) throw codeError(code, asked);
-    return { zxid: answer, connection };
+    if (!connection || response === undefined) throw codeError(code, operation);
+    return { zxid: response, connection };
   }
 }

@@ -14,7 +14,7 @@ import { refreshOptions } from './refresh.js';
 import type { ReopenRequest } from './session-connection.js';
 
 /** Pauses grow with the outage, but leave a session time to be resumed when the servers are back. */
-const pauseMs = (waitedMs: number, timeoutMs: number): number =>
+const retryDelayMs = (waitedMs: number, timeoutMs: number): number =>
   Math.max(RETRY_DELAY_MS, Math.min(waitedMs / 20, timeoutMs / 10));
 
 /** A server that has been converted to TLS serves, too, and will never take this session. */
@@ -28,35 +28,36 @@ const isServing = ({ serves, problem }: ServerDiagnosis): boolean => serves === 
 export async function reopen(
   open: OpenClient,
   options: SessionOptions,
-  { pass, timeoutMs, over, remember }: ReopenRequest,
+  { resumeToken, timeoutMs, signal, remember }: ReopenRequest,
 ): Promise<Client | EndReason> {
-  const longestMs = maxAttemptTimeoutMs({ sessionTimeoutMs: timeoutMs });
+  const maxAttemptMs = maxAttemptTimeoutMs({ sessionTimeoutMs: timeoutMs });
   const startedAt = performance.now();
-  let tryMs = Math.min(FIRST_ATTEMPT_TIMEOUT_MS, longestMs);
+  let attemptMs = Math.min(FIRST_ATTEMPT_TIMEOUT_MS, maxAttemptMs);
   let servingSince: number | undefined;
-  let reported: string | undefined;
-  const isOver = (): boolean => over.aborted;
-  while (!isOver()) {
+  let reportedMessage: string | undefined;
+  const isAborted = (): boolean => signal.aborted;
+  while (!isAborted()) {
     const current = await refreshOptions(options);
     for (const { scheme, credential } of current.auth ?? []) remember(scheme, credential);
-    const { client, isTried, verdicts } = await attemptConnection(
+    const { client, mayNeedMoreTime, diagnoses } = await attemptConnection(
       open,
-      { ...current, sessionTimeoutMs: timeoutMs, signal: over },
-      { timeMs: tryMs, waitedMs: performance.now() - startedAt, pass },
+      { ...current, sessionTimeoutMs: timeoutMs, signal },
+      { timeMs: attemptMs, waitedMs: performance.now() - startedAt, resumeToken },
     );
     // ClickHouse Keeper grants a new session instead, which has neither the ephemeral nodes nor the watches.
-    if (typeof client === 'object' && client.pass.id !== pass.id) {
+    if (typeof client === 'object' && client.resumeToken.id !== resumeToken.id) {
       void client.end();
       return 'session-expired';
     }
     if (client !== undefined) return client;
     const now = performance.now();
-    servingSince = [...verdicts.values()].some(isServing) ? (servingSince ?? now) : undefined;
+    servingSince = [...diagnoses.values()].some(isServing) ? (servingSince ?? now) : undefined;
     if (now - (servingSince ?? now) > timeoutMs) return 'session-expired';
-    const { message } = unreachableError(options.servers, verdicts);
-    if (now - startedAt > timeoutMs / 2 && message !== reported && !isOver()) options.onOutage?.((reported = message));
-    if (isTried) tryMs = Math.min(tryMs * 2, longestMs);
-    await pause(pauseMs(now - startedAt, timeoutMs), over);
+    const { message } = unreachableError(options.servers, diagnoses);
+    if (now - startedAt > timeoutMs / 2 && message !== reportedMessage && !isAborted())
+      options.onOutage?.((reportedMessage = message));
+    if (mayNeedMoreTime) attemptMs = Math.min(attemptMs * 2, maxAttemptMs);
+    await pause(retryDelayMs(now - startedAt, timeoutMs), signal);
   }
   return 'closed';
 }

@@ -15,13 +15,13 @@ const MARGIN = 100;
 const MAX_INT32 = 2 ** 31 - 1;
 
 /** The size of a request with this path and data in bytes, estimated slightly high. */
-export const requestSize = (wholePath: string, data: Uint8Array): number =>
-  MARGIN + Buffer.byteLength(wholePath) + data.byteLength;
+export const requestSize = (serverPath: string, data: Uint8Array): number =>
+  MARGIN + Buffer.byteLength(serverPath) + data.byteLength;
 
 /** The error for a request of this size that the servers do not take. */
-export const requestTooLargeError = (asked: ZnodeOperation, size: number): ZkdError =>
-  sessionError('too-large', asked, {
-    why: `a request of ${size} bytes is more than the servers take`,
+export const requestTooLargeError = (operation: ZnodeOperation, size: number): ZkdError =>
+  sessionError('too-large', operation, {
+    explanation: `a request of ${size} bytes is more than the servers take`,
     suggestion: 'Write less, or raise jute.maxbuffer on all servers and clients',
     outcome: 'not-applied',
   });
@@ -65,11 +65,11 @@ export function checkSteps(steps: readonly TransactionStep[], identity: Identity
 
 /** Throws `usage` if a TTL is missing, not allowed in this mode, or out of range. */
 export function checkTtl({ mode = 'persistent', ttlMs }: CreateOptions): void {
-  const wanted = mode === 'ttl' || mode === 'ttl-sequential';
-  if (wanted !== (ttlMs !== undefined)) {
+  const needsTtl = mode === 'ttl' || mode === 'ttl-sequential';
+  if (needsTtl !== (ttlMs !== undefined)) {
     throw new ZkdError(
       'usage',
-      wanted ? `A znode of mode ${mode} needs a time to live` : `A znode of mode ${mode} can have no time to live`,
+      needsTtl ? `A znode of mode ${mode} needs a time to live` : `A znode of mode ${mode} can have no time to live`,
     );
   }
   if (ttlMs !== undefined && !(Number.isInteger(ttlMs) && ttlMs >= 1 && ttlMs <= MAX_INT32)) {
@@ -85,12 +85,12 @@ export function toVersionNumber(version: number | undefined): number {
 }
 
 /** Throws `usage` with reason `invalid-acl` if the list is empty, or if the client library would truncate it. */
-export function checkAcl(asked: ZnodeOperation, acl: readonly AclEntry[], identity: Identity): void {
-  const why = complaintAbout(acl, identity);
-  if (why !== undefined) throw sessionError('invalid-acl', asked, { why, outcome: 'not-applied' });
+export function checkAcl(operation: ZnodeOperation, acl: readonly AclEntry[], identity: Identity): void {
+  const explanation = findAclProblem(acl, identity);
+  if (explanation !== undefined) throw sessionError('invalid-acl', operation, { explanation, outcome: 'not-applied' });
 }
 
-function complaintAbout(acl: readonly AclEntry[], identity: Identity): string | undefined {
+function findAclProblem(acl: readonly AclEntry[], identity: Identity): string | undefined {
   if (acl.length === 0) return 'the access control list is empty';
   for (const { scheme, id, permissions } of acl) {
     if (scheme === '' || `${scheme}${id}`.includes('\0'))

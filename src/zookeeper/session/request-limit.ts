@@ -8,35 +8,36 @@ import { MAX_REQUEST_BYTES } from './request-checks.js';
 export type SizeProbe = (size: number) => Promise<boolean>;
 
 export class RequestLimit {
-  readonly #trial: SizeProbe;
+  readonly #probe: SizeProbe;
   /** No server works with less. */
-  #largestTaken = 1024;
-  #smallestRefused = Infinity;
-  #trials: Promise<unknown> = Promise.resolve();
+  #maxAccepted = 1024;
+  #minRejected = Infinity;
+  #probeQueue: Promise<unknown> = Promise.resolve();
 
-  constructor(trial: SizeProbe) {
-    this.#trial = trial;
+  constructor(probe: SizeProbe) {
+    this.#probe = probe;
   }
 
   /** Whether a request of this size is sent without asking {@link acceptsRequestSize} first. */
-  isLikely(size: number): boolean {
-    return size <= this.#largestTaken || (size <= MAX_REQUEST_BYTES && size < this.#smallestRefused);
+  isLikelyAccepted(size: number): boolean {
+    return size <= this.#maxAccepted || (size <= MAX_REQUEST_BYTES && size < this.#minRejected);
   }
 
   /** Trials run one after the other, because one often settles the next. Without a trial the default counts. */
   async acceptsRequestSize(size: number): Promise<boolean> {
-    if (!this.#isKnown(size)) await (this.#trials = this.#trials.then(() => this.#try(size)).catch(() => undefined));
-    return this.isLikely(size);
+    if (!this.#isKnown(size))
+      await (this.#probeQueue = this.#probeQueue.then(() => this.#probeSize(size)).catch(() => undefined));
+    return this.isLikelyAccepted(size);
   }
 
   #isKnown(size: number): boolean {
-    return size <= this.#largestTaken || size >= this.#smallestRefused;
+    return size <= this.#maxAccepted || size >= this.#minRejected;
   }
 
-  async #try(size: number): Promise<void> {
+  async #probeSize(size: number): Promise<void> {
     if (this.#isKnown(size)) return;
     // One connection may also be lost by chance.
-    if ((await this.#trial(size)) || (await this.#trial(size))) this.#largestTaken = size;
-    else this.#smallestRefused = size;
+    if ((await this.#probe(size)) || (await this.#probe(size))) this.#maxAccepted = size;
+    else this.#minRejected = size;
   }
 }

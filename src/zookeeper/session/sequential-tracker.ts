@@ -5,28 +5,28 @@
 import type { OwnSequentials } from './write-lookups.js';
 
 export class SequentialTracker {
-  readonly #answered = new Set<string>();
-  readonly #underWay = new Map<string, number>();
+  readonly #claimedPaths = new Set<string>();
+  readonly #inFlight = new Map<string, number>();
 
   /** The view of a pending request with this name. */
   own(name: string): OwnSequentials {
     return {
-      isAnswered: (path) => this.#answered.has(path),
-      isAlone: () => this.#underWay.get(name) === 1,
+      isClaimed: (path) => this.#claimedPaths.has(path),
+      isAlone: () => this.#inFlight.get(name) === 1,
     };
   }
 
   /** Calls `create` and remembers the path that it returns. */
   async track(name: string, create: () => Promise<string>): Promise<string> {
-    this.#underWay.set(name, (this.#underWay.get(name) ?? 0) + 1);
+    this.#inFlight.set(name, (this.#inFlight.get(name) ?? 0) + 1);
     try {
       const path = await create();
-      this.#answered.add(path);
+      this.#claimedPaths.add(path);
       return path;
     } finally {
-      const left = (this.#underWay.get(name) ?? 1) - 1;
-      if (left > 0) this.#underWay.set(name, left);
-      else this.#underWay.delete(name);
+      const remaining = (this.#inFlight.get(name) ?? 1) - 1;
+      if (remaining > 0) this.#inFlight.set(name, remaining);
+      else this.#inFlight.delete(name);
     }
   }
 }

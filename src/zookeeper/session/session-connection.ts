@@ -12,10 +12,10 @@ import type { SessionState } from '../port.js';
 import { Watches } from '../watches.js';
 
 export interface ReopenRequest {
-  readonly pass: ResumeToken;
+  readonly resumeToken: ResumeToken;
   /** The session timeout to request again. */
   readonly timeoutMs: number;
-  readonly over: AbortSignal;
+  readonly signal: AbortSignal;
   /** Adds a credential to those that are sent on the new connection. */
   readonly remember: (scheme: string, credential: string) => void;
 }
@@ -26,16 +26,16 @@ export interface ReopenRequest {
  */
 export type Reopen = (request: ReopenRequest) => Promise<Client | EndReason>;
 
-export interface Reply<Answer> {
+export interface Reply<Response> {
   /** 0 for success. */
   readonly code: number;
-  readonly answer: Answer | undefined;
+  readonly response: Response | undefined;
 }
 
 /** Passes one request to a client, which calls `done` with the answer. */
-export type Send<Answer> = (requests: ClientRequests, done: Callback<Answer>) => void;
+export type Send<Response> = (requests: ClientRequests, done: Callback<Response>) => void;
 
-const SHORT_MS = 1000;
+const SHORT_CONNECTION_MS = 1000;
 const CONNECTION_LOST = -4;
 /** Refused without execution: the session has just moved to this server, or the server is too busy. */
 export const NOT_EXECUTED: readonly number[] = [-118, -127];
@@ -43,27 +43,27 @@ export const NOT_EXECUTED: readonly number[] = [-118, -127];
 export class SessionConnection {
   /** Hexadecimal without prefix. */
   readonly id: string;
-  readonly watches = new Watches((tell) => this.#later(tell));
+  readonly watches = new Watches((notify) => this.#defer(notify));
   readonly #reopen: Reopen;
-  readonly #over = new AbortController();
+  readonly #ended = new AbortController();
   readonly #credentials: { readonly scheme: string; readonly credential: string }[] = [];
   readonly #wakeups = new Set<() => void>();
   readonly #pending = new PendingRequests();
   /** The latest client. It is connected unless the state says otherwise. */
   #client: Client;
-  /** How many connections in a row were lost within {@link SHORT_MS}. */
+  /** How many connections in a row were lost within {@link SHORT_CONNECTION_MS}. */
   #shortConnections = 0;
   #timeoutMs = Infinity;
   #state: SessionState = 'connected';
-  #end: EndReason | undefined;
+  #endReason: EndReason | undefined;
   #saslProblem: SaslProblem | undefined;
 
   /** Takes over a client that is connected at this moment. */
   constructor(client: Client, reopen: Reopen) {
-    this.id = client.pass.id;
+    this.id = client.resumeToken.id;
     this.#reopen = reopen;
     this.#client = client;
-    this.#use(client);
+    this.#adopt(client);
   }
 
   /**
@@ -76,7 +76,7 @@ export class SessionConnection {
 
   /** When the current or last connection was requested. */
   get connectedAt(): Timestamp {
-    return this.#client.askedAt;
+    return this.#client.requestedAt;
   }
 
   get isReadOnly(): boolean {
@@ -89,7 +89,7 @@ export class SessionConnection {
 
   /** Undefined while the session is alive. */
   get endReason(): EndReason | undefined {
-    return this.#end;
+    return this.#endReason;
   }
 
   /** Set if the session has ended because a later server did not check the SASL password. */
@@ -100,11 +100,11 @@ export class SessionConnection {
   /** Resolves with true when requests can be sent, and with false when the session has ended or the time is up. */
   async connected(deadline: number): Promise<boolean> {
     for (;;) {
-      if (this.#end !== undefined) return false;
+      if (this.#endReason !== undefined) return false;
       if (this.#state === 'connected') return true;
-      const leftMs = Math.ceil(deadline - performance.now());
-      if (leftMs <= 0) return false;
-      await this.#wakeup(leftMs);
+      const remainingMs = Math.ceil(deadline - performance.now());
+      if (remainingMs <= 0) return false;
+      await this.#waitForStateChange(remainingMs);
     }
   }
 
@@ -112,29 +112,29 @@ export class SessionConnection {
    * Calls `done` once: with the code and the answer, or with undefined if there was no reply in time, or if the session
    * ended first. Without a connection the reply is a connection loss.
    */
-  request<Answer>(
-    send: Send<Answer>,
+  request<Response>(
+    send: Send<Response>,
     deadline: number,
-    done: (code: number | undefined, answer?: Answer) => void,
+    done: (code: number | undefined, response?: Response) => void,
   ): void {
-    if (this.#end !== undefined) done(undefined);
+    if (this.#endReason !== undefined) done(undefined);
     else if (this.#state !== 'connected') done(CONNECTION_LOST);
     else {
       const request = { deadline, abandon: () => done(undefined) };
       this.#pending.add(request);
-      send(this.#client.requests, (code, answer) =>
-        this.#later(() => {
-          if (this.#pending.delete(request)) done(code, answer);
+      send(this.#client.requests, (code, response) =>
+        this.#defer(() => {
+          if (this.#pending.delete(request)) done(code, response);
         }),
       );
     }
   }
 
   /** Like {@link request}. Returns undefined if there was no reply. */
-  ask<Answer>(send: Send<Answer>, deadline: number): Promise<Reply<Answer> | undefined> {
+  requestReply<Response>(send: Send<Response>, deadline: number): Promise<Reply<Response> | undefined> {
     return new Promise((resolve) =>
-      this.request<Answer>(send, deadline, (code, answer) =>
-        resolve(code === undefined ? undefined : { code, answer }),
+      this.request<Response>(send, deadline, (code, response) =>
+        resolve(code === undefined ? undefined : { code, response }),
       ),
     );
   }
@@ -147,60 +147,61 @@ export class SessionConnection {
 
   /** Ends the session. Safe to repeat. */
   async close(): Promise<void> {
-    if (this.#end !== undefined) return;
+    if (this.#endReason !== undefined) return;
     const client = this.#state === 'connected' ? this.#client : undefined;
     this.#finish('closed');
     await client?.end();
   }
 
-  #use(client: Client): void {
+  #adopt(client: Client): void {
     this.#client = client;
     this.#timeoutMs = Math.min(this.#timeoutMs, client.timeoutMs);
     client.listen({
       onFired: (kind, path, isDeleted) => this.watches.fire(kind, path, isDeleted),
       onChange: (change) => this.watches.change(change),
-      onLost: () => this.#lose(client),
+      onLost: () => this.#handleLoss(client),
       onEnd: (reason) => this.#finish(reason),
     });
   }
 
-  #lose(lost: Client): void {
-    if (lost !== this.#client || this.#end !== undefined) return;
-    this.#become('disconnected');
-    this.#later(() => {
+  #handleLoss(lost: Client): void {
+    if (lost !== this.#client || this.#endReason !== undefined) return;
+    this.#setState('disconnected');
+    this.#defer(() => {
       lost.drop();
       void this.#replace(lost).then((next) => {
         if (typeof next === 'string') this.#finish(next);
-        else if (this.#end !== undefined) void next.end();
+        else if (this.#endReason !== undefined) void next.end();
         else this.#resume(next);
       });
     });
   }
 
   /** Backs off if servers grant connections and end them at once, as they do for a request that they cannot take. */
-  async #replace({ pass, askedAt }: Client): Promise<Client | EndReason> {
-    const { signal: over } = this.#over;
-    this.#shortConnections = elapsedMs(askedAt, currentTimestamp()) < SHORT_MS ? this.#shortConnections + 1 : 0;
-    if (this.#shortConnections > 1) await pause(backoffMs(this.#shortConnections, 1, this.#timeoutMs / 20), over);
-    return this.#reopen({ pass, timeoutMs: this.#timeoutMs, over, remember: this.remember.bind(this) });
+  async #replace({ resumeToken, requestedAt }: Client): Promise<Client | EndReason> {
+    const { signal } = this.#ended;
+    this.#shortConnections =
+      elapsedMs(requestedAt, currentTimestamp()) < SHORT_CONNECTION_MS ? this.#shortConnections + 1 : 0;
+    if (this.#shortConnections > 1) await pause(backoffMs(this.#shortConnections, 1, this.#timeoutMs / 20), signal);
+    return this.#reopen({ resumeToken, timeoutMs: this.#timeoutMs, signal, remember: this.remember.bind(this) });
   }
 
   /** All later requests are answered after the ones sent here. */
   #resume(client: Client): void {
-    this.#use(client);
+    this.#adopt(client);
     for (const { scheme, credential } of this.#credentials)
       client.requests.authenticate(scheme, credential, (_code, problem) => {
         this.#saslProblem ??= problem;
       });
     client.restore(this.watches);
-    this.#become('connected');
+    this.#setState('connected');
   }
 
-  #later(toDo: () => void): void {
-    this.#client.defer(toDo);
+  #defer(task: () => void): void {
+    this.#client.defer(task);
   }
 
-  #wakeup(atMostMs: number): Promise<void> {
+  #waitForStateChange(atMostMs: number): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
@@ -212,20 +213,20 @@ export class SessionConnection {
     });
   }
 
-  #become(state: 'connected' | 'disconnected'): void {
-    if (this.#end !== undefined) return;
+  #setState(state: 'connected' | 'disconnected'): void {
+    if (this.#endReason !== undefined) return;
     this.#state = state;
-    this.watches.tellAll(state);
-    this.#later(() => this.#wakeAll());
+    this.watches.notifyAll(state);
+    this.#defer(() => this.#wakeAll());
   }
 
   #finish(reason: EndReason): void {
-    if (this.#end !== undefined) return;
-    this.#end = reason;
-    this.#over.abort();
+    if (this.#endReason !== undefined) return;
+    this.#endReason = reason;
+    this.#ended.abort();
     this.#state = reason === 'session-expired' ? 'expired' : 'closed';
     this.watches.endAll((path) => sessionError(reason, { verb: 'watch', path }));
-    this.#later(() => {
+    this.#defer(() => {
       this.#pending.abandonAll();
       this.#wakeAll();
     });

@@ -15,11 +15,11 @@ import { NOT_EXECUTED, type Reply, type Send, type SessionConnection } from './s
 import type { RawStat } from '../stat.js';
 
 /** The result of a write whose reply was lost: applied, with this answer; not applied; or unknown. */
-export type LookupResult<Answer> = { readonly answer: Answer } | 'not-applied' | 'unknown';
+export type LookupResult<Response> = { readonly response: Response } | 'not-applied' | 'unknown';
 
-export interface Request<Answer> extends ZnodeOperation {
+export interface Request<Response> extends ZnodeOperation {
   readonly deadline: number;
-  readonly send: Send<Answer>;
+  readonly send: Send<Response>;
   readonly isWrite?: boolean;
   /** Called after the reply to a write was lost. Rejects if the write has cost the connection by its size. */
   readonly checkSize?: () => Promise<void>;
@@ -27,31 +27,31 @@ export interface Request<Answer> extends ZnodeOperation {
    * Finds out whether a write was applied, after the session has reconnected and caught up with the leader. Without
    * this function the request is simply sent again.
    */
-  readonly lookUp?: (() => Promise<LookupResult<Answer>>) | undefined;
+  readonly lookUp?: (() => Promise<LookupResult<Response>>) | undefined;
 }
 
 /** The server's final reply. `wasRepeated`: an earlier attempt may have been applied. */
-export interface FinalReply<Answer> {
+export interface FinalReply<Response> {
   readonly code: number;
-  readonly answer: Answer | undefined;
+  readonly response: Response | undefined;
   readonly wasRepeated: boolean;
 }
 
 /** An attempt that was made already. */
-interface FirstAttempt<Answer> {
-  readonly reply: Reply<Answer> | undefined;
+interface FirstAttempt<Response> {
+  readonly reply: Reply<Response> | undefined;
 }
 
 /**
  * The connection was lost while the request was pending: connection loss, no answer within two thirds of the session
  * timeout, or a malformed answer.
  */
-const LOST: readonly number[] = [-4, -7, -2];
+const CONNECTION_LOST_CODES: readonly number[] = [-4, -7, -2];
 /** The session has ended, possibly before the request: invalid state, expired, closing. */
-const OVER: readonly number[] = [-9, -112, -116];
+const SESSION_ENDED_CODES: readonly number[] = [-9, -112, -116];
 const NOT_SENT = -9;
-const FIRST_PAUSE_MS = 20;
-const LONGEST_PAUSE_MS = 200;
+const MIN_BACKOFF_MS = 20;
+const MAX_BACKOFF_MS = 200;
 
 export class SessionRequests {
   readonly #connection: SessionConnection;
@@ -75,28 +75,33 @@ export class SessionRequests {
   }
 
   /** The deadline of a read that has waited for others. Throws if the server has been silent for too long. */
-  extend(asked: ZnodeOperation, deadline: number, answeredAt: number): number {
-    const later = Math.max(deadline, answeredAt + this.#timeoutMs);
-    if (later <= performance.now() && this.#connection.state === 'connected')
-      throw timeoutError(asked, this.#timeoutMs);
-    return later;
+  extend(operation: ZnodeOperation, deadline: number, answeredAt: number): number {
+    const extended = Math.max(deadline, answeredAt + this.#timeoutMs);
+    if (extended <= performance.now() && this.#connection.state === 'connected')
+      throw timeoutError(operation, this.#timeoutMs);
+    return extended;
   }
 
   /**
    * Returns what `convert` makes of the answer. Rejects if the request fails. Nearly every request is answered at the
    * first attempt, so that one needs only a single promise.
    */
-  requireAnswer<Answer, Result>(request: Request<Answer>, convert: (answer: Answer) => Result): Promise<Result> {
-    if (this.#connection.state !== 'connected' || this.#log) return this.#insist(request, convert);
+  requireResponse<Response, Result>(
+    request: Request<Response>,
+    convert: (response: Response) => Result,
+  ): Promise<Result> {
+    if (this.#connection.state !== 'connected' || this.#log) return this.#sendWithRetries(request, convert);
     return new Promise((resolve, reject) => {
-      this.#connection.request<Answer>(request.send, request.deadline, (code, answer) => {
-        if (code !== 0 || answer === undefined) {
-          resolve(this.#insist(request, convert, { reply: code === undefined ? undefined : { code, answer } }));
+      this.#connection.request<Response>(request.send, request.deadline, (code, response) => {
+        if (code !== 0 || response === undefined) {
+          resolve(
+            this.#sendWithRetries(request, convert, { reply: code === undefined ? undefined : { code, response } }),
+          );
           return;
         }
         try {
-          this.#note(answer);
-          resolve(convert(answer));
+          this.#recordZxids(response);
+          resolve(convert(response));
         } catch (error) {
           const reason = error as Error;
           reject(reason);
@@ -105,61 +110,63 @@ export class SessionRequests {
     });
   }
 
-  async #insist<Answer, Result>(
-    request: Request<Answer>,
-    convert: (answer: Answer) => Result,
-    first?: FirstAttempt<Answer>,
+  async #sendWithRetries<Response, Result>(
+    request: Request<Response>,
+    convert: (response: Response) => Result,
+    first?: FirstAttempt<Response>,
   ): Promise<Result> {
-    const { code, answer } = await this.send(request, first);
-    if (code !== 0 || answer === undefined) throw codeError(code, request);
-    return convert(answer);
+    const { code, response } = await this.send(request, first);
+    if (code !== 0 || response === undefined) throw codeError(code, request);
+    return convert(response);
   }
 
   /** Returns any reply of the server, including errors. Rejects if there is no reply. */
-  async send<Answer>(request: Request<Answer>, first?: FirstAttempt<Answer>): Promise<FinalReply<Answer>> {
+  async send<Response>(request: Request<Response>, first?: FirstAttempt<Response>): Promise<FinalReply<Response>> {
     const { deadline, send, isWrite, lookUp, checkSize } = request;
-    let known = first;
+    let previous = first;
     let mayBeDone = false;
     let wasRepeated = false;
     for (let attempt = 1; ; attempt += 1) {
       const isConnected =
-        known !== undefined || this.#connection.state === 'connected' || (await this.#connection.connected(deadline));
-      if (!isConnected) throw this.#unconnected(request, mayBeDone);
+        previous !== undefined ||
+        this.#connection.state === 'connected' ||
+        (await this.#connection.connected(deadline));
+      if (!isConnected) throw this.#notConnectedError(request, mayBeDone);
       if (mayBeDone && checkSize) await waitAtMost(Math.max(0, deadline - performance.now()), checkSize());
       if (mayBeDone && lookUp) {
         const found = await this.#lookUp(request, lookUp);
-        if (found !== 'not-applied') return { code: 0, answer: found.answer, wasRepeated };
+        if (found !== 'not-applied') return { code: 0, response: found.response, wasRepeated };
         mayBeDone = false;
       }
       const logEnd = this.#log?.(`${request.verb} ${request.path}`);
-      const reply = known ? known.reply : await this.#connection.ask(send, deadline);
+      const reply = previous ? previous.reply : await this.#connection.requestReply(send, deadline);
       logEnd?.(reply ? `code ${reply.code}` : 'no answer');
-      known = undefined;
-      if (reply === undefined || OVER.includes(reply.code))
-        throw this.#unanswered(request, reply?.code === NOT_SENT && !mayBeDone);
-      if (!LOST.includes(reply.code) && !NOT_EXECUTED.includes(reply.code)) {
-        this.#note(reply.answer);
+      previous = undefined;
+      if (reply === undefined || SESSION_ENDED_CODES.includes(reply.code))
+        throw this.#noReplyError(request, reply?.code === NOT_SENT && !mayBeDone);
+      if (!CONNECTION_LOST_CODES.includes(reply.code) && !NOT_EXECUTED.includes(reply.code)) {
+        this.#recordZxids(reply.response);
         return { ...reply, wasRepeated };
       }
-      if (LOST.includes(reply.code)) {
+      if (CONNECTION_LOST_CODES.includes(reply.code)) {
         mayBeDone = isWrite ?? false;
         wasRepeated = true;
       }
-      await sleep(backoffMs(attempt, FIRST_PAUSE_MS, LONGEST_PAUSE_MS));
+      await sleep(backoffMs(attempt, MIN_BACKOFF_MS, MAX_BACKOFF_MS));
     }
   }
 
   /** Waits until the server has caught up with the leader, and ignores the reply otherwise. */
-  async catchUp(asked: ZnodeOperation, deadline: number): Promise<void> {
-    const { verb, path } = asked;
+  async catchUp(operation: ZnodeOperation, deadline: number): Promise<void> {
+    const { verb, path } = operation;
     await this.send({ verb, path, deadline, send: (client, done) => client.sync(path, done) });
   }
 
-  async #lookUp<Answer>(
-    request: Request<Answer>,
-    lookUp: () => Promise<LookupResult<Answer>>,
-  ): Promise<{ answer: Answer } | 'not-applied'> {
-    let found: LookupResult<Answer>;
+  async #lookUp<Response>(
+    request: Request<Response>,
+    lookUp: () => Promise<LookupResult<Response>>,
+  ): Promise<{ response: Response } | 'not-applied'> {
+    let found: LookupResult<Response>;
     try {
       await this.catchUp(request, request.deadline);
       found = await lookUp();
@@ -171,12 +178,12 @@ export class SessionRequests {
     return found;
   }
 
-  #unconnected(request: Request<unknown>, mayBeDone: boolean): ZkdError {
+  #notConnectedError(request: Request<unknown>, mayBeDone: boolean): ZkdError {
     const outcome = outcomeOf(request, !mayBeDone);
     return sessionError(this.#connection.endReason ?? 'connection-lost', request, { ...outcome, ...this.#endCause() });
   }
 
-  #unanswered(request: Request<unknown>, isNotSent: boolean): ZkdError {
+  #noReplyError(request: Request<unknown>, isNotSent: boolean): ZkdError {
     const outcome = outcomeOf(request, isNotSent);
     const { endReason } = this.#connection;
     return endReason === undefined
@@ -185,13 +192,13 @@ export class SessionRequests {
   }
 
   /** Returns what is known about the end of the session besides its reason. */
-  #endCause(): { readonly why?: string; readonly suggestion?: Suggestion } {
+  #endCause(): { readonly explanation?: string; readonly suggestion?: Suggestion } {
     const { saslProblem } = this.#connection;
     return saslProblem === undefined ? {} : SASL_PROBLEMS[saslProblem];
   }
 
-  #note(answer: unknown): void {
-    const stat = (answer as { readonly stat?: RawStat } | undefined)?.stat;
+  #recordZxids(response: unknown): void {
+    const stat = (response as { readonly stat?: RawStat } | undefined)?.stat;
     for (const zxid of stat ? [stat.czxid, stat.mzxid, stat.pzxid] : [])
       if (zxid > this.#knownZxid) this.#knownZxid = zxid;
   }

@@ -26,7 +26,7 @@ import { SessionRequests } from './session-requests.js';
 import { isSequential, Writes, type WriteOptions } from './writes.js';
 
 /** How long `close` waits for pending requests. */
-const DRAIN_MS = 2000;
+const DRAIN_TIMEOUT_MS = 2000;
 
 export interface SessionSettings extends WriteOptions {
   readonly timeoutMs: number;
@@ -44,7 +44,7 @@ export class Session implements ZooKeeperSession {
   readonly #limit: RequestLimit;
   readonly #window = new ReadWindow();
   /** Number of operations that have not ended. */
-  #underWay = 0;
+  #inFlight = 0;
   #onIdle = (): void => undefined;
   #closing: Promise<void> | undefined;
 
@@ -83,32 +83,32 @@ export class Session implements ZooKeeperSession {
   }
 
   authenticate(scheme: string, credential: string): Promise<void> {
-    return this.#operate('authenticate for', '/', async (asked, deadline) => {
-      await this.#writes.authenticate(asked, deadline, scheme, credential);
+    return this.#operate('authenticate for', '/', async (operation, deadline) => {
+      await this.#writes.authenticate(operation, deadline, scheme, credential);
       this.#writes.hasCredentials = true;
     });
   }
 
   get(path: string): Promise<NodeData> {
-    return this.#read('read', path, dataBytes, (asked, deadline) => this.#reads.get(asked, deadline));
+    return this.#read('read', path, dataBytes, (operation, deadline) => this.#reads.get(operation, deadline));
   }
 
   exists(path: string): Promise<Stat | null> {
-    return this.#operate('read', path, (asked, deadline) => this.#reads.exists(asked, deadline));
+    return this.#operate('read', path, (operation, deadline) => this.#reads.exists(operation, deadline));
   }
 
   children(path: string): Promise<NodeChildren> {
-    return this.#read('list the children of', path, nameBytes, (asked, deadline) =>
-      this.#reads.children(asked, deadline),
+    return this.#read('list the children of', path, nameBytes, (operation, deadline) =>
+      this.#reads.children(operation, deadline),
     );
   }
 
   countBelow(path: string): Promise<number | null> {
-    return this.#operate('read', path, (asked, deadline) => this.#reads.countBelow(asked, deadline));
+    return this.#operate('read', path, (operation, deadline) => this.#reads.countBelow(operation, deadline));
   }
 
   getAcl(path: string): Promise<NodeAcl> {
-    return this.#operate('read the ACL of', path, (asked, deadline) => this.#reads.getAcl(asked, deadline));
+    return this.#operate('read the ACL of', path, (operation, deadline) => this.#reads.getAcl(operation, deadline));
   }
 
   watchNode(
@@ -116,43 +116,49 @@ export class Session implements ZooKeeperSession {
     { isExpected = false }: { readonly isExpected?: boolean } = {},
   ): Promise<{ readonly node: NodeData | null; readonly watch: Watch }> {
     const bytesOf = ({ node }: { readonly node: NodeData | null }): number => (node ? dataBytes(node) : 0);
-    return this.#read('watch', path, bytesOf, (asked, deadline) => this.#reads.watchNode(asked, deadline, isExpected));
+    return this.#read('watch', path, bytesOf, (operation, deadline) =>
+      this.#reads.watchNode(operation, deadline, isExpected),
+    );
   }
 
   watchChildren(path: string): Promise<NodeChildren & { readonly watch: Watch }> {
-    return this.#read('watch', path, nameBytes, (asked, deadline) => this.#reads.watchChildren(asked, deadline));
+    return this.#read('watch', path, nameBytes, (operation, deadline) =>
+      this.#reads.watchChildren(operation, deadline),
+    );
   }
 
   watchTree(path: string, onChange: (change: NodeChange) => void): Promise<TreeWatch | null> {
-    return this.#operate('watch', path, (asked, deadline) => this.#reads.watchTree(asked, deadline, onChange));
+    return this.#operate('watch', path, (operation, deadline) => this.#reads.watchTree(operation, deadline, onChange));
   }
 
   sync(path: string): Promise<void> {
-    return this.#operate('sync', path, (asked, deadline) => this.#requests.catchUp(asked, deadline));
+    return this.#operate('sync', path, (operation, deadline) => this.#requests.catchUp(operation, deadline));
   }
 
   create(path: string, data: Uint8Array, options: CreateOptions = {}): Promise<string> {
-    return this.#operate('create', isSequential(options) ? { sequential: path } : path, (asked, deadline) =>
-      this.#writes.create(asked, deadline, data, options),
+    return this.#operate('create', isSequential(options) ? { sequential: path } : path, (operation, deadline) =>
+      this.#writes.create(operation, deadline, data, options),
     );
   }
 
   createWithStat(path: string, data: Uint8Array): Promise<Stat> {
-    return this.#operate('create', path, (asked, deadline) => this.#writes.createWithStat(asked, deadline, data));
+    return this.#operate('create', path, (operation, deadline) =>
+      this.#writes.createWithStat(operation, deadline, data),
+    );
   }
 
   set(path: string, data: Uint8Array, { version }: Version = {}): Promise<Stat> {
-    return this.#operate('set', path, (asked, deadline) => this.#writes.set(asked, deadline, data, version));
+    return this.#operate('set', path, (operation, deadline) => this.#writes.set(operation, deadline, data, version));
   }
 
   delete(path: string, { version }: Version = {}): Promise<void> {
-    return this.#operate('delete', path, (asked, deadline) => this.#writes.delete(asked, deadline, version));
+    return this.#operate('delete', path, (operation, deadline) => this.#writes.delete(operation, deadline, version));
   }
 
   async transact(steps: readonly TransactionStep[]): Promise<void> {
     const [first] = steps;
     if (!first) return;
-    await this.#operate('write', first.path, (_asked, deadline) => this.#writes.transact(first, steps, deadline));
+    await this.#operate('write', first.path, (_operation, deadline) => this.#writes.transact(first, steps, deadline));
   }
 
   acceptsRequestSize(bytes: number): Promise<boolean> {
@@ -160,8 +166,8 @@ export class Session implements ZooKeeperSession {
   }
 
   setAcl(path: string, acl: readonly AclEntry[], { version }: Version = {}): Promise<Stat> {
-    return this.#operate('set the ACL of', path, (asked, deadline) =>
-      this.#writes.setAcl(asked, deadline, acl, version),
+    return this.#operate('set the ACL of', path, (operation, deadline) =>
+      this.#writes.setAcl(operation, deadline, acl, version),
     );
   }
 
@@ -171,7 +177,8 @@ export class Session implements ZooKeeperSession {
   }
 
   async #close(): Promise<void> {
-    if (this.#underWay > 0) await waitAtMost(DRAIN_MS, new Promise<void>((resolve) => (this.#onIdle = resolve)));
+    if (this.#inFlight > 0)
+      await waitAtMost(DRAIN_TIMEOUT_MS, new Promise<void>((resolve) => (this.#onIdle = resolve)));
     await this.#connection.close();
   }
 
@@ -179,20 +186,20 @@ export class Session implements ZooKeeperSession {
   #read<T>(
     verb: string,
     path: string,
-    bytesOf: (answer: NoInfer<T>) => number,
-    work: (asked: ZnodeOperation, deadline: number) => Promise<T>,
+    bytesOf: (response: NoInfer<T>) => number,
+    work: (operation: ZnodeOperation, deadline: number) => Promise<T>,
   ): Promise<T> {
-    return this.#operate(verb, path, async (asked, deadline) => {
+    return this.#operate(verb, path, async (operation, deadline) => {
       const turn = this.#window.enter();
       if (turn) await turn;
       let bytes: number | undefined;
       try {
-        const answer = await work(
-          asked,
-          turn ? this.#requests.extend(asked, deadline, this.#window.answeredAt) : deadline,
+        const response = await work(
+          operation,
+          turn ? this.#requests.extend(operation, deadline, this.#window.lastReplyAt) : deadline,
         );
-        bytes = bytesOf(answer);
-        return answer;
+        bytes = bytesOf(response);
+        return response;
       } catch (error) {
         if (hasReason(error, 'no-node', 'no-auth')) bytes = 0;
         throw error;
@@ -205,18 +212,18 @@ export class Session implements ZooKeeperSession {
   /** Checks the path, sets the deadline, and counts the operation, so that `close` waits for it. */
   async #operate<T>(
     verb: string,
-    where: string | { readonly sequential: string },
-    work: (asked: ZnodeOperation, deadline: number) => Promise<T>,
+    target: string | { readonly sequential: string },
+    work: (operation: ZnodeOperation, deadline: number) => Promise<T>,
   ): Promise<T> {
-    this.#underWay += 1;
+    this.#inFlight += 1;
     try {
-      const path = typeof where === 'string' ? checkPath(where) : checkPrefix(where.sequential);
-      const asked = { verb, path };
-      if (this.#closing) throw sessionError('closed', asked);
-      return await work(asked, this.#requests.deadline());
+      const path = typeof target === 'string' ? checkPath(target) : checkPrefix(target.sequential);
+      const operation = { verb, path };
+      if (this.#closing) throw sessionError('closed', operation);
+      return await work(operation, this.#requests.deadline());
     } finally {
-      this.#underWay -= 1;
-      if (this.#underWay === 0) this.#onIdle();
+      this.#inFlight -= 1;
+      if (this.#inFlight === 0) this.#onIdle();
     }
   }
 }

@@ -20,7 +20,7 @@ import type { LookupResult } from './session-requests.js';
 
 /** The node to read. */
 export interface LookupContext {
-  readonly asked: ZnodeOperation;
+  readonly operation: ZnodeOperation;
   readonly deadline: number;
   readonly reads: Reads;
 }
@@ -39,51 +39,54 @@ interface Creation {
 }
 
 /** At most this many recent children are read. */
-const MOST_CANDIDATES = 64;
+const MAX_CANDIDATES = 64;
 
-async function see({ asked, deadline, reads }: LookupContext): Promise<NodeState | null> {
+async function readNodeState({ operation, deadline, reads }: LookupContext): Promise<NodeState | null> {
   try {
-    return await reads.get(asked, deadline);
+    return await reads.get(operation, deadline);
   } catch (error) {
     if (hasReason(error, 'no-node')) return null;
     if (!hasReason(error, 'no-auth')) throw error;
-    const stat = await reads.exists(asked, deadline);
+    const stat = await reads.exists(operation, deadline);
     return stat && { stat, data: null };
   }
 }
 
-const foundAs = <Answer>(judgement: WriteOutcome, answer: Answer): LookupResult<Answer> =>
-  judgement === 'applied' ? { answer } : judgement;
+const toLookupResult = <Response>(outcome: WriteOutcome, response: Response): LookupResult<Response> =>
+  outcome === 'applied' ? { response } : outcome;
 
 /** Returns the node's current stat. */
 export async function lookUpSet(
-  look: LookupContext,
-  asked: { readonly version: number; readonly data: Buffer },
+  context: LookupContext,
+  operation: { readonly version: number; readonly data: Buffer },
 ): Promise<LookupResult<{ readonly seen: Stat }>> {
-  const now = await see(look);
-  return now ? foundAs(evaluateSet(asked, now), { seen: now.stat }) : 'unknown';
+  const current = await readNodeState(context);
+  return current ? toLookupResult(evaluateSet(operation, current), { seen: current.stat }) : 'unknown';
 }
 
 export async function lookUpDelete(
-  look: LookupContext,
-  asked: { readonly version: number; readonly knownZxid: bigint },
+  context: LookupContext,
+  operation: { readonly version: number; readonly knownZxid: bigint },
 ): Promise<LookupResult<undefined>> {
-  return foundAs(evaluateDelete(asked, await look.reads.exists(look.asked, look.deadline)), undefined);
+  return toLookupResult(
+    evaluateDelete(operation, await context.reads.exists(context.operation, context.deadline)),
+    undefined,
+  );
 }
 
 export async function lookUpSetAcl(
-  look: LookupContext,
-  asked: { readonly version: number; readonly acl: readonly AclEntry[] },
+  context: LookupContext,
+  operation: { readonly version: number; readonly acl: readonly AclEntry[] },
 ): Promise<LookupResult<{ readonly seen: Stat }>> {
-  const stat = await look.reads.exists(look.asked, look.deadline);
-  if (stat === null || stat.aversion < asked.version || stat.aversion > asked.version + 1) return 'unknown';
-  if (stat.aversion === asked.version) return 'not-applied';
+  const stat = await context.reads.exists(context.operation, context.deadline);
+  if (stat === null || stat.aversion < operation.version || stat.aversion > operation.version + 1) return 'unknown';
+  if (stat.aversion === operation.version) return 'not-applied';
   try {
-    const { acl } = await look.reads.getAcl(look.asked, look.deadline);
-    const [wanted, is] = [asked.acl, acl].map((entries) => entries.map(formatAclEntry).sort().join());
+    const { acl } = await context.reads.getAcl(context.operation, context.deadline);
+    const [wanted, is] = [operation.acl, acl].map((entries) => entries.map(formatAclEntry).sort().join());
     // The server replaces the scheme "auth" by the actual identities and may mask digests. If the lists differ, the
     // result is unknown.
-    return wanted === is ? { answer: { seen: stat } } : 'unknown';
+    return wanted === is ? { response: { seen: stat } } : 'unknown';
   } catch (error) {
     if (hasReason(error, 'no-auth')) return 'unknown';
     throw error;
@@ -95,22 +98,25 @@ export async function lookUpSetAcl(
  * created it, so a persistent one does not.
  */
 export async function lookUpCreate(
-  look: CreateLookupContext,
-  made: Creation & { readonly isStrict: boolean },
+  context: CreateLookupContext,
+  creation: Creation & { readonly isStrict: boolean },
 ): Promise<LookupResult<{ readonly seen: Stat }>> {
-  const isEphemeral = made.mode === 'ephemeral';
-  const { knownZxid, sessionId } = look;
-  const now = await see(look);
-  if (now === null) return 'not-applied';
-  const judgement = evaluateCreate({ isEphemeral, data: made.data, hasAcl: made.hasAcl, knownZxid, sessionId }, now);
-  if (judgement === 'applied' && made.isStrict && !isEphemeral) return 'unknown';
-  return foundAs(judgement, { seen: now.stat });
+  const isEphemeral = creation.mode === 'ephemeral';
+  const { knownZxid, sessionId } = context;
+  const current = await readNodeState(context);
+  if (current === null) return 'not-applied';
+  const outcome = evaluateCreate(
+    { isEphemeral, data: creation.data, hasAcl: creation.hasAcl, knownZxid, sessionId },
+    current,
+  );
+  if (outcome === 'applied' && creation.isStrict && !isEphemeral) return 'unknown';
+  return toLookupResult(outcome, { seen: current.stat });
 }
 
 /** The ephemeral sequential nodes of this session. */
 export interface OwnSequentials {
   /** Whether another request is already known to have created this node. */
-  isAnswered(path: string): boolean;
+  isClaimed(path: string): boolean;
   /** Whether only one request with this name is pending. */
   isAlone(): boolean;
 }
@@ -121,36 +127,39 @@ export interface OwnSequentials {
  * determined.
  */
 export async function lookUpSequential(
-  look: CreateLookupContext,
+  context: CreateLookupContext,
   { mode, data, hasAcl }: Creation,
   own: OwnSequentials,
 ): Promise<LookupResult<string>> {
-  const parent = parentPath(look.asked.path) ?? '/';
-  const on = (path: string): LookupContext => ({ ...look, asked: { verb: look.asked.verb, path } });
-  const children = await childrenOf(on(parent));
-  const young: { path: string; seen: NodeState }[] = [];
-  for (const name of sequentialCandidates(nodeName(look.asked.path), children).slice(0, MOST_CANDIDATES)) {
+  const parent = parentPath(context.operation.path) ?? '/';
+  const contextFor = (path: string): LookupContext => ({
+    ...context,
+    operation: { verb: context.operation.verb, path },
+  });
+  const children = await childrenOf(contextFor(parent));
+  const recent: { path: string; seen: NodeState }[] = [];
+  for (const name of sequentialCandidates(nodeName(context.operation.path), children).slice(0, MAX_CANDIDATES)) {
     const path = joinPath(parent, name);
-    const seen = await see(on(path));
+    const seen = await readNodeState(contextFor(path));
     if (seen === null) continue;
-    if (BigInt(seen.stat.czxid) <= look.knownZxid) break;
-    young.push({ path, seen });
+    if (BigInt(seen.stat.czxid) <= context.knownZxid) break;
+    recent.push({ path, seen });
   }
-  if (mode !== 'ephemeral-sequential') return young.length === 0 ? 'not-applied' : 'unknown';
-  const mine = young.filter(
+  if (mode !== 'ephemeral-sequential') return recent.length === 0 ? 'not-applied' : 'unknown';
+  const owned = recent.filter(
     ({ path, seen }) =>
-      seen.stat.ephemeralOwner === look.sessionId &&
+      seen.stat.ephemeralOwner === context.sessionId &&
       (seen.data === null ? hasAcl : data.equals(seen.data)) &&
-      !own.isAnswered(path),
+      !own.isClaimed(path),
   );
-  const [only] = mine;
+  const [only] = owned;
   if (only === undefined) return 'not-applied';
-  return mine.length === 1 && own.isAlone() ? { answer: only.path } : 'unknown';
+  return owned.length === 1 && own.isAlone() ? { response: only.path } : 'unknown';
 }
 
-async function childrenOf(look: LookupContext): Promise<readonly string[]> {
+async function childrenOf(context: LookupContext): Promise<readonly string[]> {
   try {
-    return (await look.reads.children(look.asked, look.deadline)).children;
+    return (await context.reads.children(context.operation, context.deadline)).children;
   } catch (error) {
     if (hasReason(error, 'no-node')) return [];
     throw error;

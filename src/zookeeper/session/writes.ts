@@ -31,7 +31,7 @@ import { toStat } from '../stat.js';
 const NO_NODE = -101;
 
 /** `CreateMode` of the protocol. */
-const FLAGS: Readonly<Record<CreateMode, number>> = {
+const CREATE_FLAGS: Readonly<Record<CreateMode, number>> = {
   persistent: 0,
   ephemeral: 1,
   'persistent-sequential': 2,
@@ -80,127 +80,128 @@ export class Writes {
     this.isSuperUser = options.isSuperUser;
   }
 
-  async authenticate(asked: ZnodeOperation, deadline: number, scheme: string, credential: string): Promise<void> {
+  async authenticate(operation: ZnodeOperation, deadline: number, scheme: string, credential: string): Promise<void> {
     this.#connection.remember(scheme, credential);
     const { code } = await this.#requests.send({
-      ...asked,
+      ...operation,
       deadline,
       send: (client, done) => client.authenticate(scheme, credential, done),
     });
-    if (code !== 0) throw codeError(code, asked);
+    if (code !== 0) throw codeError(code, operation);
   }
 
-  async create(asked: ZnodeOperation, deadline: number, data: Uint8Array, options: CreateOptions): Promise<string> {
+  async create(operation: ZnodeOperation, deadline: number, data: Uint8Array, options: CreateOptions): Promise<string> {
     checkTtl(options);
-    const trial = this.#checkUnusual(asked, this.#sizeOf(asked, data));
-    if (trial) await trial;
+    const sizeCheck = this.#checkUnusualSize(operation, this.#sizeOf(operation, data));
+    if (sizeCheck) await sizeCheck;
     const { acl } = options;
-    if (acl !== undefined) checkAcl(asked, acl, this);
+    if (acl !== undefined) checkAcl(operation, acl, this);
     const { createInSteps } = this.#options;
     if (!createInSteps || acl === undefined || isOpenAcl(acl))
-      return await this.#create(asked, deadline, data, options).catch((error: unknown) => {
-        throw withSchemes(error, asked, acl);
+      return await this.#create(operation, deadline, data, options).catch((error: unknown) => {
+        throw withSchemeHint(error, operation, acl);
       });
-    const on = (made: string): ZnodeOperation => ({ verb: asked.verb, path: made });
+    const operationOn = (createdPath: string): ZnodeOperation => ({ verb: operation.verb, path: createdPath });
     // Null data is empty, too, and is not written again.
     const empty = data.byteLength === 0 ? data : new Uint8Array();
     const steps: CreationSteps = {
-      createEmpty: () => this.#create(asked, deadline, empty, { ...options, acl: undefined }, { isStrict: true }),
-      setAcl: (made, entries, version) => this.#setAcl(on(made), deadline, entries, version),
-      set: (made, version) => this.#set(on(made), deadline, data, version),
-      remove: (made) => this.delete(on(made), this.#requests.deadline(), undefined),
-      authenticate: (scheme, credential) => this.authenticate(asked, deadline, scheme, credential),
+      createEmpty: () => this.#create(operation, deadline, empty, { ...options, acl: undefined }, { isStrict: true }),
+      setAcl: (createdPath, entries, version) => this.#setAcl(operationOn(createdPath), deadline, entries, version),
+      set: (createdPath, version) => this.#set(operationOn(createdPath), deadline, data, version),
+      remove: (createdPath) => this.delete(operationOn(createdPath), this.#requests.deadline(), undefined),
+      authenticate: (scheme, credential) => this.authenticate(operation, deadline, scheme, credential),
     };
     return await createInSteps(steps, acl, data.byteLength === 0);
   }
 
-  async createWithStat(asked: ZnodeOperation, deadline: number, data: Uint8Array): Promise<Stat> {
-    const trial = this.#checkUnusual(asked, this.#sizeOf(asked, data));
-    if (trial) await trial;
+  async createWithStat(operation: ZnodeOperation, deadline: number, data: Uint8Array): Promise<Stat> {
+    const sizeCheck = this.#checkUnusualSize(operation, this.#sizeOf(operation, data));
+    if (sizeCheck) await sizeCheck;
     const bytes = asBuffer(data);
-    const look = this.#look(asked, deadline);
+    const lookupContext = this.#lookupContext(operation, deadline);
     return await this.#requests
-      .requireAnswer<StatAnswer, Stat>(
+      .requireResponse<StatResponse, Stat>(
         {
-          ...asked,
+          ...operation,
           deadline,
           isWrite: true,
-          checkSize: () => this.#checkSize(asked, this.#sizeOf(asked, data)),
-          send: (client, done) => client.createWithStat(asked.path, bytes, done),
-          lookUp: () => lookUpCreate(look, { mode: 'persistent', data: bytes, hasAcl: false, isStrict: false }),
+          checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
+          send: (client, done) => client.createWithStat(operation.path, bytes, done),
+          lookUp: () =>
+            lookUpCreate(lookupContext, { mode: 'persistent', data: bytes, hasAcl: false, isStrict: false }),
         },
-        statIn,
+        statOf,
       )
       .catch(async (error: unknown) => {
         if (!hasReason(error, 'unsupported')) throw error;
-        await this.#create(asked, deadline, data, {});
-        return (await this.#reads.get(asked, deadline)).stat;
+        await this.#create(operation, deadline, data, {});
+        return (await this.#reads.get(operation, deadline)).stat;
       });
   }
 
-  async set(asked: ZnodeOperation, deadline: number, data: Uint8Array, version: number | undefined): Promise<Stat> {
-    const trial = this.#checkUnusual(asked, this.#sizeOf(asked, data));
-    if (trial) await trial;
-    return await this.#set(asked, deadline, data, version);
+  async set(operation: ZnodeOperation, deadline: number, data: Uint8Array, version: number | undefined): Promise<Stat> {
+    const sizeCheck = this.#checkUnusualSize(operation, this.#sizeOf(operation, data));
+    if (sizeCheck) await sizeCheck;
+    return await this.#set(operation, deadline, data, version);
   }
 
-  async delete(asked: ZnodeOperation, deadline: number, version: number | undefined): Promise<void> {
+  async delete(operation: ZnodeOperation, deadline: number, version: number | undefined): Promise<void> {
     const number = toVersionNumber(version);
     const { knownZxid } = this.#requests;
     const { code, wasRepeated } = await this.#requests.send({
-      ...asked,
+      ...operation,
       deadline,
       isWrite: true,
-      send: (client, done) => client.delete(asked.path, number, done),
+      send: (client, done) => client.delete(operation.path, number, done),
       lookUp:
         version === undefined
           ? undefined
-          : () => lookUpDelete({ asked, deadline, reads: this.#reads }, { version, knownZxid }),
+          : () => lookUpDelete({ operation, deadline, reads: this.#reads }, { version, knownZxid }),
     });
     const wasGone = code === NO_NODE && wasRepeated && version === undefined;
-    if (code !== 0 && !wasGone) throw codeError(code, asked);
+    if (code !== 0 && !wasGone) throw codeError(code, operation);
   }
 
   async transact(first: TransactionStep, steps: readonly TransactionStep[], deadline: number): Promise<void> {
     checkSteps(steps, this);
-    const asked = { verb: first.kind, path: first.path };
+    const operation = { verb: first.kind, path: first.path };
     const size = transactionSize(steps, this.#options.chroot ?? '');
-    const trial = this.#checkUnusual(asked, size);
-    if (trial) await trial;
-    const { code, answer } = await this.#requests.send<{ readonly refused: TransactionStep | undefined }>({
-      ...asked,
+    const sizeCheck = this.#checkUnusualSize(operation, size);
+    if (sizeCheck) await sizeCheck;
+    const { code, response } = await this.#requests.send<{ readonly failedStep: TransactionStep | undefined }>({
+      ...operation,
       deadline,
       isWrite: true,
-      checkSize: () => this.#checkSize(asked, size),
+      checkSize: () => this.#checkSize(operation, size),
       send: (client, done) => client.transact(steps, done),
       // By the time this is called, the session has reconnected and caught up, so the server refuses a delayed
       // transaction.
       lookUp: () => Promise.resolve('unknown'),
     });
     if (code === 0) return;
-    const { kind: verb, path } = answer?.refused ?? first;
+    const { kind: verb, path } = response?.failedStep ?? first;
     throw codeError(code, { verb, path }, 'not-applied');
   }
 
   async setAcl(
-    asked: ZnodeOperation,
+    operation: ZnodeOperation,
     deadline: number,
     acl: readonly AclEntry[],
     version: number | undefined,
   ): Promise<Stat> {
-    checkAcl(asked, acl, this);
-    return await this.#setAcl(asked, deadline, acl, version).catch((error: unknown) => {
-      throw withSchemes(error, asked, acl);
+    checkAcl(operation, acl, this);
+    return await this.#setAcl(operation, deadline, acl, version).catch((error: unknown) => {
+      throw withSchemeHint(error, operation, acl);
     });
   }
 
-  #look(asked: ZnodeOperation, deadline: number): CreateLookupContext {
+  #lookupContext(operation: ZnodeOperation, deadline: number): CreateLookupContext {
     const { knownZxid } = this.#requests;
-    return { asked, deadline, reads: this.#reads, knownZxid, sessionId: `0x${this.#connection.id}` };
+    return { operation, deadline, reads: this.#reads, knownZxid, sessionId: `0x${this.#connection.id}` };
   }
 
   async #create(
-    asked: ZnodeOperation,
+    operation: ZnodeOperation,
     deadline: number,
     data: Uint8Array,
     options: CreateOptions,
@@ -208,64 +209,69 @@ export class Writes {
   ): Promise<string> {
     const { mode = 'persistent', ttlMs, acl } = options;
     const hasAcl = acl !== undefined && !isOpenAcl(acl);
-    const { path } = asked;
+    const { path } = operation;
     const bytes = asBuffer(data);
-    const flags = FLAGS[mode];
-    const look = this.#look(asked, deadline);
+    const flags = CREATE_FLAGS[mode];
+    const lookupContext = this.#lookupContext(operation, deadline);
     const send = () =>
-      this.#requests.requireAnswer<string, string>(
+      this.#requests.requireResponse<string, string>(
         {
-          ...asked,
+          ...operation,
           deadline,
           isWrite: true,
-          checkSize: () => this.#checkSize(asked, this.#sizeOf(asked, data)),
+          checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
           send: (client, done) => client.create(path, bytes, { flags, ttlMs, acl }, done),
           lookUp: async () => {
-            const made = { mode, data: bytes, hasAcl };
-            if (isSequential(options)) return lookUpSequential(look, made, this.#sequentials.own(path));
-            const found = await lookUpCreate(look, { ...made, isStrict: isStrict || hasAcl });
-            return typeof found === 'string' ? found : { answer: path };
+            const createdPath = { mode, data: bytes, hasAcl };
+            if (isSequential(options)) return lookUpSequential(lookupContext, createdPath, this.#sequentials.own(path));
+            const found = await lookUpCreate(lookupContext, { ...createdPath, isStrict: isStrict || hasAcl });
+            return typeof found === 'string' ? found : { response: path };
           },
         },
-        (made) => made,
+        (createdPath) => createdPath,
       );
     return await (mode === 'ephemeral-sequential' ? this.#sequentials.track(path, send) : send());
   }
 
-  async #set(asked: ZnodeOperation, deadline: number, data: Uint8Array, version: number | undefined): Promise<Stat> {
+  async #set(
+    operation: ZnodeOperation,
+    deadline: number,
+    data: Uint8Array,
+    version: number | undefined,
+  ): Promise<Stat> {
     const number = toVersionNumber(version);
     const bytes = asBuffer(data);
-    const look = { asked, deadline, reads: this.#reads };
-    return await this.#requests.requireAnswer<StatAnswer, Stat>(
+    const lookupContext = { operation, deadline, reads: this.#reads };
+    return await this.#requests.requireResponse<StatResponse, Stat>(
       {
-        ...asked,
+        ...operation,
         deadline,
         isWrite: true,
-        checkSize: () => this.#checkSize(asked, this.#sizeOf(asked, data)),
-        send: (client, done) => client.set(asked.path, bytes, number, done),
-        lookUp: version === undefined ? undefined : () => lookUpSet(look, { version, data: bytes }),
+        checkSize: () => this.#checkSize(operation, this.#sizeOf(operation, data)),
+        send: (client, done) => client.set(operation.path, bytes, number, done),
+        lookUp: version === undefined ? undefined : () => lookUpSet(lookupContext, { version, data: bytes }),
       },
-      statIn,
+      statOf,
     );
   }
 
   async #setAcl(
-    asked: ZnodeOperation,
+    operation: ZnodeOperation,
     deadline: number,
     acl: readonly AclEntry[],
     version: number | undefined,
   ): Promise<Stat> {
     const number = toVersionNumber(version);
-    const look = { asked, deadline, reads: this.#reads };
-    return await this.#requests.requireAnswer<StatAnswer, Stat>(
+    const lookupContext = { operation, deadline, reads: this.#reads };
+    return await this.#requests.requireResponse<StatResponse, Stat>(
       {
-        ...asked,
+        ...operation,
         deadline,
         isWrite: true,
-        send: (client, done) => client.setAcl(asked.path, acl, number, done),
-        lookUp: version === undefined ? undefined : () => lookUpSetAcl(look, { version, acl }),
+        send: (client, done) => client.setAcl(operation.path, acl, number, done),
+        lookUp: version === undefined ? undefined : () => lookUpSetAcl(lookupContext, { version, acl }),
       },
-      statIn,
+      statOf,
     );
   }
 
@@ -274,27 +280,27 @@ export class Writes {
   }
 
   /** Returns undefined for a size that servers usually take, so that requests are sent in the order of the calls. */
-  #checkUnusual(asked: ZnodeOperation, size: number): Promise<void> | undefined {
-    return this.#options.limit.isLikely(size) ? undefined : this.#checkSize(asked, size);
+  #checkUnusualSize(operation: ZnodeOperation, size: number): Promise<void> | undefined {
+    return this.#options.limit.isLikelyAccepted(size) ? undefined : this.#checkSize(operation, size);
   }
 
-  async #checkSize(asked: ZnodeOperation, size: number): Promise<void> {
-    if (!(await this.#options.limit.acceptsRequestSize(size))) throw requestTooLargeError(asked, size);
+  async #checkSize(operation: ZnodeOperation, size: number): Promise<void> {
+    if (!(await this.#options.limit.acceptsRequestSize(size))) throw requestTooLargeError(operation, size);
   }
 }
 
 /** Names the schemes of an ACL that the servers refuse, because they may not know them. */
-function withSchemes(error: unknown, asked: ZnodeOperation, acl: readonly AclEntry[] = []): unknown {
+function withSchemeHint(error: unknown, operation: ZnodeOperation, acl: readonly AclEntry[] = []): unknown {
   const schemes = [...new Set(acl.map(({ scheme }) => scheme))].filter((scheme) => !['world', 'auth'].includes(scheme));
   if (!hasReason(error, 'invalid-acl') || schemes.length === 0) return error;
-  const why = `ZooKeeper refuses the access control list; check whether the servers support ${schemes.join(' and ')}`;
-  return sessionError('invalid-acl', asked, { why, outcome: 'not-applied' });
+  const explanation = `ZooKeeper refuses the access control list; check whether the servers support ${schemes.join(' and ')}`;
+  return sessionError('invalid-acl', operation, { explanation, outcome: 'not-applied' });
 }
 
 /** The stat that the server returned with its answer, or the one that was read because the answer was lost. */
-type StatAnswer = WithStat | { readonly seen: Stat };
+type StatResponse = WithStat | { readonly seen: Stat };
 
-const statIn = (answer: StatAnswer): Stat => ('seen' in answer ? answer.seen : toStat(answer.stat));
+const statOf = (response: StatResponse): Stat => ('seen' in response ? response.seen : toStat(response.stat));
 
 export const isSequential = ({ mode }: CreateOptions): boolean => mode?.endsWith('-sequential') ?? false;
 

@@ -123,8 +123,8 @@ describe('the ensemble', () => {
 
   it('that rejects SASL in FIPS mode gets the advice to edit zoo.cfg only if zkd does not manage it', async () => {
     await world.up({ name: 'dev', explicitSettings: { clientPort: 2181 } });
-    const { why, suggestion } = SASL_PROBLEMS.rejected;
-    const openError = new ZkdError('denied', why, { suggestions: [suggestion] });
+    const { explanation, suggestion } = SASL_PROBLEMS.rejected;
+    const openError = new ZkdError('denied', explanation, { suggestions: [suggestion] });
     const managed = await runCommand('znode:ls', ['--cluster', 'dev'], world, { openError, columns: 500 });
     expect(managed.stderr).toContain('zkd cluster up dev --set fips-mode=false');
     expect(managed.stderr).not.toContain('zoo.cfg');

@@ -64,7 +64,7 @@ export async function openPacketProxy(target: ServerAddress, disguise?: Imperson
     let isSession: boolean | undefined;
     client.on('data', (chunk: Buffer) => {
       isSession ??= chunk.readInt32BE() < 100;
-      for (const packet of isSession ? asked.cut(chunk) : []) {
+      for (const packet of isSession ? asked.split(chunk) : []) {
         const request = { xid: packet.readInt32BE(), type: packet.readInt32BE(4) };
         requests.set(request.xid, request);
         // The id of the session in the request for it.
@@ -79,7 +79,7 @@ export async function openPacketProxy(target: ServerAddress, disguise?: Imperson
     upstream.on('data', (chunk: Buffer) => {
       if (!isSession) client.write(chunk);
       if (!isSession) return;
-      for (const packet of answered.cut(chunk)) {
+      for (const packet of answered.split(chunk)) {
         const request = isFirst ? undefined : requests.get(packet.readInt32BE());
         isFirst = false;
         const { bytes, end } = (request && proxy.replace(request, packet)) ?? { bytes: withLengthPrefix(packet) };

@@ -46,7 +46,7 @@ async function startSlowServer(grantMs = DELAY_MS) {
     socket.on('error', () => undefined);
     socket.on('data', (chunk: Buffer) => {
       if (chunk.toString() === 'srvr') return disconnect('Zookeeper version: 3.9.3\nMode: standalone\n');
-      for (const packet of cutter.cut(chunk)) {
+      for (const packet of cutter.split(chunk)) {
         load.writes += 1;
         load.pending += 1;
         load.mostPending = Math.max(load.mostPending, load.pending);

@@ -24,13 +24,13 @@ export const setLastZxid = (world: World, id: number, zxid: string): void =>
 
 /** From now on, these members crash as ZooKeeper 3.9.3 does with a snapshot that lacks an ACL. */
 export async function makeUnloadable({ engine, zooKeeper }: World, ids: readonly number[]): Promise<void> {
-  const words = [
+  const logLines = [
     'ERROR - Unexpected exception, exiting abnormally',
     'java.lang.RuntimeException: Failed to fetch acls for 7',
     '\tat org.apache.zookeeper.server.ZKDatabase.loadDataBase(ZKDatabase.java:287)',
   ];
   for (const container of ids.map((id) => `zkd-zk-${id}`)) {
-    zooKeeper.setMisbehaviour(container, { crash: { exitCode: 1, words } });
+    zooKeeper.setMisbehaviour(container, { crash: { exitCode: 1, logLines } });
     await engine.restartContainer(container, { timeoutMs: 1 });
   }
 }

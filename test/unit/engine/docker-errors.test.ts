@@ -5,7 +5,7 @@ import { EngineApiError, reasonOf, parsePortConflict, toZkdError } from '../../.
 import type { EngineEndpoint } from '../../../src/engine/engine.js';
 
 const endpoint: EngineEndpoint = { kind: 'unix', url: 'unix:///run/d.sock', remoteHost: null, source: 'DOCKER_HOST' };
-const attempt = { what: 'start container "zkd-dev-1"', endpoint };
+const attempt = { action: 'start container "zkd-dev-1"', endpoint };
 const ID = '3fd3bbd242e58f2969c3b2dfac89876efd9532282ef65c955f580b24faad0769';
 
 describe('the words of an engine', () => {
@@ -133,7 +133,7 @@ describe('an error of the engine', () => {
   });
 
   it('means what the attempt means, unless the disk is full or what answers is no engine', () => {
-    const pull = { what: 'pull image "x"', endpoint, reason: 'image-unavailable' } as const;
+    const pull = { action: 'pull image "x"', endpoint, reason: 'image-unavailable' } as const;
     const reason = (words: string): unknown => toZkdError(new EngineApiError(500, words), pull).details['reason'];
     expect(reason('manifest for x not found: manifest unknown')).toBe('image-unavailable');
     expect(reason('write /x: no space left on device')).toBe('disk-full');

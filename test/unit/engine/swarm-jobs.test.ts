@@ -17,6 +17,6 @@ it('removes jobs whose zkd was killed, but none whose output may still be read',
     if (method === 'DELETE') return removed.push(path.split('/').at(-1));
     return path === '/tasks?' ? tasks : Object.entries(jobs).map(([ID, CreatedAt]) => ({ ID, CreatedAt }));
   });
-  await new Jobs(new SwarmApi((_, work) => work(docker))).sweep();
+  await new Jobs(new SwarmApi((_, work) => work(docker))).removeAbandoned();
   expect(removed).toEqual(['abandoned']);
 });

@@ -216,7 +216,7 @@ describe('a pull that hangs', () => {
   it('gets its five seconds after a credential helper has answered', async () => {
     const engine = hangingEngine();
     const docker = {
-      until: (signal: AbortSignal) => ({
+      withSignal: (signal: AbortSignal) => ({
         async createImage() {
           await new Promise((resolve) => setTimeout(resolve, 4000));
           signal.throwIfAborted();

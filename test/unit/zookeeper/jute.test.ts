@@ -83,7 +83,7 @@ describe('packets', () => {
       '00' +
       '00000000';
     const refusal = (code: string): string => `ffffffff00${code}${code}`;
-    const read = (hex: string): unknown => new PacketReader(Buffer.from(hex, 'hex')).refusedStep();
+    const read = (hex: string): unknown => new PacketReader(Buffer.from(hex, 'hex')).failedStep();
     expect(read(done + end)).toBeUndefined();
     expect(read(refusal('00000000') + refusal('ffffff92') + refusal('fffffffe') + end)).toEqual({
       index: 1,
@@ -106,7 +106,7 @@ describe('packets', () => {
           );
           const cutter = new PacketSplitter();
           const found: Buffer[] = [];
-          for (let at = 0; at < stream.length; at += size) found.push(...cutter.cut(stream.subarray(at, at + size)));
+          for (let at = 0; at < stream.length; at += size) found.push(...cutter.split(stream.subarray(at, at + size)));
           expect(found.map((one) => one.toString('hex'))).toEqual(
             bodies.map((body) => Buffer.from(body).toString('hex')),
           );

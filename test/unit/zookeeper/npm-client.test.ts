@@ -112,8 +112,8 @@ function scripted(timeoutMs = 1000): Scripted {
   const client = new ScriptedClient();
   const next: (ScriptedClient | EndReason)[] = [];
   const asked: number[] = [];
-  const reopen: Reopen = async ({ pass, timeoutMs: sessionMs }) => {
-    expect(pass).toMatchObject({ id: 'abc', password: Buffer.from('def') });
+  const reopen: Reopen = async ({ resumeToken, timeoutMs: sessionMs }) => {
+    expect(resumeToken).toMatchObject({ id: 'abc', password: Buffer.from('def') });
     asked.push(sessionMs);
     const found = next.shift();
     if (found === undefined) return new Promise(() => undefined);

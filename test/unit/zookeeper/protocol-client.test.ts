@@ -22,9 +22,9 @@ function connected({ timeoutMs = 6000, takesReadGroups = false } = {}) {
   }) as Socket;
   socket.unref = () => socket;
   const grant = { id: 1n, password: Buffer.alloc(16), timeoutMs, isReadOnly: false };
-  const askedAt = { monotonicMs: 0, wallMs: 0 };
+  const requestedAt = { monotonicMs: 0, wallMs: 0 };
   const client = new ProtocolClient(
-    { socket, grant, askedAt, server: 'a:1', zxid: 0n, knowsUntil: () => async () => takesReadGroups },
+    { socket, grant, requestedAt, server: 'a:1', zxid: 0n, supportCheckFor: () => async () => takesReadGroups },
     undefined,
   );
   const lost: string[] = [];
@@ -54,7 +54,7 @@ describe('a client', () => {
     client.receive(header(1, 0));
     client.receive(header(2, -4711));
     expect(codes).toEqual([0, -4711]);
-    expect(client.pass.zxid).toBe(7n);
+    expect(client.resumeToken.zxid).toBe(7n);
     client.drop();
   });
 
@@ -64,10 +64,10 @@ describe('a client', () => {
     for (const letter of 'ab') watches.add('node', `/${letter.repeat(3000)}`, '1 1');
     client.restore(watches);
     client.receive(header(1, 0));
-    expect(client.pass.zxid).toBe(0n);
+    expect(client.resumeToken.zxid).toBe(0n);
     client.receive(header(2, 0));
     client.receive(header(-2, 0));
-    expect(client.pass.zxid).toBe(7n);
+    expect(client.resumeToken.zxid).toBe(7n);
     client.drop();
   });
 
@@ -153,7 +153,7 @@ describe('reads that are made together', () => {
   const MULTI_READ = 22;
   /** The types and numbers of the requests that were sent since the last call. */
   const sent = (written: Buffer[]): readonly (readonly [type: number, xid: number])[] =>
-    [...new PacketSplitter().cut(Buffer.concat(written.splice(0)))].map((packet) => [
+    [...new PacketSplitter().split(Buffer.concat(written.splice(0)))].map((packet) => [
       packet.readInt32BE(4),
       packet.readInt32BE(),
     ]);
@@ -265,9 +265,9 @@ describe('a stream of bytes', () => {
     const before = process.memoryUsage().arrayBuffers;
     const length = Buffer.alloc(4);
     length.writeInt32BE(200 * 1024 ** 2);
-    expect([...new PacketSplitter().cut(Buffer.concat([length, Buffer.alloc(10)]))]).toEqual([]);
+    expect([...new PacketSplitter().split(Buffer.concat([length, Buffer.alloc(10)]))]).toEqual([]);
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1024 ** 2);
     for (const text of ['HTTP/1.1 400 Bad Request', 'SSH-2.0', '\x15\x03\x03\0', '\xff\xff\xff\xff'])
-      expect(() => [...new PacketSplitter().cut(Buffer.from(text.padEnd(8), 'latin1'))]).toThrow(RangeError);
+      expect(() => [...new PacketSplitter().split(Buffer.from(text.padEnd(8), 'latin1'))]).toThrow(RangeError);
   });
 });

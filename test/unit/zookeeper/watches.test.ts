@@ -23,8 +23,8 @@ describe('watches of a session', () => {
   it('keep signals in order until somebody asks, and stay over a lost connection', async () => {
     const watches = new Watches();
     const watch = watches.add('node', '/a', '1 1');
-    watches.tellAll('disconnected');
-    watches.tellAll('connected');
+    watches.notifyAll('disconnected');
+    watches.notifyAll('connected');
     watches.fire('node', '/a');
     expect([await watch.next(), await watch.next(), await watch.next()]).toEqual([
       'disconnected',
@@ -54,7 +54,7 @@ describe('watches of a session', () => {
     const absent = watches.add('node', '/b', 'absent');
     watches.compare('node', '/a', '1 2');
     watches.compare('node', '/b', 'absent');
-    watches.tellAll('connected');
+    watches.notifyAll('connected');
     expect([await old.next(), await young.next(), await absent.next()]).toEqual(['fired', 'connected', 'connected']);
     expect(watches.all()).toEqual([
       { kind: 'node', path: '/a', isAbsent: false },
@@ -75,7 +75,7 @@ describe('watches of a session', () => {
     const second = watches.add('node', '/a', '1 2');
     for (const tell of toDo.splice(0)) tell();
     expect(await first.next()).toBe('fired');
-    watches.tellAll('disconnected');
+    watches.notifyAll('disconnected');
     for (const tell of toDo.splice(0)) tell();
     expect(await second.next()).toBe('disconnected');
   });

@@ -165,7 +165,7 @@ describe('an ensemble that does not become ready', () => {
   it('is given up at once where a member crashes again and again', async () => {
     const world = createWorld();
     world.zooKeeper.setMisbehaviour('zkd-zk-1', {
-      crash: { exitCode: 1, words: ['java.lang.IllegalArgumentException: myid file is missing'] },
+      crash: { exitCode: 1, logLines: ['java.lang.IllegalArgumentException: myid file is missing'] },
     });
     const startedAt = performance.now();
     const failure = await failureOf(world.up({ explicitSettings: { size: 1 }, timeoutMs: 60_000 }));

@@ -209,7 +209,7 @@ async function cutOff({ engine }: World): Promise<void> {
 async function crashLoop({ engine, zooKeeper }: World): Promise<void> {
   engine.restartDelayMs = 1;
   zooKeeper.setMisbehaviour('zkd-zk-1', {
-    crash: { exitCode: 1, words: ['ERROR Invalid config, exiting abnormally'] },
+    crash: { exitCode: 1, logLines: ['ERROR Invalid config, exiting abnormally'] },
   });
   engine.exit('zkd-zk-1', 1);
   await new Promise((resolve) => setTimeout(resolve, 40));
