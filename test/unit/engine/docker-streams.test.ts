@@ -68,7 +68,7 @@ describe('a multiplexed stream', () => {
           'middle of a frame',
         );
     await expect(collect(readFrames(source(encode('error', 'Error grabbing logs: broken\n'))))).rejects.toMatchObject({
-      words: 'Error grabbing logs: broken',
+      engineMessage: 'Error grabbing logs: broken',
     });
   });
 });
