@@ -27,6 +27,6 @@ export function parseCredentials(text: string, source: string): Credentials {
 
 /** Reads credentials from a file; rejects with `usage` if it is unreadable. */
 export async function readCredentials(path: string): Promise<Credentials> {
-  const bytes = await readFileAtMost(path, { label: 'Thecredentials', maxKilobytes: 64 });
+  const bytes = await readFileAtMost(path, { label: 'The credentials', maxKilobytes: 64 });
   return parseCredentials(decodeLines(bytes, `File ${JSON.stringify(path)}`).join('\n'), path);
 }

@@ -24,7 +24,7 @@ interface ServeOptions {
   readonly onListen: (address: string) => Promise<void>;
 }
 
-const REQUEST_LIMIT = { label: 'Therequest', maxKilobytes: 4096 };
+const REQUEST_LIMIT = { label: 'The request', maxKilobytes: 4096 };
 /**
  * The names in the printed address and at the end of an SSH tunnel, which may have any port. This is narrower than
  * `isLoopback` on purpose: the server listens only on 127.0.0.1, and an allowlist should not grow with a shared helper.

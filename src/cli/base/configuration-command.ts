@@ -86,7 +86,7 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
 
   /** Reads the given file, or stdin for `-`. With `app` all its keys belong to this application. */
   protected async readFile(file: string, options: FileOptions): Promise<Interpretations> {
-    const bytes = await readInput(file, this.context.stdin, { label: 'Thefile', maxKilobytes: 16 * 1024 });
+    const bytes = await readInput(file, this.context.stdin, { label: 'The file', maxKilobytes: 16 * 1024 });
     return parseFile(bytes, file === '-' ? 'standard input' : file, options);
   }
 

@@ -165,7 +165,7 @@ function splitVariableLines(values: readonly string[] | undefined): readonly str
  * at the start of a line.
  */
 async function readVariables(path: string): Promise<string[]> {
-  const bytes = await readFileAtMost(path, { label: 'Thevariables', maxKilobytes: 1024 });
+  const bytes = await readFileAtMost(path, { label: 'The variables', maxKilobytes: 1024 });
   return decodeLines(bytes, `File ${JSON.stringify(path)}`)
     .map((line) => line.trimStart())
     .filter((line) => line !== '' && !line.startsWith('#'));

@@ -77,7 +77,7 @@ export async function readTls(
   const bytes =
     file === undefined
       ? Buffer.from(env[variableOf(`${prefix}-passphrase`)] ?? '')
-      : await readFileAtMost(file, { label: 'Thepassphrase', maxKilobytes: 64 });
+      : await readFileAtMost(file, { label: 'The passphrase', maxKilobytes: 64 });
   const passphrases = decodeLines(bytes, `File ${JSON.stringify(file)}`).filter(Boolean);
   return { ...(await (await loadTlsFiles()).readTlsFiles({ ca, cert, key, passphrases, prefix })), serverName };
 }

@@ -41,7 +41,7 @@ interface DataInput {
 }
 
 /** No server accepts this much data in one request. */
-const DATA_LIMIT: InputLimit = { label: 'Thedata', maxKilobytes: 64 * 1024 };
+const DATA_LIMIT: InputLimit = { label: 'The data', maxKilobytes: 64 * 1024 };
 
 /** Returns the given data, byte for byte; undefined if there is none. */
 export async function readData(

@@ -18,7 +18,7 @@ export interface TemplateLimits {
 }
 
 /** Size limit of a template: it must fit into a znode for a delivery. */
-export const TEMPLATE_SIZE_LIMIT: InputLimit = { label: 'Thetemplate', maxKilobytes: 1024 };
+export const TEMPLATE_SIZE_LIMIT: InputLimit = { label: 'The template', maxKilobytes: 1024 };
 
 /** The response of the worker thread. */
 export type WorkerResponse =
