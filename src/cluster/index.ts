@@ -3,7 +3,9 @@ export type { Cluster, Member } from './health/status/describe.js';
 export { findBackupMembers, type BackupMember } from './health/backup-member.js';
 export { selectMembersWithCompleteFiles } from './actions/backup-sources.js';
 export type { CauseKind } from './health/problems/problem.js';
-export { removeContainers, takeDown, type RemovalResult } from './actions/down.js';
+export { takeDown } from './actions/down.js';
+export type { RemovalResult } from './actions/removal-result.js';
+export { removeContainers } from './actions/remove-containers.js';
 export {
   ENVIRONMENT_FORMATS,
   formatEnvironment,
