@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The same as run.js on the TypeScript sources. Each state of the sources is built once, into its own folder, so that
+// Runs zkd from the TypeScript sources. Each state of the sources is built once, into its own folder, so that
 // a new build does not remove files that a running zkd still loads. The folder has no manifest: oclif reads the
 // commands themselves, and finds new ones.
 import { createHash } from 'node:crypto';
@@ -11,10 +11,10 @@ import { stripVTControlCharacters } from 'node:util';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const builds = join(root, '.cache/dev');
-/** Older builds are removed. */
-const KEPT = 10;
+/** The number of builds to keep. Older ones are removed. */
+const MAX_BUILDS = 10;
 
-function stateOfSources() {
+function hashSources() {
   const sources = readdirSync(join(root, 'src'), { recursive: true }).map((path) => `src/${path}`);
   const hash = createHash('sha256');
   for (const path of [...sources.sort(), 'package.json', 'package-lock.json', '.config/rolldown.config.js']) {
@@ -29,7 +29,7 @@ async function build(folder) {
   const part = `${folder}.${process.pid}`;
   mkdirSync(part, { recursive: true });
   try {
-    // Without the comments that say which file a part is of: they take a quarter of the time.
+    // The comments that name each part's source file would take a quarter of the build time.
     await bundleInto(join(part, 'dist'), { experimental: { attachDebugInfo: 'none' }, logLevel: 'silent' });
     copyFileSync(join(root, 'package.json'), join(part, 'package.json'));
     symlinkSync(join(root, 'bin'), join(part, 'bin'));
@@ -41,10 +41,10 @@ async function build(folder) {
   }
   const changedAtMs = (name) => statSync(join(builds, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const old = readdirSync(builds).sort((a, b) => changedAtMs(b) - changedAtMs(a));
-  for (const name of old.slice(KEPT)) rmSync(join(builds, name), { recursive: true, force: true });
+  for (const name of old.slice(MAX_BUILDS)) rmSync(join(builds, name), { recursive: true, force: true });
 }
 
-const folder = join(builds, stateOfSources());
+const folder = join(builds, hashSources());
 try {
   if (!existsSync(folder)) await build(folder);
 } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * The one error class of zkd. Adapters translate vendor errors into it at the edge, modules throw it,
- * the base command turns it into text or JSON and an exit code.
+ * The error class of zkd. Adapters convert the errors of libraries to it, modules throw it, and the base command turns
+ * it into text or JSON and an exit code.
  */
 import type { ExitCodeName } from './exit-codes.js';
 import type { Reason } from './reasons.js';
@@ -8,9 +8,9 @@ import type { Suggestion } from './runtime/text/suggestion.js';
 
 type ErrorDetails = Readonly<Record<string, unknown>> & { readonly reason?: Reason | undefined };
 
-/** What can be said about an error besides its message. */
+/** The parts of an error besides its code and message. */
 export interface ZkdErrorOptions {
-  /** The error that led to this one; printed as "Caused by" only where it says something new. */
+  /** The error that led to this one. It is printed as "Caused by" unless the message already contains it. */
   readonly cause?: unknown;
   /** What to do next: commands to paste, or one short sentence. */
   readonly suggestions?: readonly Suggestion[];
@@ -19,7 +19,7 @@ export interface ZkdErrorOptions {
 }
 
 /**
- * An error a user can act on: what could not be done, and to which named thing, in the present tense.
+ * An error that a user can act on. Its message says what failed, names the object, and gives the reason.
  * `code` decides the exit code (see `exit-codes.ts`).
  */
 export class ZkdError extends Error {
@@ -35,13 +35,13 @@ export class ZkdError extends Error {
     this.details = options.details ?? {};
   }
 
-  /** The same error with other suggestions. */
+  /** Returns a copy of this error with other suggestions. */
   suggesting(suggestions: readonly Suggestion[]): ZkdError {
     return new ZkdError(this.code, this.message, { cause: this.cause, details: this.details, suggestions });
   }
 }
 
-/** A value from the user that zkd rejects. Its parts let a caller name the value in another way, as a file's field. */
+/** Rejects a value from the user. It keeps the parts of its message, so that a caller can reword it for a file. */
 export class InvalidValueError extends ZkdError {
   /** What the value is, such as "Port". */
   readonly subject: string;
@@ -74,15 +74,15 @@ export function hasSystemCode(error: unknown, ...codes: readonly string[]): bool
   return error instanceof Error && 'code' in error && codes.some((code) => code === error.code);
 }
 
-/** Whether ZooKeeper or the engine does not answer, so that waiting may help. */
+/** Whether ZooKeeper or the engine is unavailable, so that waiting may help. */
 export const isUnavailable = (error: unknown): boolean => hasCode(error, 'zookeeper-unavailable', 'engine-unavailable');
 
-/** Whether it is unknown if ZooKeeper has executed the request. */
+/** Whether ZooKeeper may have executed the request although it has failed for the client. */
 export function mayBeDone(error: unknown): boolean {
   return error instanceof ZkdError && error.details['outcome'] === 'unknown';
 }
 
-/** The message of whatever was thrown. */
+/** Returns the message of any thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

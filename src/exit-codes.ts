@@ -1,7 +1,6 @@
 /**
- * The exit-code table: the one source for what a process of zkd ends with.
- * Help, `docs/exit-codes.md` and the error document are made from it. Imports nothing.
- * Scripts rely on these numbers: a released one never changes its meaning.
+ * The exit codes of zkd. The help, `docs/exit-codes.md` and the JSON document of an error are generated from this
+ * table. Scripts rely on these numbers, so a released one never changes its meaning.
  */
 export const EXIT_CODES = {
   ok: { number: 0, meaning: 'success, or nothing to do' },
@@ -30,7 +29,7 @@ export const EXIT_CODES = {
 /** The name of an exit code; it is also the `code` of an error document. */
 export type ExitCodeName = keyof typeof EXIT_CODES;
 
-/** The process exit code that belongs to a name. */
+/** Returns the number of an exit code. */
 export function exitNumber(name: ExitCodeName): number {
   return EXIT_CODES[name].number;
 }

@@ -1,7 +1,7 @@
 /** The values of `details.reason` of an error, by which code and scripts tell its causes apart. */
 
 /**
- * Why the engine refused, in `details.reason` of the ZkdError. Exit code by reason:
+ * Why a request to the engine failed, in `details.reason` of the ZkdError. Exit code by reason:
  * - `unreachable`, `permission-denied`, `image-unavailable`: engine-unavailable (5); `image-unavailable` includes the
  *   engine's message
  * - `no-such-container`, `no-such-network`, `no-such-volume`, `no-such-image`, `no-such-file`: not-found (3)
@@ -50,12 +50,12 @@ export type SessionReason =
   | 'too-large' // usage
   | 'unsupported' // failure: the server cannot do this
   | 'connection-lost' // zookeeper-unavailable
-  | 'timeout' // zookeeper-unavailable: no answer within the operation's time
+  | 'timeout' // zookeeper-unavailable: no response before the timeout
   | 'session-expired' // zookeeper-unavailable
   | 'closed';
 
 export type LossReason =
-  /** No proof was answered in time: the session may have expired. */
+  /** The servers did not confirm the session in time, so it may have expired. */
   | 'unproven'
   /** The servers reported that the session has expired. */
   | 'expired'

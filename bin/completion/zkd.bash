@@ -1,13 +1,13 @@
 # Completion of zkd for bash 3.2 and newer. Load it with: source <(zkd completion bash)
-# zkd itself says what may stand at the cursor; nothing it or an engine says is ever evaluated.
+# zkd computes the candidates. Neither they nor any text from an engine is ever evaluated.
 _zkd() {
   local rest=${COMP_LINE:0:COMP_POINT} stripped word tail prefix kind value index
   local words=()
-  # readline takes words apart at "=" and ":"; what stands together in the line is one word.
+  # readline splits words at "=" and ":". Join the parts that have no space between them.
   for ((index = 0; index <= COMP_CWORD; index++)); do
     stripped=${rest#"${rest%%[![:space:]]*}"}
     word=${COMP_WORDS[index]}
-    # Of the word at the cursor, what stands before the cursor.
+    # Use only the part of the current word that is before the cursor.
     if ((index == COMP_CWORD)); then word=$stripped; fi
     if ((index > 0)) && [[ $rest == "$stripped" ]]; then
       words[${#words[@]} - 1]+=$word
@@ -16,7 +16,7 @@ _zkd() {
     fi
     rest=${stripped#"$word"}
   done
-  # readline replaces the part behind the last "=" or ":" only.
+  # readline replaces only the part after the last "=" or ":".
   tail=$word
   if [[ $tail =~ ^[=:]+$ ]]; then tail=''; fi
   prefix=${words[${#words[@]} - 1]%"$tail"}

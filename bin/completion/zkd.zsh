@@ -1,10 +1,10 @@
 #compdef zkd
 # Completion of zkd for zsh. Load it with: source <(zkd completion zsh), or save it as _zkd in a folder of $fpath.
-# zkd itself says what may stand at the cursor; nothing it or an engine says is ever evaluated.
+# zkd computes the candidates. Neither they nor any text from an engine is ever evaluated.
 _zkd() {
   local -a lines candidates
   local line
-  # Without a word before the cursor the slice is no word at all. Of the word at the cursor, what stands before the cursor.
+  # Pass the words before the cursor, which may be none, and the part of the current word that is before the cursor.
   lines=("${(@f)$(command zkd completion candidates -- "${(@Q)words[2,CURRENT-1]}" "${(Q)PREFIX}" 2>/dev/null </dev/null)}")
   case $lines[1] in
     files | folders)

@@ -1,5 +1,5 @@
-// Builds `dist`, also while others run zkd from it: each file is replaced as a whole, and what the new build does not
-// have goes last.
+// Builds `dist`. Other processes may run zkd from it meanwhile, so each file is replaced atomically, and outdated files
+// are removed last.
 import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,7 +25,7 @@ try {
     mkdirSync(dirname(join(dist, file)), { recursive: true });
     renameSync(join(part, file), join(dist, file));
   }
-  // Beside each of them is what was compiled ahead; `bin/setup` has a file of its own, whose name begins with a dot.
+  // Keep the code cache of each built file, and the stamp of `bin/setup`, whose name starts with a dot.
   const kept = new Set(built.flatMap((file) => [file, `${file}c`]));
   for (const file of filesIn(dist)) if (!kept.has(file) && !file.startsWith('.')) rmSync(join(dist, file));
 } finally {

@@ -1,7 +1,6 @@
-// Runs the files of `dist` from what was compiled before: to compile them at each start takes longer than what most
-// commands do. Node itself keeps what it has compiled from release 22 on only. A build compiles all files ahead, beside
-// them, when this is run as a program. What is installed has no such files: there each start keeps what it had to
-// compile in the user's cache folder.
+// Loads the files of `dist` with V8's code cache, because compiling them takes longer than most commands do. Node has a
+// cache of its own only from release 22. Run as a program, which the build does, this file writes a cache next to each
+// file of `dist`. An installed package has no such files, so there zkd keeps the cache in the user's cache folder.
 const {
   chmodSync,
   existsSync,
@@ -19,7 +18,7 @@ const { dirname, join, resolve, sep } = require('node:path');
 const { Script } = require('node:vm');
 
 const DIST = resolve(__dirname, '../../dist') + sep;
-const compiledOf = (file) => `${file}c`;
+const cachePathOf = (file) => `${file}c`;
 
 const compile = (file, cachedData) =>
   new Script(`(function (exports, require, module, __filename, __dirname) {${readFileSync(file, 'utf8')}\n})`, {
@@ -28,41 +27,42 @@ const compile = (file, cachedData) =>
   });
 
 /**
- * V8 would not notice that something was compiled of another file of the same length: it has the time of its file. That
- * it is for another release V8 does see.
+ * Reads a cache if it has the timestamp of its source. V8 rejects a cache of another Node release, but would accept one
+ * of another source with the same length.
  */
-const readFrom = (path, ofMs) => (Math.round(statSync(path).mtimeMs) === ofMs ? readFileSync(path) : undefined);
+const readCache = (path, sourceTimeMs) =>
+  Math.round(statSync(path).mtimeMs) === sourceTimeMs ? readFileSync(path) : undefined;
 
-function write(path, data, ofMs) {
+function write(path, data, sourceTimeMs) {
   const part = `${path}.${process.pid}.part`;
   writeFileSync(part, data, { mode: 0o600 });
-  utimesSync(part, ofMs / 1000, ofMs / 1000);
+  utimesSync(part, sourceTimeMs / 1000, sourceTimeMs / 1000);
   renameSync(part, path);
 }
 
-/** Beside the file, which has kept its time since the build. */
-function readBuilt(file) {
+/** Reads the cache that the build has written next to a file, unless the file was changed since. */
+function readBuildCache(file) {
   try {
-    return readFrom(compiledOf(file), Math.round(statSync(file).mtimeMs));
+    return readCache(cachePathOf(file), Math.round(statSync(file).mtimeMs));
   } catch {
     return undefined;
   }
 }
 
-/** The user's own compiled files. Undefined where there can be none. */
-const kept = (() => {
+/** The cache in the user's home folder. Undefined if the user has no home folder. */
+const userCache = (() => {
   try {
     const folder = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'zkd');
     const release = process.version.split('.', 1)[0];
     const pathOf = (file) => join(folder, `${release}${file.replaceAll(/[^\w.]+/g, '-')}c`);
-    // Files of a package have the same time in each release; this one is that of their installation.
+    // The files of a package have the same mtime in every release, but their ctime is that of the installation.
     const installedAtMs = (file) => Math.round(statSync(file).ctimeMs);
     return {
       read(file) {
         const path = pathOf(file);
-        // Who runs this as somebody else runs no code that belongs to the owner of the home folder.
+        // A process of another user, as with sudo, must not run code that the owner of the home folder has written.
         if (process.getuid && statSync(path).uid !== process.getuid()) return undefined;
-        return readFrom(path, installedAtMs(file));
+        return readCache(path, installedAtMs(file));
       },
       write(file, data) {
         mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -74,45 +74,42 @@ const kept = (() => {
   }
 })();
 
-function readKept(file) {
+function readUserCache(file) {
   try {
-    return kept?.read(file);
+    return userCache?.read(file);
   } catch {
     return undefined;
   }
 }
 
-const compiledNow = new Map();
+const uncachedScripts = new Map();
 
-/**
- * At the end, when it is known which functions are called. Where it cannot be done, as in a home that is read-only, the
- * next start takes as long.
- */
-function keepCompiled() {
+/** Saves the caches at exit, when they contain the functions that were called. */
+function saveUserCache() {
   try {
-    for (const [file, script] of compiledNow) kept?.write(file, script.createCachedData());
+    for (const [file, script] of uncachedScripts) userCache?.write(file, script.createCachedData());
   } catch {
-    // Nobody has asked for it.
+    // The cache is optional. Without it, as in a read-only home folder, the next start is only slower.
   }
 }
 
 function scriptOf(file) {
-  const built = readBuilt(file);
+  const built = readBuildCache(file);
   let script = built && compile(file, built);
-  if (!script || script.cachedDataRejected) script = compile(file, readKept(file));
+  if (!script || script.cachedDataRejected) script = compile(file, readUserCache(file));
   if (script.cachedDataRejected !== false) {
-    if (compiledNow.size === 0) process.on('exit', keepCompiled);
-    compiledNow.set(file, script);
+    if (uncachedScripts.size === 0) process.on('exit', saveUserCache);
+    uncachedScripts.set(file, script);
   }
   return script;
 }
 
 const modules = new Map();
 
-/** What a file of `dist` exports, as `require` answers it for all others. */
+/** Loads a file of `dist` and returns its exports, as `require` does for other files. */
 function load(file) {
-  const known = modules.get(file);
-  if (known) return known.exports;
+  const loaded = modules.get(file);
+  if (loaded) return loaded.exports;
   const module = { exports: {}, filename: file };
   modules.set(file, module);
   const requireOther = createRequire(file);
@@ -128,26 +125,26 @@ function load(file) {
 function compileAhead(file) {
   const { setFlagsFromString } = require('node:v8');
   const changedAtMs = Math.round(statSync(file).mtimeMs);
-  // Whole: V8 leaves functions out until they are called.
+  // By default, V8 compiles a function only when it is called.
   setFlagsFromString('--no-lazy');
   const script = compile(file);
-  // V8 takes only what was made under the flags it runs with.
+  // V8 accepts only a cache that was created with the flags that it runs with.
   setFlagsFromString('--lazy');
-  write(compiledOf(file), script.createCachedData(), changedAtMs);
-  chmodSync(compiledOf(file), 0o644);
+  write(cachePathOf(file), script.createCachedData(), changedAtMs);
+  chmodSync(cachePathOf(file), 0o644);
 }
 
-/** Where it cannot be done, as on a full disk, commands start a little later: no reason for a build to fail. */
+/** Writes the cache of every file. A failure, as on a full disk, only slows down the start, so the build continues. */
 function compileAll() {
   const names = existsSync(DIST) ? readdirSync(DIST, { recursive: true }) : [];
   try {
     for (const name of names) if (name.endsWith('.js')) compileAhead(join(DIST, name));
   } catch (error) {
-    process.stderr.write(`zkd is not compiled ahead: ${error.message}\n`);
+    process.stderr.write(`Cannot write the code cache of zkd: ${error.message}\n`);
   }
 }
 
-/** Whoever runs sources that were not built is told so. */
+/** Loads an entry point, or exits with an explanation if zkd has not been built. */
 function start(name) {
   const file = join(DIST, name);
   try {

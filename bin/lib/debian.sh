@@ -2,19 +2,19 @@
 # Packages of any Debian release, downloaded and unpacked but never installed. Sourced; nothing here writes to the machine's own
 # package database or sources, so it needs no root and cannot leave the machine half upgraded.
 
-# What several checkouts can share. test/support/machines/machine.ts has the same rule.
+# The folder that several checkouts share. bin/lib/setup/machine.js has the same rule.
 cache=${XDG_CACHE_HOME:-${HOME:-}/.cache}/zkd-setup
 if [[ $(id -u) == 0 ]]; then cache=/var/cache/zkd; fi
 cache=${ZKD_CACHE_DIR:-$cache}
 
-# The address of the Debian archive this machine already uses. Asked from apt, so that a mirror the owner chose is kept and no
-# address is written down here. Fails where there is none (Ubuntu): see private_apt.
+# Prints the address of the Debian archive that apt uses, so that a mirror of the owner's choice is kept and no address
+# is hard-coded. Fails if there is none, as on Ubuntu: see private_apt.
 debian_archive() {
   apt-get indextargets --format '$(ORIGIN) $(CODENAME) $(REPO_URI)' 'Created-By: Packages' 2>/dev/null |
     awk '$1 == "Debian" && $2 !~ /-/ { print $3; found = 1; exit } END { exit !found }'
 }
 
-# private_apt <dir> <release>: makes <dir> an apt of its own for that release's main archive, with its index read.
+# private_apt <dir> <release>: sets up a separate apt in <dir> for that release's main archive, and reads its index.
 # Only the main archive: the -updates and -security indexes of a mirror may be of another day than the packages they name.
 private_apt() {
   local dir=$1 release=$2 archive keyring=/usr/share/keyrings/debian-archive-keyring.gpg options=''
@@ -50,8 +50,8 @@ CONF
   read_index "$dir" "$release"
 }
 
-# read_index <dir> <release>: reading an index takes longer than most downloads, and several parts of a setup want the same
-# one. The first reads it and keeps it in the cache; for an hour the others take that.
+# read_index <dir> <release>: reads an index and caches it for an hour. That takes longer than most downloads, and several
+# steps of the set-up need the same index.
 read_index() {
   local dir=$1 kept=$cache/apt/$2 lock=''
   if mkdir -p "${kept%/*}" 2>/dev/null && [[ -w ${kept%/*} ]]; then
@@ -66,20 +66,20 @@ read_index() {
       rm -rf "$kept" "$kept.new"
       cp --archive "$dir/state/lists" "$kept.new"
       touch "$kept.new"
-      mv "$kept.new" "$kept" # whole or not at all
+      mv "$kept.new" "$kept" # atomic
     fi
   fi
   if [[ -n $lock ]]; then exec {lock}>&-; fi
 }
 
-# download_packages <dir> <package>...: just these, without what they depend on.
+# download_packages <dir> <package>...: downloads these packages without their dependencies.
 download_packages() {
   local dir=$1
   shift
   (cd "$dir/debs" && APT_CONFIG=$dir/apt.conf apt-get download -qq "$@")
 }
 
-# download_closure <dir> <package>...: these and all they depend on, as for an empty system.
+# download_closure <dir> <package>...: downloads these packages and all their dependencies, as for an empty system.
 download_closure() {
   local dir=$1
   shift
@@ -87,7 +87,7 @@ download_closure() {
   find "$dir/cache/archives" -maxdepth 1 -name '*.deb' -exec mv -t "$dir/debs" {} +
 }
 
-# unpack_packages <target> <file.deb>...: files only, no maintainer script runs. Two at a time: unpacking is bound by the processor.
+# unpack_packages <target> <file.deb>...: unpacks two packages at a time, and runs no maintainer scripts.
 unpack_packages() {
   local target=$1
   shift
@@ -120,7 +120,7 @@ make_root() {
   rm -rf "$root"/usr/share/{man,info,locale,lintian,bash-completion} "$root/var/cache"/*
 }
 
-# package_version <file.deb>: the upstream part of its version (3.9.3 of 3.9.3-1+deb13u1).
+# package_version <file.deb>: prints the upstream part of its version (3.9.3 of 3.9.3-1+deb13u1).
 package_version() {
   dpkg-deb --field "$1" Version | sed -e 's/^[0-9]*://' -e 's/-[^-]*$//' -e 's/+.*//'
 }

@@ -1,4 +1,4 @@
-// Makes the generated files from the built code: oclif.manifest.json, docs/exit-codes.md and docs/commands.md.
+// Generates these files from the built code: oclif.manifest.json, docs/exit-codes.md and docs/commands.md.
 // `--check` changes nothing and fails where a committed one is stale. The build must not run this: then the check
 // would compare files that were just written.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -10,8 +10,8 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (path) => (existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : '');
 
 async function manifest() {
-  // What `oclif manifest` does, less its start-up and its look for updates; a stale manifest would hide new commands,
-  // so it is ignored.
+  // This is `oclif manifest` without its slow start and its update check. It ignores the existing manifest,
+  // which would hide new commands.
   const plugin = new Plugin({
     children: [],
     errorOnManifestCreate: true,
@@ -21,7 +21,7 @@ async function manifest() {
     type: 'core',
   });
   await plugin.load();
-  // oclif reads folders at the same time and lists commands as they come.
+  // oclif reads the folders concurrently, so the order of its commands varies.
   const commands = Object.fromEntries(Object.entries(plugin.manifest.commands).sort(([a], [b]) => a.localeCompare(b)));
   return `${JSON.stringify({ ...plugin.manifest, commands }, null, 2)}\n`;
 }
@@ -33,10 +33,10 @@ async function exitCodes() {
 }
 
 /** Breaks each line of a text after at most 120 characters. */
-const wrapped = (text) => text.replace(/(?=.{121})(.{1,120}) /g, '$1\n');
+const wrap = (text) => text.replace(/(?=.{121})(.{1,120}) /g, '$1\n');
 
-const words = (id) => id.replaceAll(':', ' ');
-const plain = (text) => (text ?? '').replaceAll('<%= config.bin %>', 'zkd');
+const commandName = (id) => id.replaceAll(':', ' ');
+const expandTemplate = (text) => (text ?? '').replaceAll('<%= config.bin %>', 'zkd');
 
 function commandsOf(text) {
   return Object.values(JSON.parse(text).commands)
@@ -49,7 +49,7 @@ function usage(command) {
   const args = Object.values(command.args).map((arg) =>
     arg.required ? arg.name.toUpperCase() : `[${arg.name.toUpperCase()}]`,
   );
-  return ['zkd', words(command.id), ...args].join(' ');
+  return ['zkd', commandName(command.id), ...args].join(' ');
 }
 
 async function reference(text) {
@@ -57,7 +57,7 @@ async function reference(text) {
   const { topicVariableOf } = await import(join(root, 'dist/cli/flags/topic-variables.js'));
   const commands = commandsOf(text);
   const overview = commands.map(
-    ({ id, summary }) => `| [\`${words(id)}\`](#${id.replaceAll(':', '-')}) | ${plain(summary)} |`,
+    ({ id, summary }) => `| [\`${commandName(id)}\`](#${id.replaceAll(':', '-')}) | ${expandTemplate(summary)} |`,
   );
   const sections = commands.map((command) => {
     const flags = Object.values(command.flags)
@@ -66,19 +66,21 @@ async function reference(text) {
         const value =
           flag.type === 'option' ? ` ${flag.helpValue ?? (flag.options ? flag.options.join('|') : 'VALUE')}` : '';
         const name = `${flag.char ? `-${flag.char}, ` : ''}--${flag.allowNo ? '[no-]' : ''}${flag.name}${value}`;
-        const escape = (cell) => plain(cell).replaceAll('|', '\\|');
+        const escape = (cell) => expandTemplate(cell).replaceAll('|', '\\|');
         const variable = flag.env ? `\`${topicVariableOf(flag.env, command.id.split(':')[0])}\`` : '';
         return `| \`${escape(name)}\` | ${variable} | ${escape(flag.summary ?? flag.description)} |`;
       });
-    const examples = (command.examples ?? []).map((example) => `# ${example.description}\n${plain(example.command)}`);
+    const examples = (command.examples ?? []).map(
+      (example) => `# ${example.description}\n${expandTemplate(example.command)}`,
+    );
     return [
-      `## ${words(command.id)}`,
-      plain(command.summary),
+      `## ${commandName(command.id)}`,
+      expandTemplate(command.summary),
       `\`${usage(command)}\``,
-      wrapped(plain(command.description)),
+      wrap(expandTemplate(command.description)),
       ...(command.exits?.length > 0
         ? [
-            wrapped(
+            wrap(
               `Can also end with ${command.exits.map((name) => `${EXIT_CODES[name].number} ${name}`).join(', ')} ([codes](exit-codes.md)).`,
             ),
           ]
@@ -92,14 +94,14 @@ async function reference(text) {
     'This page is generated from the commands. `zkd help COMMAND` prints the same.',
     `A variable with a topic in its name, such as \`ZKD_CLUSTER_FILE\`, applies only to the commands of that topic. Its short name works too, but [reaches all topics](changes.md#variables).`,
   ].join('\n\n');
-  return `${[wrapped(head), `| command | what it does |\n| --- | --- |\n${overview.join('\n')}`, ...sections].join('\n\n')}\n`;
+  return `${[wrap(head), `| command | what it does |\n| --- | --- |\n${overview.join('\n')}`, ...sections].join('\n\n')}\n`;
 }
 
-const made = await manifest();
+const manifestText = await manifest();
 const files = {
-  'oclif.manifest.json': made,
+  'oclif.manifest.json': manifestText,
   'docs/exit-codes.md': await exitCodes(),
-  'docs/commands.md': await reference(made),
+  'docs/commands.md': await reference(manifestText),
 };
 const stale = Object.entries(files).filter(([path, text]) => read(path) !== text);
 if (process.argv.includes('--check')) {

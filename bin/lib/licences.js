@@ -1,4 +1,4 @@
-// The notices of the packages whose code is in the build. Their licences ask that these go with it.
+// Collects the licence notices of the bundled packages, which must be distributed with the build.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -17,7 +17,7 @@ function noticeOf(folder) {
   return `${name} ${version} (${license ?? 'see below'})\n\n${text}\n`;
 }
 
-/** `modules`: the paths of all files that were bundled. */
+/** Returns the text of all notices. `modules` has the paths of all bundled files. */
 export function licenceNotices(modules) {
   const folders = new Set(modules.flatMap((path) => PACKAGE_FOLDER.exec(path)?.[0] ?? []));
   const notices = [...new Set([...folders].map(noticeOf))].sort();

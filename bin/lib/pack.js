@@ -1,6 +1,6 @@
-// Runs before and after `npm pack`. The script "prepare" is for the sources only, and npm warns everybody who installs
-// the archive that it was not run: so the packed package.json goes without it. The original is kept aside meanwhile. If
-// packing is killed, the next `npm pack` puts it back first.
+// Runs before and after `npm pack`, to pack a package.json without the script "prepare". Only the sources need that
+// script, and npm would warn on every installation that it was not run. The original is saved meanwhile. If packing is
+// killed, the next `npm pack` restores it first.
 import { execSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +19,7 @@ if (process.env.npm_lifecycle_event === 'prepack') {
   if (prepare === undefined) throw new Error('package.json has no script "prepare"');
   mkdirSync(folder, { recursive: true });
   writeFileSync(original, text);
-  // As a whole: others may run zkd from here.
+  // Replace it atomically, because other processes may run zkd from this folder.
   writeFileSync(`${file}.part`, `${JSON.stringify({ ...JSON.parse(text), scripts }, null, 2)}\n`);
   renameSync(`${file}.part`, file);
 }

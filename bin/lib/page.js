@@ -1,4 +1,4 @@
-// Builds the page of `zkd ui` into a folder. Returns the paths of the modules in its script.
+// Builds the web UI into a folder. Returns the paths of the modules in its script.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +12,7 @@ export async function buildPage(dir) {
     input: source('main.tsx'),
     tsconfig: source('tsconfig.json'),
     platform: 'browser',
-    // Files that end with .js are compiled ahead for Node.
+    // Files with the extension .js would get a code cache for Node.
     output: { dir, entryFileNames: 'page.mjs', minify: true },
   });
   for (const file of ['index.html', 'icon.svg']) copyFileSync(source(file), join(dir, file));

@@ -1,6 +1,5 @@
-// What npm runs after it has installed the dependencies of the sources, and before it packs them, also for who installs
-// zkd from a git repository: it builds `dist`. For a global installation npm leaves out the dependencies that the build
-// needs: they are installed here.
+// Builds `dist`. npm runs this after installing the dependencies and before packing, which includes an installation
+// from a git repository. For a global installation, npm omits the dependencies of the build, so this installs them.
 import { execSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,10 +22,15 @@ const run = (command) => execSync(command, { cwd: root, env, stdio: 'inherit' })
 function undoLinkToClone() {
   const { npm_config_global_prefix: prefix, _PACOTE_NO_PREPARE_: isInnerInstall } = process.env;
   if (!prefix || isInnerInstall || !/_cacache[\\/]tmp[\\/]git-clone/.test(root)) return;
-  const place = join(prefix, 'lib/node_modules/zkd');
-  if (!existsSync(place) || !lstatSync(place).isSymbolicLink() || realpathSync(place) !== realpathSync(root)) return;
-  unlinkSync(place);
-  mkdirSync(place);
+  const packageFolder = join(prefix, 'lib/node_modules/zkd');
+  if (
+    !existsSync(packageFolder) ||
+    !lstatSync(packageFolder).isSymbolicLink() ||
+    realpathSync(packageFolder) !== realpathSync(root)
+  )
+    return;
+  unlinkSync(packageFolder);
+  mkdirSync(packageFolder);
 }
 
 undoLinkToClone();

@@ -77,7 +77,7 @@ export async function provideImages(runner, { host, wasStarted }, options) {
     let name = await findImage(image, policy);
     if (!name && mayPull) {
       name = await tryPull(runner, image, policy);
-      // Each further attempt would take the same time to fail.
+      // Another attempt would take the same time to fail.
       mayPull = name !== undefined;
     }
     if (!name) toBuild.push(image);

@@ -4,31 +4,31 @@ import ts from 'typescript';
 const MAX_LINE_LENGTH = 120;
 
 /** Words that names must not contain, with their replacements. Words that have a correct use, too, are not listed. */
-const GLOSSARY = {
-  caution: 'warn',
-  complain: 'report',
-  cure: 'fix, remedy',
-  demand: 'require',
-  doubt: 'warning',
-  further: 'additional',
-  ground: 'context',
-  inquire: 'look up',
-  inquiry: 'lookup',
-  insight: 'inspector',
-  judge: 'evaluate',
-  lack: 'missing',
-  living: 'running, current',
-  meant: 'selected',
-  outlast: 'retry',
-  patience: 'timeout',
-  refusal: 'rejection',
-  probeFailure: 'probe failure',
-  story: 'scenario',
-  talk: 'info',
-  trouble: 'error',
-  verdict: 'result',
-  wanted: 'desired, expected',
-};
+const GLOSSARY = new Map([
+  ['caution', 'warn'],
+  ['complain', 'report'],
+  ['cure', 'fix, remedy'],
+  ['demand', 'require'],
+  ['doubt', 'warning'],
+  ['further', 'additional'],
+  ['ground', 'context'],
+  ['inquire', 'look up'],
+  ['inquiry', 'lookup'],
+  ['insight', 'inspector'],
+  ['judge', 'evaluate'],
+  ['lack', 'missing'],
+  ['living', 'running, current'],
+  ['meant', 'selected'],
+  ['outlast', 'retry'],
+  ['patience', 'timeout'],
+  ['refusal', 'rejection'],
+  ['silence', 'probe failure'],
+  ['story', 'scenario'],
+  ['talk', 'info'],
+  ['trouble', 'error'],
+  ['verdict', 'result'],
+  ['wanted', 'desired, expected'],
+]);
 
 /** Fields of JSON documents and of stored data, which keep their names because they were released. */
 const RELEASED_FIELDS = new Set(['cures', 'furtherLines', 'lacking', 'wanted']);
@@ -66,8 +66,8 @@ function findLongComments(text) {
 function checkName(node) {
   if (!isDeclaredName(node) || isReleasedField(node)) return undefined;
   for (const word of splitName(node.text)) {
-    const entry = [word, word.replace(/(s|d|ed|ing)$/, '')].find((form) => Object.hasOwn(GLOSSARY, form));
-    if (entry) return `Rename "${node.text}": instead of "${entry}", use ${GLOSSARY[entry]}.`;
+    const entry = [word, word.replace(/(s|d|ed|ing)$/, '')].find((form) => GLOSSARY.has(form));
+    if (entry) return `Rename "${node.text}": instead of "${entry}", use ${GLOSSARY.get(entry)}.`;
   }
   return undefined;
 }
