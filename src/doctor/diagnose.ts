@@ -15,32 +15,32 @@ import type { Suggestion } from '../runtime/text/suggestion.js';
 
 /** Scripts rely on the ids. */
 const CHECKS: Readonly<Record<string, Check | OptionalCheck>> = {
-  checkQuorum: ensemble.checkQuorum,
+  quorum: ensemble.checkQuorum,
   log: checkLog,
   'one-ensemble': identity.checkOneEnsemble,
   'non-members': ensemble.checkNonMembers,
-  checkWrites: ensemble.checkWrites,
+  writes: ensemble.checkWrites,
   'same-data': identity.checkSameData,
-  checkElections: ensemble.checkElections,
+  elections: ensemble.checkElections,
   'catch-up': ensemble.checkCatchUp,
-  checkDisk: machine.checkDisk,
-  checkPersistence: machine.checkPersistence,
-  checkMemory: machine.checkMemory,
+  disk: machine.checkDisk,
+  persistence: machine.checkPersistence,
+  memory: machine.checkMemory,
   'file-descriptors': machine.checkFileDescriptors,
   'slow-disk': speed.checkSlowDisk,
-  checkLoad: speed.checkLoad,
-  checkConnections: clients.checkConnections,
-  checkWatches: clients.checkWatches,
+  load: speed.checkLoad,
+  connections: clients.checkConnections,
+  watches: clients.checkWatches,
   'session-timeouts': clients.checkSessionTimeouts,
-  checkEphemerals: clients.checkEphemerals,
+  ephemerals: clients.checkEphemerals,
   'tree-size': tree.checkTreeSize,
   'large-znodes': tree.checkLargeZnodes,
-  checkCounters: tree.checkCounters,
+  counters: tree.checkCounters,
   'open-access': upkeep.checkOpenAccess,
-  checkCertificates: upkeep.checkCertificates,
-  checkSecurity: upkeep.checkSecurity,
-  checkRelease: upkeep.checkRelease,
-  checkMonitoring: upkeep.checkMonitoring,
+  certificates: upkeep.checkCertificates,
+  security: upkeep.checkSecurity,
+  release: upkeep.checkRelease,
+  monitoring: upkeep.checkMonitoring,
 };
 
 export interface CheckResult<Text = Suggestion> extends Finding<Text> {
@@ -53,7 +53,7 @@ export const diagnose = (facts: Facts): CheckResult[] =>
     return finding ? [{ id, ...identity.explainBalancers(id, finding, facts) }] : [];
   });
 
-/** Adds saved logs to the check `checkLog`. They stand in for the logs that could not be read from containers. */
+/** Adds saved logs to the check `log`. They stand in for the logs that could not be read from containers. */
 export function withSavedLogs(checks: readonly CheckResult[], logs: readonly SavedLog[]): readonly CheckResult[] {
   if (logs.length === 0) return checks;
   const live = checks.find(({ id }) => id === 'log');
