@@ -5,6 +5,7 @@ import { retryDuringOutage } from '../runtime/async/retry-during-outage.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 import type { SyncOutcome } from './sync.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
 
 /** `describe` puts a change of a balancer into words. */
 export async function runAgentWithBalancers(
@@ -12,30 +13,35 @@ export async function runAgentWithBalancers(
   context: AgentContext,
   describe: (name: string, synced: SyncOutcome) => string,
 ): Promise<void> {
-  const over = new AbortController();
-  const signal = AbortSignal.any([context.signal, over.signal]);
-  const say = (level: 'info' | 'warning', message: string): void => context.log({ level, event: 'balancer', message });
+  const controller = new AbortController();
+  const signal = AbortSignal.any([context.signal, controller.signal]);
+  const report = (level: 'info' | 'warning', message: string): void =>
+    context.log({ level, event: 'balancer', message });
   const log: ReconcileLog = {
-    synced: ({ name }, synced) => say('info', describe(name, synced)),
-    failed: (name, error) => say('warning', `${name}: ${messageOf(error)}`),
-    recovered: (name) => say('info', `${name}: up to date again`),
+    synced: ({ name }, synced) => report('info', describe(name, synced)),
+    failed: (name, error) => report('warning', `${name}: ${messageOf(error)}`),
+    recovered: (name) => report('info', `${name}: up to date again`),
     // The agent already reports the state of its own session.
     connection: () => undefined,
   };
-  const onOutage = (error: unknown): void => say('warning', `load balancers are not updated yet: ${messageOf(error)}`);
+  const onOutage = (error: unknown): void =>
+    report('warning', `load balancers are not updated yet: ${messageOf(error)}`);
   let balancing: Promise<unknown> | undefined;
   // Once it has begun, it outlasts lost sessions just like the agent. Until then each new lead is another chance.
   const onLead = (session: ZooKeeperSession): void => {
     const isOutage = (): boolean => session.state !== 'expired' && session.state !== 'closed';
     balancing ??= retryDuringOutage({ signal, isOutage, onOutage }, () => identifyRegistry(session)).then(
       (registryId) => reconcileBalancers({ ...context, registryId, windowMs: session.timeoutMs, signal, log }),
-      () => (balancing = undefined),
+      (error: unknown) => {
+        logIgnoredError('The agent tries again when it next becomes the leader', error);
+        balancing = undefined;
+      },
     );
   };
   try {
     await runAgent(rules, { ...context, onLead });
   } finally {
-    over.abort();
+    controller.abort();
     await balancing;
   }
 }

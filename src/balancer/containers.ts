@@ -11,6 +11,7 @@ import { DEFAULT_IMAGE, IMAGE_VERSION_LABEL, LABEL, successorName } from './mode
 import { findSuccessor, readCertificate, readFiles, type Balancer } from './observe.js';
 import { formatPublication, readLiveSettings, type CreationSettings, type Publication } from './model/settings.js';
 import type { UpContext, UpRequest } from './up-request.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 /** How long the old container may take to finish its open requests when it is replaced. */
 const STOP_TIMEOUT_MS = 5000;
@@ -28,7 +29,8 @@ export async function createBalancer(
   request: UpRequest,
   context: UpContext,
 ): Promise<string> {
-  return createFromImage(await chooseImageId(desired.creation.image, request, context), desired, request, context);
+  const imageId = await chooseImageId(desired.creation.image, request, context);
+  return createFromImage(imageId, desired, request, context);
 }
 
 async function createFromImage(
@@ -58,9 +60,11 @@ async function createFromImage(
 }
 
 async function removeIfPresent(engine: Engine, id: string): Promise<void> {
-  await engine.removeContainer(id, { force: true, anonymousVolumes: true }).catch((error: unknown) => {
-    if (!hasReason(error, 'no-such-container')) throw error;
-  });
+  await engine
+    .removeContainer(id, { force: true, anonymousVolumes: true })
+    .catch(
+      ignoreError('The container has already been removed', { only: (error) => hasReason(error, 'no-such-container') }),
+    );
 }
 
 export function imageRequest(

@@ -54,7 +54,7 @@ export interface BalancerSummary {
  * Lists all balancers of an engine, sorted by name, including those whose HAProxy does not answer. Skips balancers that
  * are removed in the meantime, and those created by a newer zkd; calls `onNewer` for each of the latter.
  */
-export async function listBalancers(engine: Engine, onNewer: (why: ZkdError) => void): Promise<BalancerSummary[]> {
+export async function listBalancers(engine: Engine, onNewer: (error: ZkdError) => void): Promise<BalancerSummary[]> {
   const balancers = await findBalancers(engine, onNewer);
   const described = balancers.map(async (balancer) => {
     try {
@@ -118,9 +118,10 @@ async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<Ha
   try {
     const { running, memory, failedChecks } = await readStateAfterChecks(engine, container.id);
     if (!running) return unknown('HAProxy does not answer');
-    const kept = new Set(parseMemory(memory).flatMap(({ key, isHeld }) => (isHeld ? [key] : [])));
+    const heldKeys = new Set(parseMemory(memory).flatMap(({ key, isHeld }) => (isHeld ? [key] : [])));
     const used = slotsInUse(running.slots);
-    return { used, failedChecks, held: used.filter((slot) => kept.has(serverKey(slot))).length, problem: null };
+    const held = used.filter((slot) => heldKeys.has(serverKey(slot))).length;
+    return { used, failedChecks, held, problem: null };
   } catch (error) {
     return unknown(messageOf(error));
   }
@@ -131,14 +132,14 @@ export async function findNetworksToJoin(
   engine: Engine,
   { failedChecks, network }: BalancerSummary,
 ): Promise<string[]> {
-  const silent = failedChecks
+  const unreachableAddresses = failedChecks
     .filter(({ status }) => !status.startsWith('L7'))
     .map(({ server }) => server.replace(/:\d+$/, ''));
-  const networks =
-    silent.length === 0 ? [] : (await engine.listContainers({})).flatMap((container) => container.networks);
-  return [
-    ...new Set(
-      networks.filter(({ name, address }) => name !== network && silent.includes(address)).map(({ name }) => name),
-    ),
-  ];
+  if (unreachableAddresses.length === 0) return [];
+  const containers = await engine.listContainers({});
+  const names = containers
+    .flatMap((container) => container.networks)
+    .filter(({ name, address }) => name !== network && unreachableAddresses.includes(address))
+    .map(({ name }) => name);
+  return [...new Set(names)];
 }

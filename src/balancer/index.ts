@@ -3,7 +3,7 @@ export { expiryWarning, parseCertificate, type Certificate } from './model/certi
 export type { HealthCheck } from './haproxy/checks.js';
 export { listBalancers, type BalancerSummary } from './describe.js';
 export { parseCustomLines } from './model/custom-lines.js';
-export { reconcileBalancers } from './reconcile.js';
+export { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 export { DEFAULT_IMAGE, parseContainerName } from './model/names.js';
 export { getBalancer, planRemoval } from './remove.js';
 export {

@@ -36,16 +36,10 @@ export function planHaproxyChange(
   const settings = { ...desired.settings, slots: count };
   const slots = assignSlots(current.slots, desired.servers, count);
   const configuration = formatConfiguration(settings, slots, desired.service);
-  const reason =
-    count !== current.slots.length
-      ? 'slots'
-      : reloadRelevantPart(configuration) === reloadRelevantPart(current.configuration)
-        ? null
-        : 'shape';
+  const reason = findReloadReason(current, count, configuration);
   const commands = reason === null ? runtimeCommands(current.slots, slots, backendOf(settings)) : [];
-  const isNoted = configuration === current.configuration;
   return {
-    kind: reason !== null ? 'reload' : commands.length > 0 ? 'runtime' : isNoted ? 'nothing' : 'note',
+    kind: classifyChange(reason, commands, configuration !== current.configuration),
     commands,
     slots,
     configuration,
@@ -54,12 +48,29 @@ export function planHaproxyChange(
   };
 }
 
+function findReloadReason(current: CurrentState, count: number, configuration: string): HaproxyPlan['reason'] {
+  if (count !== current.slots.length) return 'slots';
+  return reloadRelevantPart(configuration) === reloadRelevantPart(current.configuration) ? null : 'shape';
+}
+
+function classifyChange(
+  reloadReason: HaproxyPlan['reason'],
+  commands: readonly string[],
+  hasFileChanged: boolean,
+): HaproxyPlan['kind'] {
+  if (reloadReason !== null) return 'reload';
+  if (commands.length > 0) return 'runtime';
+  return hasFileChanged ? 'note' : 'nothing';
+}
+
 /**
  * The number of slots never shrinks. It grows to twice the number of servers, so that further servers need no reload.
  */
 function slotCount(now: number, needed: number, requested: number): number {
   const min = Math.max(now, requested);
-  return needed <= min ? min : Math.max(needed, Math.min(MAX_SLOTS, 2 ** Math.ceil(Math.log2(needed * 2))));
+  if (needed <= min) return min;
+  const powerOfTwo = 2 ** Math.ceil(Math.log2(needed * 2));
+  return Math.max(needed, Math.min(MAX_SLOTS, powerOfTwo));
 }
 
 /** Servers keep their slots. New servers get free slots first, then slots of servers that are removed. */

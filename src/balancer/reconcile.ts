@@ -56,9 +56,13 @@ export async function reconcileBalancers(request: ReconcileRequest): Promise<voi
 /** A registry root that is being watched, and its last known content. */
 interface WatchedRoot {
   readonly controller: AbortController;
-  readonly done: Promise<void>;
+  done: Promise<void>;
   view: RegistryView | undefined;
 }
+
+/** The names under which failures are logged if they do not concern a single balancer. */
+const ENGINE_SUBJECT = 'the engine';
+const REGISTRY_SUBJECT = 'the registry';
 
 class Reconciler {
   readonly #request: ReconcileRequest;
@@ -118,16 +122,16 @@ class Reconciler {
     this.#lastPassAtMs = Date.now();
     try {
       const all = await findBalancers(engine);
-      this.#reportRecovery('the engine');
-      const own = all.filter((balancer) => balancer.creation.registry.id === registryId && isSelected(balancer));
-      this.#followRoots(new Set(own.map(({ creation }) => creation.registry.root)));
-      for (const name of this.#lastErrors.keys())
-        if (name !== 'the registry' && !own.some((balancer) => balancer.name === name)) this.#lastErrors.delete(name);
-      for (const balancer of own) this.#start(balancer);
+      this.#reportRecovery(ENGINE_SUBJECT);
+      const selected = all.filter((balancer) => balancer.creation.registry.id === registryId && isSelected(balancer));
+      this.#followRoots(new Set(selected.map(({ creation }) => creation.registry.root)));
+      const activeNames = new Set([REGISTRY_SUBJECT, ...selected.map(({ name }) => name)]);
+      for (const name of this.#lastErrors.keys()) if (!activeNames.has(name)) this.#lastErrors.delete(name);
+      for (const balancer of selected) this.#start(balancer);
     } catch (error) {
       if (signal.aborted) return;
-      this.#reportFailure('the engine', error);
-      this.#nextPassAtMs.set('the engine', Date.now() + RETRY_MS);
+      this.#reportFailure(ENGINE_SUBJECT, error);
+      this.#nextPassAtMs.set(ENGINE_SUBJECT, Date.now() + RETRY_MS);
     }
   }
 
@@ -144,7 +148,8 @@ class Reconciler {
     this.#reconciling.add(id);
     void this.#reconcile(balancer).then((againAtMs) => {
       this.#reconciling.delete(id);
-      this.#nextPassAtMs.set(id, this.#pending.delete(id) ? Date.now() : againAtMs);
+      const isPending = this.#pending.delete(id);
+      this.#nextPassAtMs.set(id, isPending ? Date.now() : againAtMs);
       this.#loop.reschedule();
     });
   }
@@ -215,7 +220,8 @@ class Reconciler {
       if (this.#roots.has(root)) continue;
       const controller = new AbortController();
       const watched: WatchedRoot = { controller, view: undefined, done: Promise.resolve() };
-      this.#roots.set(root, Object.assign(watched, { done: this.#followRoot(root, watched) }));
+      watched.done = this.#followRoot(root, watched);
+      this.#roots.set(root, watched);
     }
   }
 
@@ -226,7 +232,7 @@ class Reconciler {
   async #followRoot(root: string, watched: WatchedRoot): Promise<void> {
     const { open, log } = this.#request;
     const signal = AbortSignal.any([this.#request.signal, watched.controller.signal]);
-    const onOutage = (error: unknown): void => this.#reportFailure('the registry', error);
+    const onOutage = (error: unknown): void => this.#reportFailure(REGISTRY_SUBJECT, error);
     await retryUntilAborted({ signal, isOutage: () => true, onOutage }, async (recovered) => {
       for await (const view of followRegistry({ root }, { open, signal, onConnection: log.connection })) {
         recovered();
@@ -237,7 +243,7 @@ class Reconciler {
           this.#serverContainers.set(serverKey({ address, port }), containerId);
           this.#addressOwners.set(address, containerId);
         }
-        this.#reportRecovery('the registry');
+        this.#reportRecovery(REGISTRY_SUBJECT);
         this.#loop.wake();
       }
     });
@@ -257,8 +263,8 @@ class Reconciler {
     for (const [key, id] of this.#serverContainers)
       if (!registered.has(id) && !this.#observer.find(id)) this.#serverContainers.delete(key);
     for (const [address, id] of this.#addressOwners) if (!registered.has(id)) this.#addressOwners.delete(address);
-    const desired = new Set([...this.#serverContainers.values(), ...this.#observer.ids]);
-    for (const id of this.#localContainers) if (!desired.has(id)) this.#localContainers.delete(id);
+    const referenced = new Set([...this.#serverContainers.values(), ...this.#observer.ids]);
+    for (const id of this.#localContainers) if (!referenced.has(id)) this.#localContainers.delete(id);
   }
 }
 
@@ -277,10 +283,6 @@ function findServiceInstances(
   const path = servicePath(root, service);
   if (denied.some((deniedPath) => deniedPath === root || deniedPath === path || deniedPath.startsWith(`${path}/`)))
     return undefined;
-  return selectBalanced(
-    joinContainers(
-      instances.filter((instance) => instance.service === service),
-      undefined,
-    ),
-  );
+  const serviceInstances = instances.filter((instance) => instance.service === service);
+  return selectBalanced(joinContainers(serviceInstances, undefined));
 }

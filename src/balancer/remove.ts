@@ -57,7 +57,7 @@ export async function planRemoval(
   const successor = await findSuccessor(engine, name, creation.service);
   const names = successor ? [name, successor.name] : [name];
   return {
-    steps: names.map((one) => `remove container ${one}`),
+    steps: names.map((containerName) => `remove container ${containerName}`),
     preview: () => undefined,
     async apply() {
       await engine.removeContainer(container.id, { force: options.force, anonymousVolumes: true });

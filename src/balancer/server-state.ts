@@ -26,10 +26,14 @@ export async function readServerState(
   const hosts = parseHosts(memory);
   const owners = parseContainerIds(configuration);
   const servers = slotsInUse(running.slots).map((slot) => ({ ...slot, container: owners.get(slot.name) }));
-  const own = servers.filter((server) => isServerOf(serving, server, hosts));
-  const unidentified = servers.filter((server) => server.container === undefined && !own.includes(server));
-  const found = { balancer: name, unidentifiedPorts: unidentified.map(({ port }) => port) };
-  if (own.length > 0) return { ...found, state: own.every(({ isUp }) => isUp) ? 'up' : 'down', connections: 0 };
-  const open = (await readConnections(engine, container.id)) ?? [];
-  return { ...found, state: 'absent', connections: open.filter((peer) => isServerOf(serving, peer, hosts)).length };
+  const matching = servers.filter((server) => isServerOf(serving, server, hosts));
+  const unidentified = servers.filter((server) => server.container === undefined && !matching.includes(server));
+  const common = { balancer: name, unidentifiedPorts: unidentified.map(({ port }) => port) };
+  if (matching.length > 0) {
+    const state = matching.every(({ isUp }) => isUp) ? 'up' : 'down';
+    return { ...common, state, connections: 0 };
+  }
+  const allConnections = (await readConnections(engine, container.id)) ?? [];
+  const connections = allConnections.filter((peer) => isServerOf(serving, peer, hosts)).length;
+  return { ...common, state: 'absent', connections };
 }

@@ -70,7 +70,7 @@ const MAX_ATTEMPTS = 5;
 export async function syncBalancer(engine: Engine, request: SyncRequest): Promise<SyncOutcome> {
   const lookups = await lookUpAddresses(engine, request);
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
-    const { decided: decision, settings, synced } = await planSync(engine, request, lookups);
+    const { decision, settings, synced } = await planSync(engine, request, lookups);
     if (await applyWithHealthChecks(engine, request, decision, settings)) return synced;
   }
   const { name } = request;
@@ -103,7 +103,7 @@ async function planSync(
   engine: Engine,
   request: SyncRequest,
   { names, answers, containers }: AddressLookups,
-): Promise<{ readonly decided: SyncDecision; readonly settings: LiveSettings; readonly synced: SyncOutcome }> {
+): Promise<{ readonly decision: SyncDecision; readonly settings: LiveSettings; readonly synced: SyncOutcome }> {
   const instances = containers.present(request.instances);
   const state = await readHaproxyState(engine, request.containerId);
   const { running } = state;
@@ -129,15 +129,10 @@ async function planSync(
     ended: new Set([...(request.ended ?? []), ...containers.taken(present), ...listDrainedKeys(instances, hosts)]),
   };
   const held: HoldDecision = only ? { kept: [], memory, untilMs: null } : decideHold(holdInput);
-  const plan = planHaproxyChange(
-    { slots: running.slots, configuration: state.configuration },
-    {
-      servers: [...untouched, ...selected, ...held.kept],
-      settings,
-      service: request.service,
-    },
-  );
-  return { decided: { state, hosts, held, plan }, settings, synced: { ...summaryOf(plan, held), leftOut } };
+  const current = { slots: running.slots, configuration: state.configuration };
+  const desiredServers = [...untouched, ...selected, ...held.kept];
+  const plan = planHaproxyChange(current, { servers: desiredServers, settings, service: request.service });
+  return { decision: { state, hosts, held, plan }, settings, synced: { ...summaryOf(plan, held), leftOut } };
 }
 
 const summaryOf = (plan: HaproxyPlan, { kept, untilMs }: HoldDecision): Omit<SyncOutcome, 'leftOut'> => ({
@@ -166,18 +161,17 @@ async function applyWithHealthChecks(
 ): Promise<RunningState | undefined> {
   const { state, plan } = decision;
   const servers = plan.slots.filter((server) => server !== null);
-  const up = new Set(state.running?.slots.filter(({ isUp }) => isUp).map(serverKey));
-  const checked = servers.filter((server) => up.has(serverKey(server)));
-  if (plan.kind !== 'reload' || checked.length === servers.length) return apply(engine, request, decision);
+  const upKeys = new Set(state.running?.slots.filter(({ isUp }) => isUp).map(serverKey));
+  const healthy = servers.filter((server) => upKeys.has(serverKey(server)));
+  if (plan.kind !== 'reload' || healthy.length === servers.length) return apply(engine, request, decision);
   const desired = { settings: { ...settings, slots: plan.slots.length }, service: request.service };
-  const step = (from: RunningState, some: typeof servers) =>
-    apply(engine, request, {
-      ...decision,
-      state: from,
-      plan: planHaproxyChange({ ...from, slots: from.running?.slots ?? [] }, { ...desired, servers: some }),
-    });
-  const reloaded = await step(state, checked);
-  return reloaded && step(reloaded, servers);
+  const applyServers = (from: RunningState, subset: readonly Server[]): Promise<RunningState | undefined> => {
+    const current = { configuration: from.configuration, slots: from.running?.slots ?? [] };
+    const subsetPlan = planHaproxyChange(current, { ...desired, servers: subset });
+    return apply(engine, request, { ...decision, state: from, plan: subsetPlan });
+  };
+  const reloaded = await applyServers(state, healthy);
+  return reloaded && applyServers(reloaded, servers);
 }
 
 /** Returns the new state; undefined if another process changed the balancer since its state was read. */
@@ -199,7 +193,7 @@ async function apply(
   });
   if (outcome.kind === 'stale') return undefined;
   if (outcome.kind !== 'done')
-    throw findCustomLineError(outcome.words, configuration) ?? changeFailedError(name, outcome);
+    throw findCustomLineError(outcome.output, configuration) ?? changeFailedError(name, outcome);
   if (slotsMatch(outcome.state.running?.slots ?? [], plan.slots)) return outcome.state;
   throw new ZkdError('failure', `HAProxy of balancer "${name}" did not accept all servers`, {
     details: { balancer: name },
@@ -213,20 +207,18 @@ function noResponseError(name: string): ZkdError {
   });
 }
 
-function changeFailedError(name: string, { kind, words }: Extract<ChangeOutcome, { words: string }>): ZkdError {
-  const what = {
+function changeFailedError(name: string, { kind, output }: Extract<ChangeOutcome, { output: string }>): ZkdError {
+  const description = {
     refused: 'rejected its new configuration, and continues with the current one',
     failed: 'did not start with its new configuration, and continues with the previous one',
     unproven:
       'did not start with its new configuration, and zkd cannot confirm that it continues with the previous one',
   }[kind];
-  const [first = ''] = words
-    .split('\n')
-    .filter((line) => line.includes('ALERT'))
-    .concat(words.split('\n'));
-  return new ZkdError('failure', `HAProxy of balancer "${name}" ${what}: ${first.trim()}`, {
-    // What was refused beforehand is not in the log.
+  const lines = output.split('\n');
+  const cause = lines.find((line) => line.includes('ALERT')) ?? lines[0] ?? '';
+  return new ZkdError('failure', `HAProxy of balancer "${name}" ${description}: ${cause.trim()}`, {
+    // A configuration that fails the check is never loaded, so the log has nothing about it.
     suggestions: kind === 'refused' ? [] : [cmd`docker logs ${name}`],
-    details: { balancer: name, reason: kind, words },
+    details: { balancer: name, reason: kind, words: output },
   });
 }

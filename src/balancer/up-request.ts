@@ -1,11 +1,10 @@
 /** The request, context and result of `lb up`. */
-import type { Engine } from '../engine/index.js';
-import type { StepObserver } from '../runtime/step-observer.js';
 import type { AddressedRegistration } from '../registry/index.js';
 import type { Certificate } from './model/certificate.js';
 import type { BalancerSummary } from './describe.js';
 import type { FollowedRegistry, LiveSettings, Publication } from './model/settings.js';
 import type { SyncOutcome } from './sync.js';
+import type { ActionContext } from '../action-context.js';
 
 export interface UpRequest {
   readonly service: string;
@@ -28,12 +27,9 @@ export interface UpRequest {
   readonly windowMs: number;
 }
 
-export interface UpContext {
-  readonly engine: Engine;
+export interface UpContext extends Pick<ActionContext, 'engine' | 'signal' | 'observer'> {
   /** Reads the usable instances of the service, as currently registered. */
   readonly instances: () => Promise<readonly AddressedRegistration[]>;
-  readonly signal: AbortSignal;
-  readonly observer: StepObserver;
 }
 
 export interface UpResult {

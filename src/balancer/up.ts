@@ -34,6 +34,7 @@ import {
   type ContainerStep,
 } from './up-decisions.js';
 import type { UpContext, UpRequest, UpResult } from './up-request.js';
+import { step } from '../runtime/step-observer.js';
 
 /**
  * Creates or updates a balancer. Safe to repeat, also after it was killed at any point. Rejects with `conflict` if the
@@ -52,8 +53,8 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
   const files = await buildInitialFiles({ ...request, network, settings, existing }, context);
   const { certificate } = request;
   const desired = { name, creation, ...files, certificate };
-  const step = chooseContainerStep(name, existing, creation);
-  const id = await ensureContainer(step, desired, request, context);
+  const containerStep = chooseContainerStep(name, existing, creation);
+  const id = await ensureContainer(containerStep, desired, request, context);
   signal.throwIfAborted();
   const servers = await syncBalancer(engine, {
     name,
@@ -66,9 +67,9 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
     windowMs: request.windowMs,
   });
   const lines =
-    step.action === 'keep'
+    containerStep.action === 'keep'
       ? [...describeServerChanges(servers), ...describeSettingsChange(before, settings, servers)]
-      : [step.text, ...describeServerChanges(servers)];
+      : [containerStep.text, ...describeServerChanges(servers)];
   const container = await engine.findContainer(id);
   const balancer = container && asBalancer(container);
   if (!balancer)
@@ -120,42 +121,35 @@ export async function buildInitialFiles(
 
 /** Makes sure that a container with these settings runs, and returns its id. */
 async function ensureContainer(
-  step: ContainerStep,
+  containerStep: ContainerStep,
   desired: DesiredBalancer,
   request: UpRequest,
   context: UpContext,
 ): Promise<string> {
-  const { engine, observer, signal } = context;
-  if (step.action === 'keep') {
-    const { id } = step.existing.container;
+  const { engine, signal } = context;
+  if (containerStep.action === 'keep') {
+    const { id } = containerStep.existing.container;
     await waitForHaproxy(engine, desired.name, id, { timeoutMs: request.timeoutMs, signal });
     return id;
   }
-  observer.start(step.text);
-  try {
-    const id = await changeContainer(step, desired, request, context);
-    observer.end(step.text, 'done');
-    return id;
-  } catch (error) {
-    observer.end(step.text, 'failed');
-    throw error;
-  }
+  return step(context, containerStep.text, () => changeContainer(containerStep, desired, request, context));
 }
 
 async function changeContainer(
-  step: ContainerStep,
+  containerStep: ContainerStep,
   desired: DesiredBalancer,
   request: UpRequest,
   context: UpContext,
 ): Promise<string> {
-  if (step.action === 'create') {
+  if (containerStep.action === 'create') {
     return createBalancer(desired, request, context).catch(async (error: unknown) => {
       // Another zkd, with another registry, was faster. This says whose the container is.
       if (hasReason(error, 'name-taken')) await findMatchingBalancer(context.engine, desired.name, request);
       throw error;
     });
   }
-  if (step.action === 'replace') return replaceBalancer(step.existing, desired, request, context);
-  await resumeBalancer(step.existing, desired, request, context);
-  return step.existing.container.id;
+  const { existing } = containerStep;
+  if (containerStep.action === 'replace') return replaceBalancer(existing, desired, request, context);
+  await resumeBalancer(existing, desired, request, context);
+  return existing.container.id;
 }

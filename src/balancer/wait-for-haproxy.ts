@@ -1,10 +1,11 @@
 /** Waits until HAProxy answers in a container that has just been started. */
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
-import { retryUntil } from '../runtime/async/retry-until.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import { findCustomLineError } from './model/custom-lines.js';
 import { readHaproxyState } from './haproxy/inside.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
+import { waitUntil } from '../runtime/async/retry-until.js';
 
 export interface WaitOptions {
   readonly timeoutMs: number;
@@ -26,12 +27,13 @@ export async function waitForHaproxy(
   { timeoutMs, signal }: WaitOptions,
   configuration = '',
 ): Promise<void> {
-  const answers = async (): Promise<true | undefined> => {
+  const isResponding = async (): Promise<boolean> => {
     try {
-      return (await readHaproxyState(engine, id)).running && true;
+      const { running } = await readHaproxyState(engine, id);
+      return running !== undefined;
     } catch (error) {
       if (!hasReason(error, 'not-running', 'no-answer')) throw error;
-      if (!(await hasExited(engine, id))) return undefined;
+      if (!(await hasExited(engine, id))) return false;
       const lines = await readLogTail(engine, id);
       const message = `HAProxy of balancer "${name}" stops right after its start: ${selectErrorLine(lines)}`;
       throw (
@@ -40,15 +42,10 @@ export async function waitForHaproxy(
       );
     }
   };
-  if (await retryUntil(answers, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
-  throw new ZkdError(
-    'timeout',
-    `HAProxy of balancer "${name}" does not answer within ${timeoutMs / 1000} s: ${selectErrorLine(await readLogTail(engine, id))}`,
-    {
-      suggestions: [cmd`docker logs ${name}`],
-      details: { balancer: name },
-    },
-  );
+  if (await waitUntil(isResponding, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  const errorLine = selectErrorLine(await readLogTail(engine, id));
+  const message = `HAProxy of balancer "${name}" does not answer within ${timeoutMs / 1000} s: ${errorLine}`;
+  throw new ZkdError('timeout', message, { suggestions: [cmd`docker logs ${name}`], details: { balancer: name } });
 }
 
 async function hasExited(engine: Engine, id: string): Promise<boolean> {
@@ -60,8 +57,8 @@ async function readLogTail(engine: Engine, id: string): Promise<string[]> {
   const lines: string[] = [];
   try {
     for await (const { line } of engine.logs(id, { tail: LOG_TAIL_LINES })) lines.push(line);
-  } catch {
-    // The error message works without the log.
+  } catch (error) {
+    logIgnoredError('The error message is useful without the log', error);
   }
   return lines;
 }

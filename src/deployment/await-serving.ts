@@ -1,6 +1,7 @@
 /** Waits until an instance is registered and passes its checks. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import type { ServerState } from '../balancer/index.js';
 import { ZkdError } from '../errors.js';
 import { awaitRegistered, readLogTail, SERVICE_LABEL } from '../registry/index.js';
 import { retryUntil } from '../runtime/async/retry-until.js';
@@ -12,6 +13,7 @@ import {
   type DeploymentContext,
   type Instance,
 } from './instance.js';
+import { logIgnoredError } from '../runtime/ignore-error.js';
 
 /** A program that cannot work usually ends within this time. */
 const STABILITY_PERIOD_MS = 2000;
@@ -22,67 +24,93 @@ const BALANCER_PROBLEMS = {
   unknown: 'cannot be checked by',
 };
 
+/** How zkd decides whether a registered instance is ready. */
+interface ReadinessChecks {
+  readonly instance: Instance;
+  readonly queryBalancers: () => Promise<ServerState[]>;
+  /** Whether the instance has to accept a connection on its port. */
+  readonly needsPort: boolean;
+  /** The earliest time at which the instance can count as ready. */
+  readonly stableAt: number;
+}
+
 /**
- * Rejects with `timeout` if the instance does not become ready. `mustAccept` is for a new container: it tells whether
- * one without any check has to accept connections from here.
+ * Waits until the instance is registered and ready, and rejects with `timeout` otherwise. `mustAccept` is passed only
+ * for a new container. It returns whether a container without any check has to accept connections from this machine.
  */
 export async function awaitServing(
-  { container: { id, name, restarts }, services }: Instance,
+  { container, services }: Instance,
   context: DeploymentContext,
   mustAccept?: () => Promise<boolean>,
 ): Promise<void> {
-  const { engine, session, observer, signal, timeoutMs } = context;
+  const { engine, session, signal, timeoutMs } = context;
+  const { id, name, restarts } = container;
+  const isRestartFatal = mustAccept !== undefined;
   for (const service of services)
-    await awaitRegistered(session, engine, {
-      ...context,
-      service,
-      containers: [id],
-      isRestartFatal: mustAccept !== undefined,
-    });
-  const instance = await findInstance(id, context);
-  const queryBalancers =
-    instance.registrations.every(({ weight }) => weight === 0) && instance.registrations.length > 0
-      ? async () => []
-      : await createBalancerQuery(instance, ({ state }) => state === 'absent', context);
-  const isUnchecked =
-    mustAccept !== undefined && instance.container.health === null && (await queryBalancers()).length === 0;
-  const needsPort = isUnchecked && (await mustAccept());
-  if (isUnchecked && !needsPort)
-    observer.warn(`${name} has no health check and no balancer here: zkd only sees that it runs`);
-  const stableAt = performance.now() + (isUnchecked ? Math.min(STABILITY_PERIOD_MS, timeoutMs) : 0);
+    await awaitRegistered(session, engine, { ...context, service, containers: [id], isRestartFatal });
+  const checks = await selectChecks(container, context, mustAccept);
   let cause = '';
-  const look = async (): Promise<boolean | undefined> => {
-    const lacking = (await queryBalancers()).flatMap(({ state, balancer }) =>
-      state === 'up' ? [] : `it ${BALANCER_PROBLEMS[state]} balancer "${balancer}"`,
-    );
-    if (needsPort && !(await acceptsConnections(instance))) lacking.push('it accepts no connection on its port');
-    const now = await engine.findContainer(id);
-    if (now?.state !== 'running' || now.restarts > restarts) {
-      cause = `it has ended${now?.exitCode ? ` with exit code ${now.exitCode}` : ''}`;
-      return false;
+  const poll = async (): Promise<'ready' | 'exited' | undefined> => {
+    const problems = await runChecks(checks);
+    const current = await engine.findContainer(id);
+    if (current?.state !== 'running' || current.restarts > restarts) {
+      cause = current?.exitCode ? `it has ended with exit code ${current.exitCode}` : 'it has ended';
+      return 'exited';
     }
-    if (now.health === 'unhealthy' && now.labels[SERVICE_LABEL.health] !== 'ignore') lacking.push('it is unhealthy');
-    cause = `after ${formatDurationMs(timeoutMs)}, ${lacking.join(', and ')}`;
-    return (lacking.length === 0 && performance.now() >= stableAt) || undefined;
+    const isHealthIgnored = current.labels[SERVICE_LABEL.health] === 'ignore';
+    if (current.health === 'unhealthy' && !isHealthIgnored) problems.push('it is unhealthy');
+    cause = `after ${formatDurationMs(timeoutMs)}, ${problems.join(', and ')}`;
+    return problems.length === 0 && performance.now() >= checks.stableAt ? 'ready' : undefined;
   };
-  if (await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
+  const outcome = await retryUntil(poll, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  if (outcome === 'ready') return;
   const log = await readLogTail(engine, id);
-  throw new ZkdError(
-    'timeout',
-    [`Container "${name}" is not ready: ${cause}`, ...log.map((line) => `  | ${line}`)].join('\n'),
-    {
-      details: { lacking: [{ container: name, cause, log }] },
-    },
-  );
+  const lines = [`Container "${name}" is not ready: ${cause}`, ...log.map((line) => `  | ${line}`)];
+  throw new ZkdError('timeout', lines.join('\n'), { details: { lacking: [{ container: name, cause, log }] } });
 }
 
-export async function acceptsConnections({ registrations: [at] }: Instance): Promise<boolean> {
-  if (!at) return false;
-  const socket = connect(at.port, at.address);
-  return once(socket, 'connect', { signal: AbortSignal.timeout(1000) })
-    .then(
-      () => true,
-      () => false,
-    )
-    .finally(() => socket.destroy());
+async function selectChecks(
+  { id, name }: Instance['container'],
+  context: DeploymentContext,
+  mustAccept: (() => Promise<boolean>) | undefined,
+): Promise<ReadinessChecks> {
+  const instance = await findInstance(id, context);
+  const { registrations, container } = instance;
+  // An instance with a weight of 0 never becomes a server of a balancer.
+  const hasZeroWeight = registrations.length > 0 && registrations.every(({ weight }) => weight === 0);
+  const queryBalancers = hasZeroWeight
+    ? async () => []
+    : await createBalancerQuery(instance, ({ state }) => state === 'absent', context);
+  const isUnchecked = mustAccept !== undefined && container.health === null && (await queryBalancers()).length === 0;
+  const needsPort = isUnchecked && (await mustAccept());
+  if (isUnchecked && !needsPort)
+    context.observer.warn(`${name} has no health check and no balancer here: zkd only sees that it runs`);
+  const stabilityMs = isUnchecked ? Math.min(STABILITY_PERIOD_MS, context.timeoutMs) : 0;
+  return { instance, queryBalancers, needsPort, stableAt: performance.now() + stabilityMs };
+}
+
+/** Checks the balancers and the port, and returns the problems. */
+async function runChecks({ instance, queryBalancers, needsPort }: ReadinessChecks): Promise<string[]> {
+  const states = await queryBalancers();
+  const problems = states.flatMap(({ state, balancer }) =>
+    state === 'up' ? [] : `it ${BALANCER_PROBLEMS[state]} balancer "${balancer}"`,
+  );
+  if (needsPort && !(await acceptsConnections(instance))) problems.push('it accepts no connection on its port');
+  return problems;
+}
+
+/** Returns whether this machine can connect to the first registered address of the instance within one second. */
+export async function acceptsConnections({ registrations }: Instance): Promise<boolean> {
+  const [registration] = registrations;
+  if (!registration) return false;
+  const socket = connect(registration.port, registration.address);
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(1000) });
+    return true;
+  } catch (error) {
+    logIgnoredError('A failed connection is the result of this check', error);
+    return false;
+  } finally {
+    socket.destroy();
+  }
 }

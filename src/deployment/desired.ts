@@ -55,8 +55,8 @@ function comparableOf({ imageId, spec: { labels, memoryBytes, cpus, restart } }:
   return { imageId, digests: readDigests(labels), memoryBytes, cpus, restart };
 }
 
-export const isSameRevision = (one: Revision, other: Revision): boolean =>
-  isDeepStrictEqual(comparableOf(one), comparableOf(other));
+export const isSameRevision = (a: Revision, b: Revision): boolean =>
+  isDeepStrictEqual(comparableOf(a), comparableOf(b));
 
 /** Returns the specification, with the image's id if its tag has moved. Rejects if the image is gone. */
 export async function pinImage(engine: Engine, { spec, imageId }: Revision): Promise<ContainerSpec> {
@@ -75,22 +75,26 @@ export function desiredAfterUpdate(
   all: readonly Revision[],
 ): DesiredContainers {
   const { service, name, image, changes } = update;
-  const present = all.filter((one) => name === undefined || nameOf(one) === name || seriesOf(nameOf(one)) === name);
+  const isSelected = (candidate: string): boolean =>
+    name === undefined || candidate === name || seriesOf(candidate) === name;
+  const present = all.filter((revision) => isSelected(nameOf(revision)));
   const [first] = present;
   if (!first)
     throw new ZkdError('not-found', `Service "${service}" has no container named "${name}"`, {
       suggestions: [cmd`zkd containers ls ${service}`],
       details: { service },
     });
-  const names = desiredNames(update, present.map(nameOf));
-  const isSingle = changes.set.id === undefined && !changes.set.ports?.length && update.replicas === undefined;
-  const revisions = names.map((one): Revision => {
-    const model = present.find((other) => nameOf(other) === one) ?? first;
-    // Existing containers may each have their own port or id. Only one that they would share is a mistake.
-    const spec = changeSettings({ ...model.spec, name: one }, changes, isSingle ? 1 : names.length);
-    return image === undefined ? { ...model, spec } : { spec: withImage(spec, image, digest(image)), imageId };
+  const presentNames = present.map(nameOf);
+  const names = desiredNames(update, presentNames);
+  // Existing containers may each have their own host port or id. These are invalid only if several would share one.
+  const mayShareValues = changes.set.id !== undefined || !!changes.set.ports?.length || update.replicas !== undefined;
+  const replicasToValidate = mayShareValues ? names.length : 1;
+  const revisions = names.map((containerName): Revision => {
+    const template = present.find((revision) => nameOf(revision) === containerName) ?? first;
+    const spec = changeSettings({ ...template.spec, name: containerName }, changes, replicasToValidate);
+    return image === undefined ? { ...template, spec } : { spec: withImage(spec, image, digest(image)), imageId };
   });
-  return { revisions, removed: present.map(nameOf).filter((one) => !names.includes(one)) };
+  return { revisions, removed: presentNames.filter((presentName) => !names.includes(presentName)) };
 }
 
 /** The names are those of `containers run`, so that repeating it with the new number changes nothing. */
@@ -103,7 +107,7 @@ function desiredNames({ service, name, replicas }: Update, present: readonly str
       'usage',
       `--replicas requires --name, because the containers of "${service}" have different names`,
       {
-        suggestions: allSeries.map((one) => `--name ${one}`),
+        suggestions: allSeries.map((candidate) => `--name ${candidate}`),
       },
     );
   return containerNames({ service, name: series === service ? undefined : series, replicas });
@@ -121,8 +125,9 @@ export function desiredAfterUndo(
       details: { service },
     });
   const names = present.map(nameOf);
+  const isRestored = (name: string): boolean => names.includes(name) || history.removed.includes(name);
   return {
-    revisions: history.previous.filter((one) => names.includes(nameOf(one)) || history.removed.includes(nameOf(one))),
+    revisions: history.previous.filter((revision) => isRestored(nameOf(revision))),
     removed: history.added.filter((name) => names.includes(name)),
   };
 }

@@ -2,10 +2,10 @@
 import { isUp, type Engine } from '../engine/index.js';
 import { hasCode, messageOf } from '../errors.js';
 import { SERVICE_LABEL } from '../registry/index.js';
-import { retryUntil } from '../runtime/async/retry-until.js';
 import { executeChange, type ChangeOptions } from '../runtime/change.js';
 import { planDrain } from './drain.js';
 import { findInstance, POLL_INTERVAL_MS, type DeploymentContext } from './instance.js';
+import { waitUntil } from '../runtime/async/retry-until.js';
 
 /** A drain is a step of a rollout that is already being applied. */
 const WITHIN_ROLLOUT: ChangeOptions = { dryRun: false, yes: true };
@@ -22,7 +22,8 @@ export async function drainAndStop(
   const { engine, observer } = context;
   const container = await engine.findContainer(id);
   if (!container || !isUp(container)) return;
-  const fixedRecords = SERVICE_LABEL.id in container.labels ? (await findInstance(id, context)).registrations : [];
+  const hasFixedId = SERVICE_LABEL.id in container.labels;
+  const fixedRecords = hasFixedId ? (await findInstance(id, context)).registrations : [];
   const drain = await planDrain(id, context, 'replaced');
   await executeChange(drain, WITHIN_ROLLOUT).catch((error: unknown) => {
     if (!hasCode(error, 'timeout')) throw error;
@@ -38,6 +39,6 @@ export const stopWithTimeout = (id: string, timeoutMs: number | undefined, engin
 
 /** An agent that finds the path of a fixed id taken does not register the next container until its next resync. */
 async function awaitRemoval(path: string, { session, signal, timeoutMs }: DeploymentContext): Promise<void> {
-  const isRemoved = async (): Promise<true | undefined> => !(await session.exists(path)) || undefined;
-  await retryUntil(isRemoved, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  const isRemoved = async (): Promise<boolean> => !(await session.exists(path));
+  await waitUntil(isRemoved, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
 }

@@ -3,7 +3,6 @@ import type { ServerState } from '../balancer/index.js';
 import { readConnections } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import { planDrainMark, SERVICE_LABEL } from '../registry/index.js';
-import { retryUntil } from '../runtime/async/retry-until.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { formatDurationMs } from '../runtime/text/quantities.js';
 import { cmd } from '../runtime/text/suggestion.js';
@@ -15,6 +14,9 @@ import {
   type DeploymentContext,
   type Instance,
 } from './instance.js';
+import { step } from '../runtime/step-observer.js';
+import { waitUntil } from '../runtime/async/retry-until.js';
+import { formatCount } from '../runtime/text/plural.js';
 
 export interface DrainResult {
   readonly container: string;
@@ -51,49 +53,55 @@ export async function planUndrain(name: string, context: DeploymentContext): Pro
   return { ...(await planMark(instance, null, context)), verify: () => awaitServing(instance, context) };
 }
 
-/** Waits until no balancer has the instance and its connections have ended. Rejects with `timeout`. */
+/** Waits until no balancer uses the instance and its connections have closed. Rejects with `timeout` otherwise. */
 export async function waitUntilIdle(instance: Instance, context: DeploymentContext): Promise<void> {
-  const { engine, observer, signal, timeoutMs } = context;
-  const { container, registrations } = instance;
-  if (container.state !== 'running') return;
-  const queryBalancers = await createBalancerQuery(instance, ({ state }) => state !== 'absent', context);
-  const ports = [
-    Number(container.labels[SERVICE_LABEL.port]),
-    ...registrations.map(
-      ({ port }) => container.ports.find(({ hostPort }) => hostPort === port)?.containerPort ?? port,
-    ),
-  ];
-  const step = `drain ${container.name}`;
+  const { observer, signal, timeoutMs } = context;
+  const { name, state } = instance.container;
+  if (state !== 'running') return;
+  const queryBalancers = await createBalancerQuery(instance, (server) => server.state !== 'absent', context);
+  const stepName = `drain ${name}`;
   let cause = '';
-  const look = async (): Promise<true | undefined> => {
-    const states = await queryBalancers();
-    const behind = states.find(({ state }) => state !== 'absent');
-    const inside = behind ? [] : await readConnections(engine, container.id);
-    if (!inside && states.length === 0)
-      observer.warn(`the connections of ${container.name} cannot be counted: it has no "cat", and no balancer here`);
-    if (!behind) checkIdentified(instance, states);
-    const open = Math.max(
-      inside?.filter(({ localPort }) => ports.includes(localPort)).length ?? 0,
-      states.reduce((sum, { connections }) => sum + connections, 0),
-    );
-    cause = behind
-      ? `balancer "${behind.balancer}" has not let it go`
-      : `it has ${open} open connection${open === 1 ? '' : 's'}`;
-    observer.update(step, cause);
-    return (!behind && open === 0) || undefined;
+  const isIdle = async (): Promise<boolean> => {
+    const usage = await readUsage(instance, await queryBalancers(), context);
+    cause = usage.description;
+    observer.update(stepName, cause);
+    return usage.isIdle;
   };
-  observer.start(step);
-  const isDone = await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
-  observer.end(step, isDone ? 'done' : 'failed');
-  if (isDone) return;
-  throw new ZkdError(
-    'timeout',
-    `Container "${container.name}" is out of service, but after ${formatDurationMs(timeoutMs)} ${cause}`,
-    {
-      suggestions: [cmd`zkd containers drain ${container.name} --timeout 10m`],
-      details: { name: container.name },
-    },
-  );
+  const wait = (): Promise<boolean> => waitUntil(isIdle, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  if (await step(context, stepName, wait, { isSuccess: (isDone) => isDone })) return;
+  const message = `Container "${name}" is out of service, but after ${formatDurationMs(timeoutMs)} ${cause}`;
+  throw new ZkdError('timeout', message, {
+    suggestions: [cmd`zkd containers drain ${name} --timeout 10m`],
+    details: { name },
+  });
+}
+
+/** Returns whether a drained instance is idle, and describes what still uses it. */
+async function readUsage(
+  instance: Instance,
+  states: readonly ServerState[],
+  { engine, observer }: DeploymentContext,
+): Promise<{ readonly isIdle: boolean; readonly description: string }> {
+  const { container } = instance;
+  const outdated = states.find(({ state }) => state !== 'absent');
+  if (outdated) return { isIdle: false, description: `balancer "${outdated.balancer}" has not let it go` };
+  const connections = await readConnections(engine, container.id);
+  if (!connections && states.length === 0)
+    observer.warn(`the connections of ${container.name} cannot be counted: it has no "cat", and no balancer here`);
+  checkIdentified(instance, states);
+  const ports = listServicePorts(instance);
+  const countInContainer = connections?.filter(({ localPort }) => ports.includes(localPort)).length ?? 0;
+  const countInBalancers = states.reduce((sum, state) => sum + state.connections, 0);
+  const count = Math.max(countInContainer, countInBalancers);
+  return { isIdle: count === 0, description: `it has ${formatCount(count, 'open connection')}` };
+}
+
+/** Returns the ports inside the container on which the instance serves. A record may contain a published port. */
+function listServicePorts({ container, registrations }: Instance): number[] {
+  const toContainerPort = (port: number): number =>
+    container.ports.find(({ hostPort }) => hostPort === port)?.containerPort ?? port;
+  const labelledPort = Number(container.labels[SERVICE_LABEL.port]);
+  return [labelledPort, ...registrations.map(({ port }) => toContainerPort(port))];
 }
 
 /** Rejects if a balancer may still use a published port of the instance. Only a record has the host's address. */

@@ -10,6 +10,7 @@ import { SERVICE_LABEL } from '../registry/index.js';
 import { forEachConcurrently } from '../runtime/async/work-pool.js';
 import { newerFormatError, parseStoredObject } from '../runtime/stored-format.js';
 import { MIB } from '../runtime/bytes.js';
+import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
 const PATH = '/.zkd-rollout';
 const VERSION = 1;
@@ -58,8 +59,10 @@ function decrypt(fields: Readonly<Record<string, unknown>>, key: Buffer): Histor
   try {
     const decipher = createDecipheriv(CIPHER, key, bytesOf('nonce'), { authTagLength: 16 });
     decipher.setAuthTag(bytesOf('tag'));
-    return JSON.parse(Buffer.concat([decipher.update(bytesOf('data')), decipher.final()]).toString()) as History;
-  } catch {
+    const plaintext = Buffer.concat([decipher.update(bytesOf('data')), decipher.final()]);
+    return JSON.parse(plaintext.toString()) as History;
+  } catch (error) {
+    logIgnoredError('A history file that cannot be authenticated must not be used', error);
     return undefined;
   }
 }
@@ -101,9 +104,9 @@ export async function writeHistory(
   await forEachConcurrently(containers, CONCURRENCY, async (container) => {
     const key = await findKey(engine, container);
     if (!key) return;
-    await writeFile(engine, container.id, encrypt(history, key)).catch((error: unknown) => {
-      if (!hasReason(error, 'no-such-container')) throw error;
-    });
+    await writeFile(engine, container.id, encrypt(history, key)).catch(
+      ignoreError('A removed container needs no history', { only: (error) => hasReason(error, 'no-such-container') }),
+    );
   });
 }
 

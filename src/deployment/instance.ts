@@ -1,6 +1,6 @@
 /** One container as the registry and the balancers of its engine have it. */
 import { findRegistryBalancers, planSyncAll, readServerState, type ServerState } from '../balancer/index.js';
-import type { ContainerDetails, Engine } from '../engine/index.js';
+import type { ContainerDetails } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import {
   findRegistryId,
@@ -11,17 +11,14 @@ import {
   type EngineView,
   type AddressedRegistration,
 } from '../registry/index.js';
-import type { StepObserver } from '../runtime/step-observer.js';
 import { cmd } from '../runtime/text/suggestion.js';
 import type { ZooKeeperSession } from '../zookeeper/index.js';
 import { rejectOtherOwner, type Scope } from './scope.js';
+import type { ActionContext } from '../action-context.js';
 
-export interface DeploymentContext extends Scope {
-  readonly engine: Engine;
+export interface DeploymentContext extends Scope, Pick<ActionContext, 'engine' | 'observer' | 'signal'> {
   readonly session: ZooKeeperSession;
-  readonly observer: StepObserver;
-  readonly signal: AbortSignal;
-  /** For each wait. */
+  /** The timeout of each single wait. */
   readonly timeoutMs: number;
 }
 
@@ -50,15 +47,10 @@ export async function findInstance(name: string, context: DeploymentContext): Pr
     });
   const found = await listRegistrations(session, { root }, Promise.resolve(view));
   const registrations = found.registrations.filter(
-    (one): one is AddressedRegistration => one.container?.id === container.id && one.problem === null,
+    (registration): registration is AddressedRegistration =>
+      registration.container?.id === container.id && registration.problem === null,
   );
-  const services = [
-    ...new Set(
-      registrations.length > 0
-        ? registrations.map(({ service }) => service)
-        : [labelledService(container.labels) ?? []].flat(),
-    ),
-  ];
+  const services = listServices(container, registrations);
   const [path] = found.denied;
   if (registrations.length === 0 && path !== undefined)
     throw new ZkdError('denied', `Cannot find the records of "${name}": access control denies reading "${path}"`, {
@@ -70,6 +62,13 @@ export async function findInstance(name: string, context: DeploymentContext): Pr
     suggestions: [cmd`zkd containers ls`],
     details: { container: name },
   });
+}
+
+/** Returns the services in the container's records, or the one in its labels if it has no record. */
+function listServices({ labels }: ContainerDetails, registrations: readonly AddressedRegistration[]): string[] {
+  if (registrations.length > 0) return [...new Set(registrations.map(({ service }) => service))];
+  const service = labelledService(labels);
+  return service === undefined ? [] : [service];
 }
 
 /** Returns where the instance serves. Without a record, as when the agent has ended, its label has the port. */
@@ -94,7 +93,8 @@ export async function createBalancerQuery(
   const { services } = instance;
   const serving = { id: instance.container.id, endpoints: endpointsOf(instance) };
   const registryId = await findRegistryId(session);
-  const balancers = (await findRegistryBalancers(engine, { registryId, names: [] })).filter(
+  const allBalancers = await findRegistryBalancers(engine, { registryId, names: [] });
+  const balancers = allBalancers.filter(
     ({ creation, container: { state } }) =>
       state === 'running' && creation.registry.root === root && services.includes(creation.service),
   );

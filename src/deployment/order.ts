@@ -3,6 +3,7 @@ import { isUp, type ContainerSpec, type ContainerSummary, type Engine, type Volu
 import { hasReason, ZkdError } from '../errors.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { finalName, type Order } from './replace.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 /** Names the volumes and host paths that can be written. An anonymous volume is never shared, so it is left out. */
 export function writableSources(mounts: readonly VolumeMount[] = []): string[] {
@@ -35,10 +36,12 @@ export async function findExclusiveSources(
     .filter((other) => isUp(other) || (series !== undefined && seriesOf(other) === series));
   const ofReplicas = await Promise.all(
     replicas.map(({ id }) =>
-      readSources(id).catch((error: unknown) => {
-        if (!hasReason(error, 'no-such-container')) throw error;
-        return [];
-      }),
+      readSources(id).catch(
+        ignoreError('A removed replica writes to nothing', {
+          only: (error) => hasReason(error, 'no-such-container'),
+          fallback: [],
+        }),
+      ),
     ),
   );
   const shared = new Set(ofReplicas.flat());
@@ -54,7 +57,8 @@ export async function checkOrder(
 ): Promise<void> {
   if (order === 'stop-first') return;
   const { ports: oldPorts = [] } = await engine.readSpec(old.id);
-  const port = spec.ports?.find(({ hostPort }) => hostPort !== 0 && oldPorts.some((one) => one.hostPort === hostPort));
+  const oldHostPorts = oldPorts.map(({ hostPort }) => hostPort);
+  const port = spec.ports?.find(({ hostPort }) => hostPort !== 0 && oldHostPorts.includes(hostPort));
   const id = old.labels[SERVICE_LABEL.id];
   const hasSameId = id !== undefined && id === spec.labels?.[SERVICE_LABEL.id];
   if (!port && !hasSameId) return;

@@ -71,24 +71,29 @@ export class Planner {
         text: `rename ${nextName(name)} to ${name}`,
         run: () => renameToFinalName(old.id, name, this.#context),
       });
-    const isUsable = next?.state === 'running' && isSameRevision(await readRevision(engine, next), desired);
-    const started = isUsable ? next.id : undefined;
-    if (next && !isUsable) this.steps.push(this.replacements.planRevert(old, next));
-    if (isSameRevision(revision, desired) && !isUsable) {
+    const isNextUsable = next?.state === 'running' && isSameRevision(await readRevision(engine, next), desired);
+    const runningNextId = isNextUsable ? next.id : undefined;
+    if (next && !isNextUsable) this.steps.push(this.replacements.planRevert(old, next));
+    if (isSameRevision(revision, desired) && !isNextUsable) {
       if (!next && this.#marks.has(`replaced-${old.id}`)) this.#restore(old);
       return this.replacements.include(old);
     }
-    if (!next && this.#marks.has(`drained-${old.id}`)) {
-      this.warnings.push(`${name} is drained, so it keeps its image and settings`);
+    const skipReason = next ? undefined : this.#findSkipReason(old, desired);
+    if (skipReason !== undefined) {
+      this.warnings.push(`${name} ${skipReason}, so it keeps its image and settings`);
       return;
     }
-    const obstacle = !next && !isUp(old) && this.#findOtherWriter(name, desired);
-    if (obstacle) {
-      this.warnings.push(`${name} is stopped and would write to ${obstacle}, so it keeps its image and settings`);
-      return;
-    }
-    this.steps.push(await this.replacements.plan(old, await pinImage(engine, desired), started));
+    const spec = await pinImage(engine, desired);
+    this.steps.push(await this.replacements.plan(old, spec, runningNextId));
     this.#started.add(name);
+  }
+
+  /** Returns why an outdated container must not be replaced, or undefined if it can be. */
+  #findSkipReason(old: ContainerDetails, desired: Revision): string | undefined {
+    if (this.#marks.has(`drained-${old.id}`)) return 'is drained';
+    if (isUp(old)) return undefined;
+    const conflict = this.#findOtherWriter(old.name, desired);
+    return conflict === undefined ? undefined : `is stopped and would write to ${conflict}`;
   }
 
   /** Names a volume of this container, and another container that writes to it without being its replica. */
@@ -96,7 +101,8 @@ export class Planner {
     const sources = writableSources(desired.spec.mounts);
     for (const [other, { container, revision }] of this.#slots) {
       const isReplica = name !== seriesOf(name) && other !== seriesOf(other) && seriesOf(other) === seriesOf(name);
-      if (other === name || isReplica || !(isUp(container) || this.#started.has(other))) continue;
+      const willRun = isUp(container) || this.#started.has(other);
+      if (other === name || isReplica || !willRun) continue;
       const shared = writableSources(revision.spec.mounts).find((source) => sources.includes(source));
       if (shared !== undefined) return `${shared}, as ${other} does`;
     }
@@ -127,8 +133,8 @@ export class Planner {
 
   /** Returns the name of the container whose networks and files a new replica gets. */
   #findTemplate(name: string): string | undefined {
-    const names = [...this.#slots].filter(([, slot]) => !isPartiallyAdded(slot)).map(([one]) => one);
-    return names.find((one) => seriesOf(one) === seriesOf(name)) ?? names[0];
+    const names = [...this.#slots].filter(([, slot]) => !isPartiallyAdded(slot)).map(([slotName]) => slotName);
+    return names.find((candidate) => seriesOf(candidate) === seriesOf(name)) ?? names[0];
   }
 
   async #create(desired: Revision): Promise<void> {
@@ -155,8 +161,9 @@ export class Planner {
     const { service, stopTimeoutMs } = this.#request;
     const slot = this.#slots.get(name);
     if (!slot) return;
-    const [isServing, ...areServing] = await Promise.all([name, ...remaining].map((one) => this.#isServing(one)));
-    if (isServing && !areServing.includes(true))
+    const checks = [name, ...remaining].map((candidate) => this.#isServing(candidate));
+    const [isServing, ...areRemainingServing] = await Promise.all(checks);
+    if (isServing && !areRemainingServing.includes(true))
       throw new ZkdError('refused', `Cannot remove "${name}": no remaining container of "${service}" is in service`, {
         suggestions: [cmd`zkd containers ls ${service}`],
         details: { container: name, remaining },

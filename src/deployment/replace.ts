@@ -11,6 +11,7 @@ import { copyNetworksAndFiles } from './carry-over.js';
 import { planUndrain } from './drain.js';
 import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance } from './instance.js';
 import { drainAndStop } from './drain-and-stop.js';
+import { step } from '../runtime/step-observer.js';
 
 /** The name of the container that this one was made to replace. */
 export const REPLACES_LABEL = 'zkd.replaces';
@@ -62,8 +63,8 @@ export async function replaceContainer(
 async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Promise<void> {
   const { engine, session, root, signal, timeoutMs } = context;
   const path = agentLeasePath((await engine.identify()).id, root);
-  if (await retryUntil(() => findLeaseHolder(session, path), { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }))
-    return;
+  const findAgent = (): Promise<string | undefined> => findLeaseHolder(session, path);
+  if (await retryUntil(findAgent, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   throw new ZkdError('timeout', `No agent is running to register a new container, so "${old.name}" was not stopped`, {
     suggestions: [cmd`zkd containers agent`],
     details: { container: old.name },
@@ -94,18 +95,12 @@ async function startAndWait(
   mustAccept: () => Promise<boolean>,
   context: DeploymentContext,
 ): Promise<void> {
-  const { engine, observer } = context;
   const { id, name, state } = next.container;
-  const step = `start ${name}, and wait until it is ready`;
-  observer.start(step, { title: `start ${name}` });
-  try {
-    if (state === 'created') await engine.startContainer(id);
+  const start = async (): Promise<void> => {
+    if (state === 'created') await context.engine.startContainer(id);
     await awaitServing(next, context, mustAccept);
-  } catch (error) {
-    observer.end(step, 'failed');
-    throw error;
-  }
-  observer.end(step, 'done');
+  };
+  await step(context, `start ${name}, and wait until it is ready`, start, { title: `start ${name}` });
 }
 
 /** Takes a failed replacement back, and returns the error. An interrupted one is left to the next run, if it serves. */
@@ -170,19 +165,14 @@ async function revertStopFirst(
 
 /** Starts the old container and ends its drain. Returns undefined if no rollout has taken it out of service. */
 async function restoreOldContainer(old: ContainerSummary, context: DeploymentContext): Promise<Instance | undefined> {
-  const { engine, session, observer } = context;
+  const { engine, session } = context;
   const marks = await readMarks(session, (await engine.identify()).id);
   if (!marks.has(`replaced-${old.id}`)) return undefined;
-  const step = `restore ${old.name}`;
-  observer.start(step);
-  try {
+  await step(context, `restore ${old.name}`, async () => {
     await engine.startContainer(old.id);
-    await (await planUndrain(old.id, context)).apply();
-  } catch (error) {
-    observer.end(step, 'failed');
-    throw error;
-  }
-  observer.end(step, 'done');
+    const undrain = await planUndrain(old.id, context);
+    await undrain.apply();
+  });
   return findInstance(old.id, context);
 }
 

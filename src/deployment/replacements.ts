@@ -55,10 +55,8 @@ export class Replacements {
         if (order === 'stop-first' && isUp(old))
           observer.warn(`${old.name} is unavailable until its replacement is ready: it stops first${reason}`);
         const verify = (next: ContainerDetails | undefined): Promise<void> => this.verify(next);
-        const { id, restarts } = await replaceContainer(
-          { old, spec, runningNextId, order, stopTimeoutMs, verify },
-          this.#context,
-        );
+        const replacement = { old, spec, runningNextId, order, stopTimeoutMs, verify };
+        const { id, restarts } = await replaceContainer(replacement, this.#context);
         this.#accepted.set(id, { name: old.name, restarts });
       },
     };
@@ -128,7 +126,8 @@ export class Replacements {
     if (now.state !== 'running') return `it is ${now.state}`;
     if (now.restarts > restarts) return 'it has exited, and the engine has restarted it';
     if (now.health === 'unhealthy' && now.labels[SERVICE_LABEL.health] !== 'ignore') return 'it is unhealthy';
-    const queryBalancers = await createBalancerQuery(await findInstance(id, this.#context), () => false, this.#context);
+    const instance = await findInstance(id, this.#context);
+    const queryBalancers = await createBalancerQuery(instance, () => false, this.#context);
     const down = (await queryBalancers()).find(({ state }) => state === 'down');
     return down && `it fails the health check of balancer "${down.balancer}"`;
   }

@@ -6,6 +6,7 @@ import type { StepObserver } from '../runtime/step-observer.js';
 import { awaitServing } from './await-serving.js';
 import { waitUntilIdle } from './drain.js';
 import { findInstance, type DeploymentContext, type Instance } from './instance.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 export class InstanceRestartDrain implements RestartDrain {
   readonly warnings = new Set<string>();
@@ -55,9 +56,10 @@ export class InstanceRestartDrain implements RestartDrain {
     if (staysDrained || !instance || instance.registrations.length === 0) return;
     const container = (await this.#context.engine.findContainer(this.#containerId)) ?? instance.container;
     await awaitServing({ ...instance, container }, this.#context).catch(async (error: unknown) => {
-      // Somebody may have drained it during the wait, which is no fault of the file.
-      const marks = hasCode(error, 'timeout') && (await readMarks(this.#context.session, this.#engineId));
-      if (!marks || !isDrained(marks, this.#containerId)) throw error;
+      if (!hasCode(error, 'timeout')) throw error;
+      // Somebody may have drained the container during the wait. The delivered file is not the cause then.
+      const marks = await readMarks(this.#context.session, this.#engineId);
+      if (!isDrained(marks, this.#containerId)) throw error;
     });
   }
 
@@ -68,18 +70,21 @@ export class InstanceRestartDrain implements RestartDrain {
   }
 
   async #isMarked(): Promise<boolean> {
-    const marks = await readMarks(this.#context.session, this.#engineId).catch((error: unknown) => {
-      if (!hasCode(error, 'denied')) throw error;
-      return new Set<string>();
-    });
+    const marks = await readMarks(this.#context.session, this.#engineId).catch(
+      ignoreError('A session that may not read the marks has not set one', {
+        only: (error) => hasCode(error, 'denied'),
+        fallback: new Set<string>(),
+      }),
+    );
     return marks.has(this.#mark);
   }
 
   #findNow(): Promise<Instance | undefined> {
-    return findInstance(this.#containerId, this.#context).catch((error: unknown) => {
-      if (!hasCode(error, 'not-found', 'denied')) throw error;
-      return undefined;
-    });
+    return findInstance(this.#containerId, this.#context).catch(
+      ignoreError('The mark can be removed without the records', {
+        only: (error) => hasCode(error, 'not-found', 'denied'),
+      }),
+    );
   }
 
   #changeMark(registrations: readonly AddressedRegistration[], isSet: boolean): Promise<boolean> {

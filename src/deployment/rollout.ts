@@ -4,7 +4,7 @@ import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '.
 import { acquireLease, encodeName } from '../registry/index.js';
 import type { ChangePlan } from '../runtime/change.js';
 import { cmd } from '../runtime/text/suggestion.js';
-import { writeHistory } from './history.js';
+import { writeHistory, type History } from './history.js';
 import type { DeploymentContext } from './instance.js';
 import type { ScheduleRequest } from './planner.js';
 import type { Step } from './replacements.js';
@@ -50,9 +50,9 @@ export async function planRollout(
     steps: [...(local?.steps ?? []), ...planned.steps.map(({ text }) => text)],
     preview: () => report(planned),
     async apply() {
-      await acquireLease(session, `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`, signal, (other) =>
-        observer.warn(`waiting for another rollout: ${other}`),
-      );
+      const leasePath = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
+      const onWait = (holder: string): void => observer.warn(`waiting for another rollout: ${holder}`);
+      await acquireLease(session, leasePath, signal, onWait);
       const chosen = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // The pull, or the rollout that had the lease, may have changed which containers are up to date.
       const current = await buildSchedule(request, chosen?.id, context);
@@ -69,7 +69,11 @@ async function runSchedule(
   context: DeploymentContext,
 ): Promise<void> {
   const { engine, signal } = context;
-  if (history) await writeHistory(engine, (await findServiceContainers(service, context)).own, history);
+  const saveHistory = async (value: History): Promise<void> => {
+    const { own } = await findServiceContainers(service, context);
+    await writeHistory(engine, own, value);
+  };
+  if (history) await saveHistory(history);
   await runSteps(steps, signal);
   await replacements.verify();
   if (!history) return;
@@ -80,7 +84,7 @@ async function runSchedule(
     sequence: history.sequence + 1,
     isFinished: true,
   };
-  await writeHistory(engine, (await findServiceContainers(service, context)).own, finished);
+  await saveHistory(finished);
 }
 
 async function runSteps(steps: readonly Step[], signal: AbortSignal): Promise<void> {

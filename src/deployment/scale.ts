@@ -7,6 +7,7 @@ import { copyNetworksAndFiles } from './carry-over.js';
 import { findInstance, type DeploymentContext } from './instance.js';
 import { REPLACES_LABEL } from './replace.js';
 import { drainAndStop } from './drain-and-stop.js';
+import { step } from '../runtime/step-observer.js';
 
 /** `template` is the replica whose networks and files the new one gets. Removes the new one if it does not get ready. */
 export async function addReplica(
@@ -14,9 +15,8 @@ export async function addReplica(
   template: string,
   context: DeploymentContext,
 ): Promise<ContainerDetails> {
-  const { engine, observer, signal } = context;
+  const { engine, signal } = context;
   const { name } = spec;
-  const step = `start ${name}, and wait until it is ready`;
   const sibling = await findInstance(template, context);
   // With this label, a repeated rollout checks the container like any other that a rollout has created.
   const id = await engine.createContainer({ ...spec, labels: { ...spec.labels, [REPLACES_LABEL]: name } });
@@ -28,14 +28,12 @@ export async function addReplica(
     return instance.container;
   };
   const remove = async (): Promise<void> => {
-    observer.end(step, 'failed');
-    // After an interruption it may be serving, and the next run continues with it.
+    // After an interruption the container may already be serving, and the next run continues with it.
     if (!signal.aborted) await removeReplica({ id, name }, undefined, context);
   };
-  observer.start(step, { title: `start ${name}` });
-  const container = await withRollback(start, [{ description: `remove container ${name}`, run: remove }]);
-  observer.end(step, 'done');
-  return container;
+  const stepName = `start ${name}, and wait until it is ready`;
+  const startAsStep = () => step(context, stepName, start, { title: `start ${name}` });
+  return withRollback(startAsStep, [{ description: `remove container ${name}`, run: remove }]);
 }
 
 /** Drains, stops and removes a container. Its anonymous volumes stay, as after "docker rm". */

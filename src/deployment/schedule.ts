@@ -23,11 +23,13 @@ async function readSlots(
   containers: readonly ContainerDetails[],
   { engine }: DeploymentContext,
 ): Promise<Map<string, Slot>> {
-  const names = [...new Set(containers.map(finalName))].sort(new Intl.Collator('en', { numeric: true }).compare);
+  const collator = new Intl.Collator('en', { numeric: true });
+  const names = [...new Set(containers.map(finalName))].sort(collator.compare);
   const slots = new Map<string, Slot>();
   for (const name of names) {
+    // A replacement has the longer name, so it comes second.
     const [container, next] = containers
-      .filter((one) => finalName(one) === name)
+      .filter((candidate) => finalName(candidate) === name)
       .sort((a, b) => a.name.length - b.name.length);
     if (container) slots.set(name, { container, next, revision: await readRevision(engine, container) });
   }
@@ -38,7 +40,7 @@ async function readSlots(
 function isCatchingUp(desired: readonly Revision[], slots: ReadonlyMap<string, Slot>, last: History): boolean {
   const states = desired.map((revision) => {
     const present = slots.get(nameOf(revision))?.revision;
-    const previous = last.previous.find((one) => nameOf(one) === nameOf(revision));
+    const previous = last.previous.find((candidate) => nameOf(candidate) === nameOf(revision));
     if (!present || !previous) return 'other';
     const wasChanged = !isSameRevision(present, previous);
     if (isSameRevision(present, revision)) return wasChanged ? 'updated' : 'other';
@@ -68,19 +70,23 @@ export async function buildSchedule(
     ? desiredAfterUndo(service, last, present)
     : desiredAfterUpdate(request, imageId, present);
   const planner = new Planner(request, slots, marks, context);
-  const added = revisions.filter((one) => !slots.has(nameOf(one)));
+  const added = revisions.filter((revision) => !slots.has(nameOf(revision)));
   for (const revision of revisions) await planner.update(revision);
   for (const revision of added) await planner.add(revision);
   for (const name of removed.toReversed()) await planner.remove(name, revisions.map(nameOf));
 
   const { steps, warnings, replacements } = planner;
   const selected = new Set([...revisions.map(nameOf), ...removed]);
-  if (undo)
-    for (const name of slots.keys())
-      if (!selected.has(name)) warnings.push(`${name} was not part of the last rollout, so it is not changed`);
-  const changes = { present: present.filter((one) => selected.has(nameOf(one))), added: added.map(nameOf), removed };
-  const continues = last && (undo || (added.length + removed.length === 0 && isCatchingUp(revisions, slots, last)));
-  const history = continues ? { ...last, sequence: last.sequence + 1, isFinished: false } : startHistory(last, changes);
+  if (undo) {
+    const unselected = [...slots.keys()].filter((name) => !selected.has(name));
+    warnings.push(...unselected.map((name) => `${name} was not part of the last rollout, so it is not changed`));
+  }
+  const selectedRevisions = present.filter((revision) => selected.has(nameOf(revision)));
+  const keepsReplicas = added.length === 0 && removed.length === 0;
+  const continuesLast = last && (undo || (keepsReplicas && isCatchingUp(revisions, slots, last)));
+  const history = continuesLast
+    ? { ...last, sequence: last.sequence + 1, isFinished: false }
+    : startHistory(last, { present: selectedRevisions, added: added.map(nameOf), removed });
   const hasChanges = steps.length > 0 || last?.isFinished === false;
   const image = (revisions[0] ?? present[0])?.spec.image ?? '';
   return { steps, warnings, replacements, image, history: hasChanges ? history : undefined };

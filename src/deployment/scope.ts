@@ -74,8 +74,11 @@ export async function findServiceContainers(service: string, context: ScopeConte
   const isCertain = ({ labels }: ContainerDetails): boolean =>
     context.root === DEFAULT_ROOT || OWNER_LABEL.root in labels;
   const uncertain = created.length > 0 ? created.filter((container) => !isCertain(container)) : candidates;
-  const own = [...created.filter(isCertain), ...(await selectRegistered(service, uncertain, context))];
-  const skipped = all.filter((container) => !own.includes(container)).map((one) => explainSkip(one, context));
+  const registered = await selectRegistered(service, uncertain, context);
+  const own = [...created.filter(isCertain), ...registered];
+  const skipped = all
+    .filter((container) => !own.includes(container))
+    .map((container) => explainSkip(container, context));
   if (own.length > 0) return { own, skipped };
   const scopeDescription = all.length > 0 ? 'for this ensemble and root' : 'on this engine';
   const message = `Service "${service}" has no container of "zkd containers run" ${scopeDescription}`;

@@ -1,7 +1,8 @@
 /** Registers containers as services in ZooKeeper. Commands and other modules import from here only. */
 export { addressHolders, type AddressHolders } from './records/address-holders.js';
 export { ADVERTISE_MODES } from './records/advertise.js';
-export { runAgent, type AgentContext, type AgentLogEntry, type AgentRules } from './agent/agent.js';
+export { runAgent, type AgentContext, type AgentRules } from './agent/agent.js';
+export type { AgentLogEntry } from './agent/agent-log.js';
 export { readAgentCluster } from './agent/agent-cluster.js';
 export { awaitRegistered, readLogTail } from './run/await-registered.js';
 export { ContainerObserver, STOP_GRACE_MS } from './agent/container-observer.js';
@@ -11,7 +12,7 @@ export { findRegistryId, identifyRegistry } from './records/identify-registry.js
 export { joinContainers, type EngineView, type Registration } from './records/join-containers.js';
 export { HEALTH_POLICIES, labelledService, PAYLOADS, SERVICE_LABEL, springPayloadWarning } from './records/labels.js';
 export { listRegistrations, viewEngine, type Registrations, type RegistryQuery } from './records/list-registrations.js';
-export { ensembleOf, isOfOtherEnsemble, OWNER_LABEL } from './records/ownership.js';
+export { CONNECT_VARIABLE, ensembleOf, isOfOtherEnsemble, OWNER_LABEL, RUN_LABEL } from './records/ownership.js';
 export { planRegisterOnce, previewAgent, type RegisterOnceResult } from './agent/register-once.js';
 export {
   waitForContainerExit,
@@ -37,10 +38,8 @@ export {
 export { planContainers, type RunPreview, type RunResult } from './run/run-containers.js';
 export {
   checkRun,
-  CONNECT_VARIABLE,
   containerNames,
   digest,
-  RUN_LABEL,
   type ContainerSettings,
   type RunRequest,
   type DesiredApp,

@@ -22,30 +22,27 @@ export const backendOf = ({ certificate, furtherLines }: LiveSettings): string =
 
 /** `service` only tells the cookies of balancers on one host apart, because browsers ignore the port. */
 export function formatConfiguration(settings: LiveSettings, slots: Slots, service = ''): string {
+  const isHttp = settings.mode === 'http';
+  const modeDefaults = isHttp ? [...HTTP_DEFAULTS, `timeout server ${settings.requestTimeoutMs}ms`] : TCP_DEFAULTS;
   return [
     '# Written by zkd: what is changed by hand is lost.',
     liveSettingsLine(settings),
     ...containerLines(slots),
     'global',
     // After a reload the old worker finishes its requests; connections that last longer than this are closed.
-    ...indent([
-      `hard-stop-after ${settings.mode === 'http' ? hardStopTimeout(settings) : '1h'}`,
-      'mworker-max-reloads 20',
-    ]),
-    // A server counts as healthy from the start of HAProxy until its first check.
+    ...indent([`hard-stop-after ${isHttp ? hardStopTimeout(settings) : '1h'}`, 'mworker-max-reloads 20']),
+    // A server counts as healthy from the start of HAProxy until its first check, so that check must not be delayed.
     ...indent(['max-spread-checks 1ms']),
     ...formatCustomLines(settings.furtherLines, 'global'),
     'defaults',
-    ...indent(
-      settings.mode === 'http' ? [...HTTP_DEFAULTS, `timeout server ${settings.requestTimeoutMs}ms`] : TCP_DEFAULTS,
-    ),
+    ...indent(modeDefaults),
     ...indent([...COMMON_DEFAULTS, ...KEEPALIVE_DEFAULTS]),
     ...formatCustomLines(settings.furtherLines, 'defaults'),
     'frontend service',
     ...indent([...frontendLines(settings), `default_backend ${backendOf(settings)}`]),
     ...formatCustomLines(settings.furtherLines, 'frontend'),
     // HAProxy warns of an "http-request" rule that comes after this one.
-    ...indent(settings.mode === 'http' ? [HANDOVER_RULE] : []),
+    ...indent(isHttp ? [HANDOVER_RULE] : []),
     `backend ${backendOf(settings)}`,
     ...indent(backendLines(settings, service)),
     // Before the servers, because a "default-server" applies only to those after it.
@@ -136,30 +133,33 @@ const TCP_DEFAULTS = ['mode tcp', 'timeout client 1h', 'timeout server 1h'];
 const cookieName = (service: string): string => `ZKD-${createHash('sha256').update(service).digest('hex').slice(0, 8)}`;
 
 function backendLines(settings: LiveSettings, service: string): string[] {
-  const { mode, checkPath, checkHost, checkStatus, sticky, proxyProtocol } = settings;
-  // Consistent hashing moves few clients when servers change, and accepts new weights at run time.
-  const byAddress = ['balance source', 'hash-type consistent'];
-  const balance = mode === 'http' ? ['balance roundrobin'] : sticky ? byAddress : ['balance leastconn'];
-  // The cookie is made from a server's address and this key, so it stays the same after a restart.
-  const cookie =
-    mode === 'http' && sticky
-      ? [`cookie ${cookieName(service)} insert indirect nocache httponly dynamic`, 'dynamic-cookie-key zkd']
-      : [];
-  // A server that did not answer may still have processed the request, so only GET requests are retried.
-  const retry =
-    mode === 'http' ? ['retry-on conn-failure empty-response', 'http-request disable-l7-retry unless METH_GET'] : [];
-  const check =
-    checkPath === null
-      ? []
-      : [
-          'option httpchk',
-          `http-check send meth GET uri ${checkPath} ver HTTP/1.1 hdr Host ${checkHost} hdr Connection close`,
-          `http-check expect status ${checkStatus}`,
-        ];
-  const server =
+  const lines = balanceLines(settings, service);
+  if (settings.mode === 'http') {
+    // A server that did not respond may still have processed the request, so only GET requests are retried.
+    lines.push('retry-on conn-failure empty-response', 'http-request disable-l7-retry unless METH_GET');
+  }
+  const defaultServer =
     'default-server check inter 1s fastinter 250ms downinter 250ms fall 2 rise 2 ' +
     'observe layer4 error-limit 3 on-error mark-down';
-  return [...balance, ...cookie, ...retry, ...check, `${server}${proxyProtocol ? ' send-proxy-v2' : ''}`];
+  return [...lines, ...httpCheckLines(settings), `${defaultServer}${settings.proxyProtocol ? ' send-proxy-v2' : ''}`];
+}
+
+function balanceLines({ mode, sticky }: LiveSettings, service: string): string[] {
+  // Consistent hashing moves few clients when servers change, and accepts new weights at run time.
+  if (mode !== 'http') return sticky ? ['balance source', 'hash-type consistent'] : ['balance leastconn'];
+  if (!sticky) return ['balance roundrobin'];
+  // The cookie is derived from a server's address and this key, so it stays the same after a restart.
+  const cookie = `cookie ${cookieName(service)} insert indirect nocache httponly dynamic`;
+  return ['balance roundrobin', cookie, 'dynamic-cookie-key zkd'];
+}
+
+function httpCheckLines({ checkPath, checkHost, checkStatus }: LiveSettings): string[] {
+  if (checkPath === null) return [];
+  return [
+    'option httpchk',
+    `http-check send meth GET uri ${checkPath} ver HTTP/1.1 hdr Host ${checkHost} hdr Connection close`,
+    `http-check expect status ${checkStatus}`,
+  ];
 }
 
 function slotLines(slots: Slots): string[] {

@@ -39,7 +39,7 @@ export interface HaproxyChange {
 export type ChangeOutcome =
   | { readonly kind: 'done'; readonly state: RunningState }
   | { readonly kind: 'stale' }
-  | { readonly kind: 'refused' | 'failed' | 'unproven'; readonly words: string };
+  | { readonly kind: 'refused' | 'failed' | 'unproven'; readonly output: string };
 
 /** Reads the files and HAProxy's state without changing anything. */
 export async function readHaproxyState(engine: Engine, container: string): Promise<RunningState> {
@@ -71,8 +71,8 @@ export async function applyHaproxyChange(
   );
   if (sections.has('stale')) return { kind: 'stale' };
   for (const outcome of ['refused', 'failed', 'unproven'] as const) {
-    const words = sections.get(outcome);
-    if (words !== undefined) return { kind: outcome, words: words.trim() };
+    const output = sections.get(outcome);
+    if (output !== undefined) return { kind: outcome, output: output.trim() };
   }
   return { kind: 'done', state: parseState(sections) };
 }
@@ -134,13 +134,10 @@ function scriptError(container: string, { exitCode, stdout, stderr }: ExecResult
       },
     );
   }
-  // The container may just be stopping.
-  const words = text.split('\n').at(-1) ?? '';
-  return new ZkdError(
-    'failure',
-    `zkd cannot control HAProxy in container "${container}": ${words === '' ? `exit ${exitCode}` : words}`,
-    {
-      details: { ...details, reason: 'no-answer' },
-    },
-  );
+  const lastLine = text.split('\n').at(-1) ?? '';
+  const cause = lastLine === '' ? `exit ${exitCode}` : lastLine;
+  // The reason lets callers try again, because the container may just be stopping.
+  return new ZkdError('failure', `zkd cannot control HAProxy in container "${container}": ${cause}`, {
+    details: { ...details, reason: 'no-answer' },
+  });
 }

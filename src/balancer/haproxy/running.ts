@@ -29,8 +29,8 @@ export interface MasterState {
  */
 export function parseMaster(text: string): MasterState | undefined {
   const lines = text.split('\n');
-  const [, reloads, failed] =
-    lines.map((line) => /^\d+\s+master\s+(\d+) \[failed: (\d+)\]/.exec(line)).find((match) => match) ?? [];
+  const matches = lines.map((line) => /^\d+\s+master\s+(\d+) \[failed: (\d+)\]/.exec(line));
+  const [, reloads, failed] = matches.find((match) => match !== null) ?? [];
   if (reloads === undefined) return undefined;
   const current = lines
     .slice(lines.indexOf('# workers') + 1)
@@ -71,8 +71,9 @@ export function parseSlots(text: string): RunningSlot[] | undefined {
       isUsed: (Number(row[COLUMN.admin]) & MAINTENANCE_BITS) === 0,
       isUp: row[COLUMN.state] === RUNNING_STATE,
     }));
-  const inOrder = slots.sort((a, b) => Number(a.name.slice(1)) - Number(b.name.slice(1)));
-  return inOrder.length > 0 && inOrder.every(({ name }, index) => name === slotName(index)) ? inOrder : undefined;
+  slots.sort((a, b) => Number(a.name.slice(1)) - Number(b.name.slice(1)));
+  const isComplete = slots.length > 0 && slots.every(({ name }, index) => name === slotName(index));
+  return isComplete ? slots : undefined;
 }
 
 export const slotsInUse = (slots: readonly RunningSlot[]): RunningSlot[] => slots.filter(({ isUsed }) => isUsed);

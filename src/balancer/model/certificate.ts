@@ -104,18 +104,17 @@ const EXPIRY_WARNING_MS = 14 * 24 * 60 * 60 * 1000;
 
 /** Returns a warning if the certificate has expired or will soon; null for any other. */
 export function expiryWarning({ expiresAt }: Pick<CertificateSummary, 'expiresAt'>, now = Date.now()): string | null {
-  const leftMs = Date.parse(expiresAt) - now;
+  const remainingMs = Date.parse(expiresAt) - now;
   const day = expiresAt.slice(0, 10);
-  return leftMs <= 0
-    ? `the certificate expired on ${day}`
-    : leftMs < EXPIRY_WARNING_MS
-      ? `the certificate expires on ${day}`
-      : null;
+  if (remainingMs <= 0) return `the certificate expired on ${day}`;
+  return remainingMs < EXPIRY_WARNING_MS ? `the certificate expires on ${day}` : null;
 }
 
 export function isCertificateSummary(value: unknown): value is CertificateSummary {
   if (typeof value !== 'object' || value === null) return false;
   const { file, names, expiresAt } = value as Partial<CertificateSummary>;
-  const isNamed = Array.isArray(names) && names.every((name) => typeof name === 'string');
-  return isNamed && /^certificate-[\da-f]{16}\.pem$/.test(file ?? '') && !Number.isNaN(Date.parse(expiresAt ?? ''));
+  const hasValidNames = Array.isArray(names) && names.every((name) => typeof name === 'string');
+  const hasValidFile = /^certificate-[\da-f]{16}\.pem$/.test(file ?? '');
+  const hasValidExpiry = !Number.isNaN(Date.parse(expiresAt ?? ''));
+  return hasValidNames && hasValidFile && hasValidExpiry;
 }

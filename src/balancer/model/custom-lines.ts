@@ -72,9 +72,8 @@ export function findCustomLineError(output: string, configuration: string): ZkdE
       : lines.findIndex((line, at) => numberOf(at) && line.includes(quoted));
     const line = numberOf(index);
     if (line === undefined) continue;
-    const reason = alert
-      .slice(reference ? reference.index + reference[0].length : alert.indexOf('config : '))
-      .replace('config : ', '');
+    const reasonStart = reference ? reference.index + reference[0].length : alert.indexOf('config : ');
+    const reason = alert.slice(reasonStart).replace('config : ', '');
     return new ZkdError('usage', `${describeLine(Number(line))}: ${reason.trim()}`, {
       details: { reason: 'refused', line: Number(line) },
     });

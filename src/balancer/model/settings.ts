@@ -173,10 +173,11 @@ const SETTINGS_PREFIX = '# zkd ';
 
 /** Formats the comment line of HAProxy's configuration that stores the settings. */
 export function liveSettingsLine(settings: LiveSettings): string {
-  // Earlier releases would drop all of the user's lines if they found one of the section "global" among them.
+  // Lines of the section "global" are stored separately: earlier releases would drop all custom lines if they found one.
   const globalLines = settings.furtherLines.filter(({ section }) => section === 'global');
-  const furtherLines = settings.furtherLines.filter(({ section }) => section !== 'global');
-  return `${SETTINGS_PREFIX}${JSON.stringify({ ...settings, furtherLines, ...(globalLines.length > 0 && { globalLines }) })}`;
+  const otherLines = settings.furtherLines.filter(({ section }) => section !== 'global');
+  const stored = { ...settings, furtherLines: otherLines, ...(globalLines.length > 0 && { globalLines }) };
+  return `${SETTINGS_PREFIX}${JSON.stringify(stored)}`;
 }
 
 /**
@@ -190,8 +191,8 @@ export function readLiveSettings(configuration: string): LiveSettings {
   const valid = Object.fromEntries(Object.entries(stored).filter(([key]) => !invalid.includes(key)));
   const settings: LiveSettings = { ...DEFAULTS, ...valid };
   if (!isCustomLineList(globalLines)) return settings;
-  const furtherLines = [...globalLines, ...settings.furtherLines].sort((a, b) => a.number - b.number);
-  return { ...settings, furtherLines };
+  const allLines = [...globalLines, ...settings.furtherLines].sort((a, b) => a.number - b.number);
+  return { ...settings, furtherLines: allLines };
 }
 
 const isString = (value: unknown): boolean => typeof value === 'string';

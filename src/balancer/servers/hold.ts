@@ -54,17 +54,16 @@ export function decideHold({
   holdMs,
   windowMs,
 }: HoldInput): HoldDecision {
-  const keys = new Set(registered.map(serverKey));
-  const isMissing = (key: string): boolean => !keys.has(key) && !ended.has(key);
-  const missing = new Map(
-    present.flatMap((server) => (isMissing(serverKey(server)) ? [[serverKey(server), server] as const] : [])),
-  );
-  const known = memory.filter(({ key, since }) => isMissing(key) && since <= now);
-  const fresh = [...missing.keys()].filter((key) => !known.some((gone) => gone.key === key));
-  const gone: MissingServer[] = [...known, ...fresh.map((key) => ({ key, since: now, isHeld: false }))];
-  const recent = gone.filter(({ since }) => now - since < windowMs);
-  const isMassLoss = keys.size === 0 || recent.length > keys.size;
-  const evaluated = gone.map((entry) =>
+  const registeredKeys = new Set(registered.map(serverKey));
+  const isMissing = (key: string): boolean => !registeredKeys.has(key) && !ended.has(key);
+  const missingServers = present.filter((server) => isMissing(serverKey(server)));
+  const missing = new Map(missingServers.map((server) => [serverKey(server), server]));
+  const knownEntries = memory.filter(({ key, since }) => isMissing(key) && since <= now);
+  const newKeys = [...missing.keys()].filter((key) => !knownEntries.some((entry) => entry.key === key));
+  const entries: MissingServer[] = [...knownEntries, ...newKeys.map((key) => ({ key, since: now, isHeld: false }))];
+  const recent = entries.filter(({ since }) => now - since < windowMs);
+  const isMassLoss = registeredKeys.size === 0 || recent.length > registeredKeys.size;
+  const evaluated = entries.map((entry) =>
     isMassLoss && missing.has(entry.key) && recent.includes(entry) ? { ...entry, isHeld: true } : entry,
   );
   const held = evaluated.filter(({ key, since, isHeld }) => isHeld && missing.has(key) && now - since < holdMs);

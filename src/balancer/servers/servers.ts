@@ -66,11 +66,17 @@ export function toServers(
 ): Servers {
   const found = new Map<string, Server>();
   const leftOut: string[] = [];
-  for (const { address: named, port, weight } of instances.filter(({ drained }) => !drained)) {
-    const address = normalizeAddress(isIP(named) === 0 ? (addresses.get(named) ?? '') : named);
-    if (address === undefined || !Number.isInteger(port) || port < 1 || port > 65_535) leftOut.push(`${named}:${port}`);
-    else if (!found.has(serverKey({ address, port })))
-      found.set(serverKey({ address, port }), { address, port, weight });
+  for (const instance of instances) {
+    if (instance.drained) continue;
+    const { address: host, port, weight } = instance;
+    const address = normalizeAddress(isIP(host) === 0 ? (addresses.get(host) ?? '') : host);
+    const isValidPort = Number.isInteger(port) && port >= 1 && port <= 65_535;
+    if (address === undefined || !isValidPort) {
+      leftOut.push(`${host}:${port}`);
+      continue;
+    }
+    const key = serverKey({ address, port });
+    if (!found.has(key)) found.set(key, { address, port, weight });
   }
   const servers = [...found].sort(([a], [b]) => compare(a, b)).map(([, server]) => server);
   return { servers: scaleWeights(servers), leftOut };

@@ -10,17 +10,20 @@ interface InspectResult {
   readonly registration: Registration;
 }
 
-/** Both names may contain slashes, so the service may end at any of them. */
-function parseInstance(
-  input: string,
-): readonly [
-  { readonly service: string; readonly id: string },
-  ...{ readonly service: string; readonly id: string }[],
-] {
-  const ends = [...input.matchAll(/\//g)]
+interface InstanceName {
+  readonly service: string;
+  readonly id: string;
+}
+
+/** Returns each way to split `SERVICE/ID`. Both names may contain slashes, so any slash may be the separator. */
+function parseInstance(input: string): readonly [InstanceName, ...InstanceName[]] {
+  const separators = [...input.matchAll(/\//g)]
     .map(({ index }) => index)
     .filter((index) => index > 0 && index < input.length - 1);
-  const [first, ...others] = ends.map((index) => ({ service: input.slice(0, index), id: input.slice(index + 1) }));
+  const [first, ...others] = separators.map((index) => ({
+    service: input.slice(0, index),
+    id: input.slice(index + 1),
+  }));
   if (first) return [first, ...others];
   throw new ZkdError('usage', `${JSON.stringify(input)} is not an instance: use SERVICE/ID`, {
     suggestions: [cmd`zkd containers ls -o name`],
@@ -49,11 +52,12 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
     const instances = parseInstance(args.instance);
     const [{ service, id }] = instances;
     const registrations = await this.inSession(flags, async (session) => {
-      const read = instances.map(
-        async (instance) =>
-          (await this.registrations(flags, session, { root: flags.root, service: instance.service })).registrations,
+      const results = await Promise.all(
+        instances.map((instance) =>
+          this.registrations(flags, session, { root: flags.root, service: instance.service }),
+        ),
       );
-      return (await Promise.all(read)).flat();
+      return results.flatMap((result) => result.registrations);
     });
     const registration = registrations.find((one) =>
       instances.some((instance) => one.service === instance.service && one.id === instance.id),

@@ -19,6 +19,7 @@ import {
 } from '../../registry/index.js';
 import { holdNode } from '../../znodes/index.js';
 import { formatServer, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { markHandled } from '../../runtime/ignore-error.js';
 
 interface RegisterResult extends RegisteredInstance {
   readonly dryRun: boolean;
@@ -119,7 +120,7 @@ An existing record of the same container is replaced. If the record belongs to a
       await Promise.race([held, waitForContainerExit(engine, container, followed.signal, onOutage)]);
     } finally {
       stop();
-      held.catch(() => undefined);
+      void markHandled(held);
     }
     signal.throwIfAborted();
     this.printInfo(`Container "${container}" has ended; its record is removed`);

@@ -31,6 +31,7 @@ import { unlessAborted } from '../../runtime/process/interruption.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { isLoopback } from '../../runtime/loopback.js';
+import { step } from '../../runtime/step-observer.js';
 
 type AppFlags = AppFlagValues & {
   readonly service: string;
@@ -135,8 +136,8 @@ With --connect, you have to give --network, too.`;
     if (desired.payload === 'spring') this.printWarning(springPayloadWarning(desired.service));
     const engine = await this.engine(flags);
     const target = await this.#resolveTarget(engine, flags);
-    const user =
-      flags['user-files'] === undefined ? undefined : await readUserFolder(flags['user-files'], target.connect);
+    const userFolder = flags['user-files'];
+    const user = userFolder === undefined ? undefined : await readUserFolder(userFolder, target.connect);
     const container = { ...desired.container, ...(user && { env: { ...user.env, ...desired.container.env } }) };
     // Connect first: without a session, `--wait` could not wait for the registration.
     const session = flags.wait ? await this.session(flags) : undefined;
@@ -162,19 +163,12 @@ With --connect, you have to give --network, too.`;
     { service, containers }: RunResult,
     { root, timeout: timeoutMs }: { readonly root: string; readonly timeout: number },
   ): Promise<void> {
-    const progress = await this.progress();
+    const observer = await this.observer();
     const signal = this.interruption();
-    const step = `wait for ${containers.length} registrations of ${service}`;
-    const onWait = (missing: number): void => progress.update(step, `${missing} to come`);
-    progress.start(step);
-    try {
-      const request = { root, service, containers: containers.map(({ id }) => id), timeoutMs, signal, onWait };
-      await unlessAborted(awaitRegistered(session, engine, request), signal);
-    } catch (error) {
-      progress.end(step, 'failed');
-      throw error;
-    }
-    progress.end(step, 'done');
+    const stepName = `wait for ${containers.length} registrations of ${service}`;
+    const onWait = (missing: number): void => observer.update(stepName, `${missing} to come`);
+    const request = { root, service, containers: containers.map(({ id }) => id), timeoutMs, signal, onWait };
+    await step({ observer, signal }, stepName, () => unlessAborted(awaitRegistered(session, engine, request), signal));
   }
 
   async #desiredApp(image: string, flags: AppFlags): Promise<DesiredApp> {

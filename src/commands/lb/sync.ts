@@ -4,6 +4,7 @@ import {
   findRegistryBalancers,
   planSyncAll,
   reconcileBalancers,
+  type ReconcileLog,
   type SyncOutcome,
   type SyncedBalancer,
 } from '../../balancer/index.js';
@@ -13,6 +14,8 @@ import { dryRunFlag } from '../../cli/flags/confirm.js';
 import { messageOf } from '../../errors.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { findRegistryId, identifyRegistry } from '../../registry/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 interface SyncResult {
   readonly balancers: readonly SyncedBalancer[];
@@ -84,7 +87,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
     const { registryId, windowMs } = await this.inSession(flags, async (session) => {
       const followers = await findRegistryBalancers(engine, { registryId: await findRegistryId(session), names });
       const id = await identifyRegistry(session);
-      this.printInfo(this.withTarget(`Watching: ${followers.length} balancer${followers.length === 1 ? '' : 's'}`));
+      this.printInfo(this.withTarget(`Watching: ${formatCount(followers.length, 'balancer')}`));
       return { registryId: id, windowMs: session.timeoutMs };
     });
     await this.stream((signal) =>
@@ -96,27 +99,24 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
         isSelected: ({ name, creation }) =>
           names.length === 0 || names.includes(name) || names.includes(creation.service),
         signal,
-        log: {
-          synced: ({ name, creation }, synced) => {
-            const document = {
-              time: new Date().toISOString(),
-              name,
-              service: creation.service,
-              changed: true,
-              servers: synced,
-              error: null,
-            };
-            const part = this.writePart(document, () => renderSynced(name, synced, this.style.stdout));
-            // After an interruption the command ends anyway, so ignore the rejection.
-            part.catch(() => undefined);
-          },
-          failed: (name, error) => this.printWarning(`${name}: ${messageOf(error)}`),
-          recovered: (name) => this.printInfo(`${name}: recovered`),
-          connection: (isThere) =>
-            this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the servers stay as they are'),
-        },
+        log: this.#createLog(),
       }),
     );
     return { balancers: [], dryRun: false };
+  }
+
+  #createLog(): ReconcileLog {
+    return {
+      synced: ({ name, creation }, synced) => {
+        const time = new Date().toISOString();
+        const document = { time, name, service: creation.service, changed: true, servers: synced, error: null };
+        const written = this.writePart(document, () => renderSynced(name, synced, this.style.stdout));
+        written.catch(ignoreError('The command exits anyway after an interruption'));
+      },
+      failed: (name, error) => this.printWarning(`${name}: ${messageOf(error)}`),
+      recovered: (name) => this.printInfo(`${name}: recovered`),
+      connection: (isThere) =>
+        this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the servers stay as they are'),
+    };
   }
 }

@@ -158,10 +158,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
       this.printWarning(`the balancer keeps its ${balancer.slots} slots: their number can only grow`);
     this.#warnAboutIneffectiveFlags(given, balancer);
     if (certificate === undefined) this.#warnAboutExpiry(balancer.certificate);
-    for (const other of networksToJoin)
-      this.printWarning(
-        `the servers are on network "${other}", and the balancer is not: repeat this with --network ${other}`,
-      );
+    for (const other of networksToJoin) this.#warnAboutNetwork(other);
     this.#show(result);
     return { ...result, tookMs: Math.round(performance.now() - startedAt), dryRun: false };
   }
@@ -169,6 +166,12 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
   #showPreview({ name, changed, plan }: UpPreview): void {
     this.print(plan);
     this.summarize(`${this.style.stdout.strong(name)}: ${changed ? 'would be changed' : 'nothing to do'}`);
+  }
+
+  #warnAboutNetwork(network: string): void {
+    this.printWarning(
+      `the servers are on network "${network}", and the balancer is not: repeat this with --network ${network}`,
+    );
   }
 
   #warnAboutExpiry(certificate: UpResult['balancer']['certificate'] | undefined): void {

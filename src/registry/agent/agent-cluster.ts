@@ -2,6 +2,7 @@
 import { hasCode, hasReason } from '../../errors.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** `leadPath` is the parent of the agents' queue. Returns undefined if no agent has run, or it knew no name. */
 export async function readAgentCluster(session: ZooKeeperSession, leadPath: string): Promise<string | undefined> {
@@ -21,7 +22,9 @@ export async function writeAgentCluster(
   cluster: string | undefined,
 ): Promise<void> {
   if ((await readAgentCluster(session, leadPath)) === cluster) return;
-  await session.set(leadPath, Buffer.from(JSON.stringify({ cluster }))).catch((error: unknown) => {
-    if (!hasCode(error, 'denied')) throw error;
-  });
+  await session.set(leadPath, Buffer.from(JSON.stringify({ cluster }))).catch(
+    ignoreError('The agent can register containers without storing the name of its ensemble', {
+      only: (error) => hasCode(error, 'denied'),
+    }),
+  );
 }

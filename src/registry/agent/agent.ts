@@ -4,18 +4,20 @@
  * containers.
  */
 import type { ContainerDetails, Engine, EngineIdentity } from '../../engine/index.js';
-import { hasReason, messageOf, ZkdError } from '../../errors.js';
+import { hasReason, ZkdError } from '../../errors.js';
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import { holdNode } from '../../znodes/index.js';
-import { formatServer, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
+import { type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { watchMarks, type Marks } from '../records/marks.js';
 import { writeAgentCluster } from './agent-cluster.js';
+import { AgentLog, type AgentLogEntry } from './agent-log.js';
 import { ContainerObserver, STOP_GRACE_MS } from './container-observer.js';
 import { followEngine } from './follow-engine.js';
 import { readAgentRecords, RecordReconciler, type RecordChange } from './record-reconciler.js';
 import { agentLeasePath, acquireLease } from './leader-lease.js';
 import { desiredRecords, type RegistrationRules, type DesiredRecords } from '../records/desired-records.js';
+import { ignoreError, markHandled } from '../../runtime/ignore-error.js';
 
 /** Delay before failed ZooKeeper requests are retried. */
 const RETRY_DELAY_MS = 1000;
@@ -24,26 +26,6 @@ export interface AgentRules extends RegistrationRules {
   readonly resyncMs: number;
   /** `keep`: the records stay until the session expires, so that another agent can take them over. */
   readonly onExit: 'deregister' | 'keep';
-}
-
-/** A log entry of the agent. */
-export interface AgentLogEntry {
-  readonly level: 'info' | 'warning';
-  readonly event:
-    | 'leading'
-    | 'standing-by'
-    | RecordChange['type']
-    | 'problem'
-    | 'connection'
-    | 'session'
-    | 'engine'
-    | 'balancer'
-    | 'stopped';
-  readonly message: string;
-  readonly service?: string;
-  readonly id?: string;
-  readonly container?: string;
-  readonly path?: string;
 }
 
 export interface AgentContext {
@@ -68,6 +50,7 @@ class Agent {
   readonly #rules: AgentRules;
   readonly #context: AgentContext;
   readonly #identity: EngineIdentity;
+  readonly #log: AgentLog;
   readonly #observer: ContainerObserver;
   readonly #firstListing: Promise<void>;
   #onFirstListing: () => void = () => undefined;
@@ -80,8 +63,6 @@ class Agent {
   /** Whether the records that earlier agents left behind have been removed. */
   #areLeftoversCleared = false;
   #fail: (error: unknown) => void = () => undefined;
-  /** Problems already reported for each container, so that each is reported only once. */
-  readonly #reported = new Map<string, ReadonlySet<string>>();
   /** Containers with a record that could not be written, for example because another instance has its path. */
   readonly #conflicting = new Set<string>();
   readonly #reconciling = new Set<string>();
@@ -99,11 +80,14 @@ class Agent {
     this.#rules = rules;
     this.#context = context;
     this.#identity = identity;
+    this.#log = new AgentLog(context.log);
     this.#observer = new ContainerObserver(context.engine, {
       onChange: (id) => void this.#reconcile(id),
       stopGraceMs: STOP_GRACE_MS,
     });
-    this.#firstListing = new Promise((resolve) => (this.#onFirstListing = resolve));
+    this.#firstListing = new Promise((resolve) => {
+      this.#onFirstListing = resolve;
+    });
   }
 
   async run(): Promise<void> {
@@ -116,7 +100,7 @@ class Agent {
         this.#onFirstListing();
         void this.#verify();
       },
-      onAvailabilityChange: (problem) => this.#reportEngine(problem),
+      onAvailabilityChange: (problem) => this.#log.reportEngine(problem),
     });
     try {
       const failed = new Promise<never>((_, reject) => {
@@ -134,7 +118,7 @@ class Agent {
 
   /** Leads with one session after another until the signal aborts. */
   async #register(): Promise<void> {
-    const { signal, log } = this.#context;
+    const { signal } = this.#context;
     let session = await this.#context.open();
     for (;;) {
       try {
@@ -142,7 +126,7 @@ class Agent {
       } catch (error) {
         if (signal.aborted) return this.#shutDown(session);
         if (!isSessionOver(error)) throw error;
-        log({ level: 'warning', event: 'session', message: `${messageOf(error)}; opening a new session` });
+        this.#log.reportSessionEnd(error);
       }
       this.#reconciler = undefined;
       await session.close();
@@ -154,9 +138,9 @@ class Agent {
 
   /** Opens a new session and retries until it succeeds; returns undefined if the signal aborts first. */
   async #reopen(): Promise<ZooKeeperSession | undefined> {
-    const { signal, log, open } = this.#context;
+    const { signal, open } = this.#context;
     const onOutage = (error: unknown, isFirst: boolean): void => {
-      if (isFirst) log({ level: 'warning', event: 'connection', message: `${messageOf(error)}; trying again` });
+      if (isFirst) this.#log.reportRetry(error);
     };
     return retryUntilAborted({ signal, isOutage: () => true, onOutage }, open);
   }
@@ -166,52 +150,46 @@ class Agent {
    * lost.
    */
   async #lead(session: ZooKeeperSession): Promise<never> {
-    const { signal, log } = this.#context;
+    const { signal } = this.#context;
+    const { root, cluster } = this.#rules;
     const { id: engineId, name } = this.#identity;
-    const { path } = await acquireLease(session, agentLeasePath(engineId, this.#rules.root), signal, (leader) => {
-      log({
-        level: 'info',
-        event: 'standing-by',
-        message: `Another agent registers the containers of ${name}: ${leader}; standing by`,
-      });
-    });
+    const leasePath = agentLeasePath(engineId, root);
+    const { path } = await acquireLease(session, leasePath, signal, (leader) => this.#log.reportStandby(name, leader));
     this.#leadNode = path;
     this.#areLeftoversCleared = false;
     this.#isConnected = true;
-    await unlessAborted(
-      writeAgentCluster(session, agentLeasePath(engineId, this.#rules.root), this.#rules.cluster),
-      signal,
-    );
+    await unlessAborted(writeAgentCluster(session, leasePath, cluster), signal);
     await unlessAborted(this.#firstListing, signal);
     const { marks, watch } = await unlessAborted(watchMarks(session, engineId), signal);
     this.#marks = marks;
-    log({
-      level: 'info',
-      event: 'leading',
-      message: `Registering the containers of ${name} below ${this.#rules.root}`,
-    });
+    this.#log.reportLeading(name, root);
     const reconciler = new RecordReconciler(session, {
       mode: 'ephemeral',
       engineId,
-      onChange: (change) => this.#reportChange(change),
+      onChange: (change) => this.#onRecordChange(change),
     });
     this.#session = session;
     this.#reconciler = reconciler;
     this.#context.onLead?.(session);
     const held = Promise.race([
-      holdNode(session, path, (isConnected) => this.#reportConnection(isConnected)),
+      holdNode(session, path, (isConnected) => this.#onConnectionChange(isConnected)),
       this.#followMarks(session, watch),
     ]);
-    held.catch(() => undefined);
+    void markHandled(held);
     await unlessAborted(this.#reconcileAll(), signal);
     void this.#verify();
     return unlessAborted(held, signal);
   }
 
-  async #followMarks(session: ZooKeeperSession, first: Watch): Promise<never> {
-    for (let watch = first; ; void this.#reconcileAll()) {
-      while ((await watch.next()) !== 'fired');
-      ({ marks: this.#marks, watch } = await watchMarks(session, this.#identity.id));
+  /** Reconciles all containers after each change of the marks. */
+  async #followMarks(session: ZooKeeperSession, firstWatch: Watch): Promise<never> {
+    let watch = firstWatch;
+    for (;;) {
+      if ((await watch.next()) !== 'fired') continue;
+      const latest = await watchMarks(session, this.#identity.id);
+      this.#marks = latest.marks;
+      watch = latest.watch;
+      void this.#reconcileAll();
     }
   }
 
@@ -235,7 +213,7 @@ class Agent {
     const conflicts = await reconciler.reconcile(id, records);
     if (conflicts.length > 0) this.#conflicting.add(id);
     else this.#conflicting.delete(id);
-    this.#reportProblems(id, container, [...problems, ...conflicts, ...notes]);
+    this.#log.reportProblems(id, container?.name, [...problems, ...conflicts, ...notes]);
   }
 
   #desiredRecords(container: ContainerDetails | undefined): DesiredRecords {
@@ -273,13 +251,14 @@ class Agent {
   /** Schedules a retry after a ZooKeeper request has failed. `#register` handles the end of a session. */
   #scheduleRetry(error: unknown): void {
     if (!(error instanceof ZkdError)) this.#fail(error);
-    const { signal, log } = this.#context;
+    const { signal } = this.#context;
     if (this.#isRetryScheduled || signal.aborted) return;
     // A lost connection and an ended session are reported elsewhere.
-    const isOver = hasReason(error, 'session-expired', 'closed');
-    const isUnreported = this.#isConnected && !this.#isOutageReported && !isOver;
-    if (isUnreported) log({ level: 'warning', event: 'connection', message: `${messageOf(error)}; trying again` });
-    this.#isOutageReported ||= isUnreported;
+    const hasSessionEnded = hasReason(error, 'session-expired', 'closed');
+    if (this.#isConnected && !this.#isOutageReported && !hasSessionEnded) {
+      this.#log.reportRetry(error);
+      this.#isOutageReported = true;
+    }
     this.#retryTimer = setTimeout(() => void this.#retry(), RETRY_DELAY_MS);
   }
 
@@ -289,66 +268,34 @@ class Agent {
     await this.#reconcileAll();
     if (!this.#reconciler || this.#isRetryScheduled || !this.#isOutageReported) return;
     this.#isOutageReported = false;
-    this.#context.log({ level: 'info', event: 'connection', message: 'ZooKeeper answers again' });
+    this.#log.reportRecovery();
   }
 
   /** Removes or keeps the records at the end, as the rules say. */
   async #shutDown(session: ZooKeeperSession): Promise<void> {
     const count = this.#reconciler?.size ?? 0;
     this.#reconciler = undefined;
-    const isKept = this.#rules.onExit === 'keep';
-    // Deletes the lead node, so that the next agent can lead before this session expires.
-    if (isKept && this.#leadNode !== undefined) await session.delete(this.#leadNode).catch(() => undefined);
-    else await session.close();
-    const what = isKept ? `kept for at most ${Math.round(session.timeoutMs / 1000)} s` : 'removed';
-    this.#context.log({ level: 'info', event: 'stopped', message: `Stopped; records ${what}: ${count}` });
-  }
-
-  #reportChange(change: RecordChange): void {
-    const { type, path, service, id, container, address, port } = change;
-    const where = type === 'deregistered' ? '' : ` at ${formatServer({ host: address, port })}`;
-    this.#context.log({
-      level: 'info',
-      event: type,
-      message: `${service}/${id}: ${container}${where}`,
-      service,
-      id,
-      container,
-      path,
-    });
-    if (type === 'deregistered') for (const other of this.#conflicting) void this.#reconcile(other);
-  }
-
-  #reportProblems(id: string, container: ContainerDetails | undefined, problems: readonly string[]): void {
-    const reported = this.#reported.get(id);
-    if (container) this.#reported.set(id, new Set(problems));
-    else this.#reported.delete(id);
-    for (const problem of problems) {
-      if (!container || reported?.has(problem)) continue;
-      this.#context.log({
-        level: 'warning',
-        event: 'problem',
-        message: `${container.name}: ${problem}`,
-        container: container.name,
-      });
+    const keepsRecords = this.#rules.onExit === 'keep';
+    if (keepsRecords && this.#leadNode !== undefined) {
+      // Release the lease, so that the next agent can become the leader before this session expires.
+      await session.delete(this.#leadNode).catch(ignoreError('The lease also ends with the session'));
+    } else {
+      await session.close();
     }
+    this.#log.reportStop(count, keepsRecords ? session.timeoutMs : undefined);
   }
 
-  #reportConnection(isConnected: boolean): void {
+  #onRecordChange(change: RecordChange): void {
+    this.#log.reportChange(change);
+    if (change.type !== 'deregistered') return;
+    // Another container may be waiting for the path that has just become free.
+    for (const id of this.#conflicting) void this.#reconcile(id);
+  }
+
+  #onConnectionChange(isConnected: boolean): void {
     this.#isConnected = isConnected;
-    const message = isConnected
-      ? 'Connected again'
-      : 'The connection to ZooKeeper is lost; the records are removed unless it returns in time';
-    this.#context.log({ level: isConnected ? 'info' : 'warning', event: 'connection', message });
+    this.#log.reportConnection(isConnected);
     if (isConnected) void this.#retry();
-  }
-
-  #reportEngine(problem: string | undefined): void {
-    const message =
-      problem === undefined
-        ? 'The engine answers again'
-        : `${problem}; the records stay as they are until it answers again`;
-    this.#context.log({ level: problem === undefined ? 'info' : 'warning', event: 'engine', message });
   }
 }
 

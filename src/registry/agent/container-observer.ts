@@ -150,8 +150,8 @@ export class ContainerObserver {
         const count = this.#eventCounts.get(id);
         const details = await this.#engine.findContainer(id);
         if (count !== this.#eventCounts.get(id)) continue;
-        if (details)
-          this.#containers.set(id, { details, stoppingSinceMs: this.#containers.get(id)?.stoppingSinceMs ?? null });
+        const stoppingSinceMs = this.#containers.get(id)?.stoppingSinceMs ?? null;
+        if (details) this.#containers.set(id, { details, stoppingSinceMs });
         else this.#containers.delete(id);
         this.#options.onChange(id);
         return;

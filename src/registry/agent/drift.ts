@@ -45,11 +45,9 @@ export async function readDrift(
     ...desiredRecords(container, rules, { identity, find: (id) => observer.find(id) }),
   }));
   const registrations = joinContainers(instances, { engine: identity, containers });
+  const allRecords = desired.flatMap(({ records }) => records);
   return {
-    drift: findDrift(
-      registrations,
-      desired.flatMap(({ records }) => records),
-    ),
+    drift: findDrift(registrations, allRecords),
     problems: desired.flatMap(({ container, problems }) => problems.map((problem) => ({ container, problem }))),
     denied,
   };
@@ -57,12 +55,14 @@ export async function readDrift(
 
 /** Sorted by service, then by id. */
 export function findDrift(registrations: readonly Registration[], desired: readonly DesiredRecord[]): Drift[] {
-  const desiredByPath = new Map(desired.map((one) => [one.path, one.record]));
+  const desiredByPath = new Map(desired.map(({ path, record }) => [path, record]));
   const known = new Set(
-    registrations.flatMap((one) => [one.path, containerKey(one.service, one.container?.id, one.port)]),
+    registrations.flatMap(({ path, service, container, port }) => [path, containerKey(service, container?.id, port)]),
   );
   // If several records have the same address, the first one counts as correct.
-  const first = new Map(registrations.toReversed().map((one) => [addressKey(one), one]));
+  const firstByAddress = new Map(
+    registrations.toReversed().map((registration) => [addressKey(registration), registration]),
+  );
   const missing = desired
     .filter(
       ({ path, record }) =>
@@ -75,7 +75,7 @@ export function findDrift(registrations: readonly Registration[], desired: reado
       container: container.name,
     }));
   const wrong = registrations.flatMap((registration): Drift[] => {
-    const isDuplicate = registration.address !== null && first.get(addressKey(registration)) !== registration;
+    const isDuplicate = registration.address !== null && firstByAddress.get(addressKey(registration)) !== registration;
     const kind = classifyDrift(registration, desiredByPath.get(registration.path), isDuplicate);
     const { service, id, container } = registration;
     return kind === undefined ? [] : [{ kind, service, id, container: container?.name ?? null }];

@@ -1,10 +1,11 @@
 /** Keeps a container observer up to date, even if the engine restarts or its event stream breaks. */
-import type { Engine } from '../../engine/index.js';
+import type { Engine, EngineEvent } from '../../engine/index.js';
 import { isUnavailable, messageOf } from '../../errors.js';
 import { retryUntilAborted } from '../../runtime/async/retry-during-outage.js';
 import type { ContainerObserver } from './container-observer.js';
 import { pause } from '../../runtime/async/pause.js';
 import { RESYNC_MS } from '../../runtime/async/reconcile-loop.js';
+import { markHandled } from '../../runtime/ignore-error.js';
 
 export interface FollowEngineOptions {
   readonly resyncMs: number;
@@ -25,17 +26,19 @@ export async function followEngine(
   options: FollowEngineOptions,
 ): Promise<void> {
   const { signal, onAvailabilityChange } = options;
-  const engineWas: { seen: boolean; away: boolean } = { seen: false, away: false };
+  let hasResponded = false;
+  let isOutageReported = false;
   const onOutage = (error: unknown): void => {
-    if (!engineWas.away) onAvailabilityChange(messageOf(error));
-    engineWas.away = true;
+    if (!isOutageReported) onAvailabilityChange(messageOf(error));
+    isOutageReported = true;
   };
-  const isOutage = (error: unknown): boolean => engineWas.seen && isUnavailable(error);
+  const isOutage = (error: unknown): boolean => hasResponded && isUnavailable(error);
   await retryUntilAborted({ signal, isOutage, onOutage }, (recovered) =>
     followStream(engine, observer, options, () => {
       recovered();
-      if (engineWas.away) onAvailabilityChange(undefined);
-      Object.assign(engineWas, { seen: true, away: false });
+      if (isOutageReported) onAvailabilityChange(undefined);
+      hasResponded = true;
+      isOutageReported = false;
     }),
   );
 }
@@ -51,41 +54,42 @@ async function followStream(
   const signal = AbortSignal.any([parentSignal, controller.signal]);
   // Subscribes before the first listing, so that no later change is missed.
   const events = engine.events({ labels: {}, signal });
-  const look = async (): Promise<void> => {
+  const refresh = async (): Promise<void> => {
     await observer.refresh();
     onRefresh();
   };
-  const lookAgain = async (): Promise<void> => {
-    for (;;) {
-      await pause(resyncMs, signal);
-      if (isAborted(signal)) return;
-      await look();
-    }
-  };
-  const hear = async (): Promise<void> => {
-    const heard = new Set<Promise<void>>();
-    for await (const event of events) {
-      // Events are handled concurrently, because containers are independent of each other.
-      const hearing = observer.handleEvent(event).finally(() => heard.delete(hearing));
-      hearing.catch((error: unknown) => controller.abort(error));
-      heard.add(hearing);
-    }
-    controller.signal.throwIfAborted();
-  };
-  const hearing = hear();
-  hearing.catch(() => undefined);
+  const handlingEvents = markHandled(handleEvents(events, observer, controller));
   try {
-    await look();
+    await refresh();
     onAvailable();
-    await Promise.race([hearing, lookAgain()]);
+    await Promise.race([handlingEvents, repeat(refresh, resyncMs, signal)]);
     if (!parentSignal.aborted) controller.signal.throwIfAborted();
   } finally {
     controller.abort();
   }
 }
 
-/** A function, so that the compiler does not assume that `aborted` is unchanged after an `await`. */
-const isAborted = (signal: AbortSignal): boolean => signal.aborted;
+/** Passes the events to the observer. If it fails to handle one, aborts the controller and rejects with that error. */
+async function handleEvents(
+  events: AsyncIterable<EngineEvent>,
+  observer: ContainerObserver,
+  controller: AbortController,
+): Promise<void> {
+  for await (const event of events) {
+    // Events are handled concurrently, because containers are independent of each other.
+    observer.handleEvent(event).catch((error: unknown) => controller.abort(error));
+  }
+  controller.signal.throwIfAborted();
+}
+
+/** Runs `work` after each interval, until the signal aborts. */
+async function repeat(work: () => Promise<void>, intervalMs: number, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await pause(intervalMs, signal);
+    if (signal.aborted) return;
+    await work();
+  }
+}
 
 /**
  * Keeps the observer up to date until the signal aborts. Engine errors are ignored here; the next pass reports them.

@@ -17,6 +17,7 @@ import {
   type ZooKeeperSession,
 } from '../../zookeeper/index.js';
 import { encodeName } from '../records/registry-paths.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 const PREFIX = 'turn-';
 
@@ -45,21 +46,23 @@ export async function acquireLease(
   onWait: (leader: string) => void,
 ): Promise<LeaderLease> {
   const path = await enqueue(session, base);
-  for (let isReported = false; ; isReported = true) {
-    const before = await findPredecessor(session, path);
-    if (before === undefined) return { path };
-    if (!isReported) onWait(await describeHolder(session, before));
-    await unlessAborted(waitForDeletion(session, before), signal);
+  let isReported = false;
+  for (;;) {
+    const predecessor = await findPredecessor(session, path);
+    if (predecessor === undefined) return { path };
+    if (!isReported) onWait(await describeHolder(session, predecessor));
+    isReported = true;
+    await unlessAborted(waitForDeletion(session, predecessor), signal);
   }
 }
 
 /** Takes the lease if it is free; otherwise returns a description of the process that has it. */
 export async function tryLease(session: ZooKeeperSession, base: string): Promise<LeaderLease | string> {
   const path = await enqueue(session, base);
-  const before = await findPredecessor(session, path);
-  if (before === undefined) return { path };
-  const leader = await describeHolder(session, before);
-  await session.delete(path).catch(() => undefined);
+  const predecessor = await findPredecessor(session, path);
+  if (predecessor === undefined) return { path };
+  const leader = await describeHolder(session, predecessor);
+  await session.delete(path).catch(ignoreError('The node disappears with the session'));
   return leader;
 }
 
@@ -88,8 +91,7 @@ async function enqueue(session: ZooKeeperSession, base: string): Promise<string>
     throw hasReason(error, 'node-exists') ? sequenceExhaustedError(base, [base]) : error;
   });
   if (!isExhaustedSequence(nodeName(path).slice(PREFIX.length))) return path;
-  // If this fails, the node disappears with the session.
-  await session.delete(path).catch(() => undefined);
+  await session.delete(path).catch(ignoreError('The node disappears with the session'));
   throw sequenceExhaustedError(base, [base]);
 }
 
@@ -100,10 +102,9 @@ const compareNodes = (one: string, other: string): number =>
 async function findPredecessor(session: ZooKeeperSession, path: string): Promise<string | undefined> {
   const base = parentPath(path) ?? '/';
   const { children } = await session.children(base);
-  const before = children
-    .filter((name) => compareNodes(name, nodeName(path)) < 0)
-    .sort((a, b) => compareNodes(b, a))[0];
-  return before === undefined ? undefined : joinPath(base, before);
+  const nodesAhead = children.filter((name) => compareNodes(name, nodeName(path)) < 0);
+  const [nearest] = nodesAhead.sort((a, b) => compareNodes(b, a));
+  return nearest === undefined ? undefined : joinPath(base, nearest);
 }
 
 async function waitForDeletion(session: ZooKeeperSession, path: string): Promise<void> {

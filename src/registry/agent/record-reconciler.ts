@@ -1,11 +1,11 @@
 /** Creates, updates and removes an agent's records in ZooKeeper, so that they match the wanted ones. */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
-import type { Reason } from '../../reasons.js';
 import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { readRegistry, type Instance } from '../records/read-registry.js';
 import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../records/records.js';
 import type { DesiredRecord } from '../records/desired-records.js';
 import { dryRunWriter, pathTakenError, sessionWriter, type RecordMode, type RecordWriter } from './record-writer.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** A change made to a record. */
 export interface RecordChange {
@@ -94,7 +94,11 @@ export class RecordReconciler {
   async #clear({ path, stat, service, id, record }: Instance): Promise<void> {
     // A record of this session may have been written a moment ago.
     if (this.#held.has(path) || stat.ephemeralOwner === this.#session.id) return;
-    await this.#writer.delete(path, { version: stat.version }).catch(ignoreReasons('no-node', 'bad-version'));
+    await this.#writer.delete(path, { version: stat.version }).catch(
+      ignoreError('Another client has removed or rewritten the record', {
+        only: (error) => hasReason(error, 'no-node', 'bad-version'),
+      }),
+    );
     const { address, port } = record;
     this.#options.onChange({
       type: 'deregistered',
@@ -162,9 +166,9 @@ export class RecordReconciler {
   async #takeOver(containerId: string, path: string, record: ZkdRecord, before: NodeData): Promise<void> {
     const found = parseRecord(path, before.data);
     if (found.newer) throw found.newer;
-    const isOurs =
-      found.containerId === containerId || (found.isAgentManaged && found.engineId === this.#options.engineId);
-    if (!isOurs || this.#held.has(path)) throw pathTakenError(path);
+    const isFromLocalAgent = found.isAgentManaged && found.engineId === this.#options.engineId;
+    const canTakeOver = found.containerId === containerId || isFromLocalAgent;
+    if (!canTakeOver || this.#held.has(path)) throw pathTakenError(path);
     const registeredAtMs = Date.parse(found.registeredAt ?? '') || record.registeredAtMs;
     // Unknown fields describe the previous container: keep them only if it is the same one.
     const unknown = found.containerId === containerId ? unknownFields(before.data) : undefined;
@@ -173,15 +177,19 @@ export class RecordReconciler {
     const isSame = data.equals(before.data);
     if (!this.#isOwn(before)) {
       // Both requests are sent together, so that the record is missing only for a moment.
-      const gone = this.#writer.delete(path, { version: before.stat.version }).catch(ignoreReasons('no-node'));
-      await Promise.all([gone, this.#create(path, data)]);
-    } else if (!isSame) await this.#writer.set(path, data, { version: before.stat.version });
-    else return void this.#held.set(path, { containerId, record: next });
+      const deleted = this.#writer.delete(path, { version: before.stat.version }).catch(ignoreMissingRecord);
+      await Promise.all([deleted, this.#create(path, data)]);
+    } else if (isSame) {
+      this.#held.set(path, { containerId, record: next });
+      return;
+    } else {
+      await this.#writer.set(path, data, { version: before.stat.version });
+    }
     this.#remember(containerId, path, next, isSame ? 'registered' : 'changed');
   }
 
   #read(path: string): Promise<NodeData | undefined> {
-    return this.#session.get(path).catch(ignoreReasons('no-node'));
+    return this.#session.get(path).catch(ignoreMissingRecord);
   }
 
   #isOwn({ stat }: NodeData): boolean {
@@ -195,7 +203,7 @@ export class RecordReconciler {
   async #remove(path: string): Promise<void> {
     const held = this.#held.get(path);
     if (!held) return;
-    await this.#writer.delete(path).catch(ignoreReasons('no-node'));
+    await this.#writer.delete(path).catch(ignoreMissingRecord);
     this.#held.delete(path);
     this.#report('deregistered', path, held.record);
   }
@@ -216,9 +224,4 @@ export async function readAgentRecords(session: ZooKeeperSession, root: string, 
   return instances.filter(({ record }) => record.isAgentManaged && record.engineId === engineId);
 }
 
-function ignoreReasons(...reasons: readonly Reason[]) {
-  return (error: unknown): undefined => {
-    if (!hasReason(error, ...reasons)) throw error;
-    return undefined;
-  };
-}
+const ignoreMissingRecord = ignoreError('The record does not exist', { only: (error) => hasReason(error, 'no-node') });

@@ -9,6 +9,7 @@ import { ContainerObserver } from './container-observer.js';
 import { readAgentRecords, RecordReconciler, type ReconcilerOptions, type RecordChange } from './record-reconciler.js';
 import { findLeaseHolder, agentLeasePath, tryLease } from './leader-lease.js';
 import { desiredRecords, type RegistrationRules } from '../records/desired-records.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface RegisterOnceResult {
   /** Empty if everything was up to date. */
@@ -38,8 +39,7 @@ export async function planRegisterOnce(
       if (typeof lease === 'string') throw agentConflictError(identity, lease);
       await writeAgentCluster(session, leaseBase, rules.cluster);
       const result = await reconcileOnce(rules, context, { mode: 'persistent' });
-      // If this fails, the lease ends with the session.
-      await session.delete(lease.path).catch(() => undefined);
+      await session.delete(lease.path).catch(ignoreError('The lease also ends with the session'));
       return result;
     },
   };
@@ -92,7 +92,7 @@ async function reconcileOnce(
       const desired = desiredRecords(container, rules, { identity, marks, find: (other) => observer.find(other) });
       const conflicts = await reconciler.reconcile(id, desired.records);
       notes.push(...desired.notes);
-      problems.push(...[...desired.problems, ...conflicts].map((problem) => ({ container: container.name, problem })));
+      for (const problem of [...desired.problems, ...conflicts]) problems.push({ container: container.name, problem });
     }),
   );
   await reconciler.clearLeftovers(records);

@@ -13,6 +13,7 @@ import { formatRecord, parseRecord, unknownFields, type ZkdRecord } from '../rec
 import { instancePath } from '../records/registry-paths.js';
 import { defaultInstanceId } from '../records/desired-records.js';
 import { pathTakenError } from './record-writer.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface RegisterRequest extends Advertisement {
   readonly root: string;
@@ -100,10 +101,9 @@ async function readReplaceable(
   path: string,
   containerId: string,
 ): Promise<NodeData | undefined> {
-  const node = await session.get(path).catch((error: unknown) => {
-    if (hasReason(error, 'no-node')) return undefined;
-    throw error;
-  });
+  const node = await session
+    .get(path)
+    .catch(ignoreError('There is no record to replace', { only: (error) => hasReason(error, 'no-node') }));
   if (!node) return undefined;
   const found = parseRecord(path, node.data);
   if (found.newer) throw found.newer;
@@ -180,11 +180,11 @@ export async function planDeregistration(
   target: string,
 ): Promise<ChangePlan<string[]>> {
   const { instances, denied } = await readRegistry(session, { root });
-  const isSelected = ({ service, id, record }: (typeof instances)[number]): boolean =>
-    target.includes('/')
-      ? `${service}/${id}` === target
-      : record.container?.name === target ||
-        (target.length >= 12 && record.containerId !== null && record.containerId.startsWith(target));
+  const isSelected = ({ service, id, record }: (typeof instances)[number]): boolean => {
+    if (target.includes('/')) return `${service}/${id}` === target;
+    const matchesId = target.length >= 12 && record.containerId !== null && record.containerId.startsWith(target);
+    return record.container?.name === target || matchesId;
+  };
   const paths = instances.filter(isSelected).map(({ path }) => path);
   const [deniedPath] = denied;
   if (paths.length === 0 && deniedPath !== undefined) {

@@ -20,27 +20,22 @@ export function addressHolders(
   containers: readonly NetworkedContainer[],
   networks?: ReadonlySet<string>,
 ): AddressHolders {
-  const holders = new Map(
-    // An engine that was killed still tells the old addresses of containers that ended.
-    containers
-      .filter(hasAddress)
-      .flatMap(({ id, networks: own }) =>
-        own
-          .filter(({ name, address }) => address !== '' && (networks?.has(name) ?? true))
-          .map(({ address }) => [address, id] as const),
-      ),
-  );
+  const holders = new Map<string, string>();
+  // After the engine was killed, it still reports the old addresses of containers that have exited.
+  for (const container of containers.filter(hasAddress)) {
+    for (const { name, address } of container.networks) {
+      const isIncluded = networks?.has(name) ?? true;
+      if (isIncluded && address !== '') holders.set(address, container.id);
+    }
+  }
   // These have the address of the container whose network they share.
   const sharingIds = containers.filter(({ networkMode }) => networkMode.startsWith('container:')).map(({ id }) => id);
   return {
     find: (address) => holders.get(address),
     isHeldByOther(address, containerId) {
       const holder = holders.get(address);
-      return (
-        holder !== undefined &&
-        !holder.startsWith(containerId) &&
-        !sharingIds.some((guest) => guest.startsWith(containerId))
-      );
+      if (holder === undefined || holder.startsWith(containerId)) return false;
+      return !sharingIds.some((id) => id.startsWith(containerId));
     },
   };
 }

@@ -45,14 +45,15 @@ export function serviceAddress(
   switch (advertise) {
     case 'network': {
       const address = networkAddress(container, network);
-      // Each host has the addresses of a bridge for other containers. An overlay network has no gateway.
-      const isHostLocal = container.networks.some((one) => one.address === address && one.gateway !== undefined);
-      const open = bindingsOf(container, { port, protocol }).find((one) => !isLoopback(one.hostAddress));
-      if (swarmAddress === undefined || network !== undefined || !isHostLocal || !open) return { address, port };
-      return {
-        address: hostAddress ?? (isWildcard(open.hostAddress) ? swarmAddress : open.hostAddress),
-        port: open.hostPort,
-      };
+      // In a swarm, other hosts cannot reach an address on a bridge, so a published port is better. Unlike a bridge, an
+      // overlay network has no gateway.
+      const isHostLocal = container.networks.some(
+        (attachment) => attachment.address === address && attachment.gateway !== undefined,
+      );
+      const binding = bindingsOf(container, { port, protocol }).find((candidate) => !isLoopback(candidate.hostAddress));
+      if (swarmAddress === undefined || network !== undefined || !isHostLocal || !binding) return { address, port };
+      const boundAddress = isWildcard(binding.hostAddress) ? swarmAddress : binding.hostAddress;
+      return { address: hostAddress ?? boundAddress, port: binding.hostPort };
     }
     case 'published':
       return publishedAddress(container, { port, protocol }, hostAddress);

@@ -6,6 +6,7 @@ import type { RegistryQuery } from './list-registrations.js';
 import { instanceOf, viewOf, type Instance, type RegistryView } from './read-registry.js';
 import { isInstancePath, isServicePath, servicePath } from './registry-paths.js';
 import { Notifier } from '../../runtime/async/notifier.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Changes within this time lead to a single view. */
 const DEBOUNCE_MS = 5;
@@ -35,7 +36,7 @@ export async function* followRegistry(
     }
   } finally {
     controller.abort();
-    await watching.catch(() => undefined);
+    await watching.catch(ignoreError('The watch was stopped, or its error has already been thrown'));
   }
 }
 

@@ -67,10 +67,10 @@ export function joinContainers(instances: readonly Instance[], view: EngineView 
     const isMissing = view !== undefined && record.engineId === view.engine.id && record.containerId !== null && !found;
     const isStale = isMissing || (found !== undefined && found.state !== 'running');
     const { name, address, port, format, tags, metadata, weight, problem } = record;
-    // Also if its container is on another host: from here, the address leads to the one that has it here.
-    const isOthers = container !== null && address !== null && holders?.isHeldByOther(address, container.id) === true;
-    const isUnhealthy =
-      isStale || (container !== null && (container.health === 'unhealthy' || container.health === 'starting'));
+    // This also applies to a container on another host, because from here its address leads to the local container.
+    const isAddressTaken =
+      container !== null && address !== null && holders?.isHeldByOther(address, container.id) === true;
+    const isUnhealthy = isStale || container?.health === 'unhealthy' || container?.health === 'starting';
     return {
       service,
       id,
@@ -84,7 +84,7 @@ export function joinContainers(instances: readonly Instance[], view: EngineView 
       tags,
       metadata,
       weight,
-      usable: problem === null && !record.isOutOfService && !isUnhealthy && !isOthers && weight > 0,
+      usable: problem === null && !record.isOutOfService && !isUnhealthy && !isAddressTaken && weight > 0,
       drained: record.isDrained,
       container,
       stale: isStale,
@@ -114,9 +114,8 @@ function containerFinder({ engine, containers }: EngineView): (record: ServiceRe
     if (engineId !== null && engineId !== engine.id) return undefined;
     if (containerId !== null)
       return byId.get(containerId.slice(0, MIN_ID_LENGTH))?.find(({ id }) => id.startsWith(containerId));
-    return address === null || port === null
-      ? undefined
-      : (byAddress.get(address) ?? byAddress.get(addressKey(address, port)));
+    if (address === null || port === null) return undefined;
+    return byAddress.get(address) ?? byAddress.get(addressKey(address, port));
   };
 }
 

@@ -44,10 +44,10 @@ const isExcluded = (labels: LabelledContainer['labels']): boolean =>
   labels[MANAGED_LABEL] !== undefined || isOneOff(labels);
 
 /** The service that a container names in its labels, whether it is registered yet or not. */
-export const labelledService = (labels: LabelledContainer['labels']): string | undefined =>
-  isExcluded(labels) || labels['SERVICE_IGNORE']
-    ? undefined
-    : labels[SERVICE_LABEL.service] || labels['SERVICE_NAME'] || undefined;
+export function labelledService(labels: LabelledContainer['labels']): string | undefined {
+  if (isExcluded(labels) || labels['SERVICE_IGNORE']) return undefined;
+  return labels[SERVICE_LABEL.service] || labels['SERVICE_NAME'] || undefined;
+}
 
 export type LabelledContainer = Pick<ContainerDetails, 'image' | 'labels' | 'env'> & {
   /** The ports of the container's network and those declared for it. */
@@ -188,17 +188,16 @@ function portsOf(
     return [exposedPorts.find(({ port }) => port === own.port) ?? { port: own.port, protocol: 'tcp' }];
   const isNamed = ({ port }: Port): boolean =>
     own.service !== undefined || portSettings(container, String(port)).name !== '';
-  const isEligible = (one: ExposedPort): boolean =>
-    one.bindings.length > 0 || (advertise !== 'published' && isNamed(one));
-  const ports = exposedPorts.filter(isEligible);
+  const needsPublishedPort = advertise === 'published';
+  const isPublished = ({ bindings }: ExposedPort): boolean => bindings.length > 0;
+  const ports = exposedPorts.filter((port) => isPublished(port) || (!needsPublishedPort && isNamed(port)));
   if (own.service !== undefined && ports.length !== 1) {
-    const what =
-      ports.length === 0 ? `has no ${advertise === 'published' ? 'published' : 'exposed'} port` : 'has several ports';
-    problems.push(`${what}: set the label ${SERVICE_LABEL.port} to the port of "${own.service}"`);
+    const portKind = needsPublishedPort ? 'published' : 'exposed';
+    const problem = ports.length === 0 ? `has no ${portKind} port` : 'has several ports';
+    problems.push(`${problem}: set the label ${SERVICE_LABEL.port} to the port of "${own.service}"`);
     return [];
   }
-  const unpublished =
-    advertise === 'published' ? exposedPorts.filter((one) => one.bindings.length === 0 && isNamed(one)) : [];
+  const unpublished = needsPublishedPort ? exposedPorts.filter((port) => !isPublished(port) && isNamed(port)) : [];
   problems.push(...unpublished.map(({ port }) => `port ${port} is not published`));
   return ports;
 }

@@ -11,6 +11,7 @@ import { hasReason } from '../../errors.js';
 import { createNode } from '../../znodes/index.js';
 import { joinPath, type Watch, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { encodeName, servicePath } from './registry-paths.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export type Marks = ReadonlySet<string>;
 
@@ -41,7 +42,8 @@ export function awaitsConfiguration(marks: Marks, root: string, service: string,
 
 export async function readMarks(session: ZooKeeperSession, engineId: string): Promise<Marks> {
   try {
-    return new Set((await session.children(marksPath(engineId))).children);
+    const { children } = await session.children(marksPath(engineId));
+    return new Set(children);
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;
     return new Set();
@@ -71,13 +73,13 @@ export async function setMark(
   mode: 'persistent' | 'ephemeral',
 ): Promise<void> {
   const path = joinPath(marksPath(engineId), mark);
-  await createNode(session, { path, data: Buffer.alloc(0), parents: true, mode }).catch((error: unknown) => {
-    if (!hasReason(error, 'node-exists')) throw error;
-  });
+  await createNode(session, { path, data: Buffer.alloc(0), parents: true, mode }).catch(
+    ignoreError('The mark is already set', { only: (error) => hasReason(error, 'node-exists') }),
+  );
 }
 
 export async function removeMark(session: ZooKeeperSession, engineId: string, mark: string): Promise<void> {
-  await session.delete(joinPath(marksPath(engineId), mark)).catch((error: unknown) => {
-    if (!hasReason(error, 'no-node')) throw error;
-  });
+  await session
+    .delete(joinPath(marksPath(engineId), mark))
+    .catch(ignoreError('The mark has already been removed', { only: (error) => hasReason(error, 'no-node') }));
 }

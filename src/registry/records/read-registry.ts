@@ -42,23 +42,26 @@ export async function readRegistry(
       return undefined;
     }
   };
-  const listChildren = async (path: string): Promise<readonly string[]> =>
-    (await readIfAllowed(path, (nodePath) => session.children(nodePath)))?.children ?? [];
-  const readInstance = async (parent: string, node: string): Promise<Instance | undefined> => {
-    const path = joinPath(parent, node);
-    const found = await readIfAllowed(path, (nodePath) => session.get(nodePath));
-    if (!found) return undefined;
-    return instanceOf(path, found);
+  const listChildren = async (path: string): Promise<readonly string[]> => {
+    const result = await readIfAllowed(path, (nodePath) => session.children(nodePath));
+    return result?.children ?? [];
   };
-  const readService = async (path: string): Promise<(Instance | undefined)[]> =>
-    Promise.all((await listChildren(path)).map((node) => readInstance(path, node)));
-  const paths =
-    service === undefined
-      ? (await listChildren(root)).filter((node) => isServiceNode(root, node)).map((node) => joinPath(root, node))
-      : [servicePath(root, service)];
-  const found = (await Promise.all(paths.map(readService))).flat().filter((instance) => instance !== undefined);
+  const readInstance = async (path: string): Promise<Instance | undefined> => {
+    const node = await readIfAllowed(path, (nodePath) => session.get(nodePath));
+    return node && instanceOf(path, node);
+  };
+  const readService = async (path: string): Promise<(Instance | undefined)[]> => {
+    const nodes = await listChildren(path);
+    return Promise.all(nodes.map((node) => readInstance(joinPath(path, node))));
+  };
+  const paths = service === undefined ? servicePathsOf(root, await listChildren(root)) : [servicePath(root, service)];
+  const byService = await Promise.all(paths.map(readService));
+  const found = byService.flat().filter((instance) => instance !== undefined);
   return viewOf(found, denied);
 }
+
+const servicePathsOf = (root: string, children: readonly string[]): string[] =>
+  children.filter((node) => isServiceNode(root, node)).map((node) => joinPath(root, node));
 
 /** Parses the node of an instance. */
 export function instanceOf(path: string, { data, stat }: NodeData): Instance {
@@ -86,10 +89,13 @@ export function viewOf(found: readonly Instance[], denied: readonly string[]): R
  * A Curator client accepts one payload class: a single record with another class makes it fail for the whole service.
  */
 function warningsOf(instances: readonly Instance[]): string[] {
-  const services = new Map<string, Set<string>>();
-  for (const { service, record } of instances)
-    services.set(service, (services.get(service) ?? new Set()).add(record.format));
-  return [...services].flatMap(([service, formats]) => {
+  const formatsByService = new Map<string, Set<string>>();
+  for (const { service, record } of instances) {
+    const formats = formatsByService.get(service) ?? new Set();
+    formats.add(record.format);
+    formatsByService.set(service, formats);
+  }
+  return [...formatsByService].flatMap(([service, formats]) => {
     if (!formats.has('curator') || !formats.has('spring')) return [];
     return [
       `Service "${service}" has records with and without the Spring payload: Curator clients that expect one kind cannot read the other`,

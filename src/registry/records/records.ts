@@ -139,12 +139,10 @@ export function withDrained(json: string, isDrained: boolean): string {
   const record = parseStoredObject(json) ?? {};
   const { payload, zkd } = record;
   const status = { instance_status: isDrained ? 'OUT_OF_SERVICE' : 'UP' };
+  const hasSpringPayload = isObject(payload) && payload['@class'] === SPRING_CLASS;
   return JSON.stringify({
     ...record,
-    ...(isObject(payload) &&
-      payload['@class'] === SPRING_CLASS && {
-        payload: { ...payload, metadata: { ...asStringMap(payload['metadata']), ...status } },
-      }),
+    ...(hasSpringPayload && { payload: { ...payload, metadata: { ...asStringMap(payload['metadata']), ...status } } }),
     zkd: { ...(isObject(zkd) && zkd), drained: isDrained || undefined },
     enabled: isDrained ? false : undefined,
   });

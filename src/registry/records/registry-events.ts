@@ -21,7 +21,8 @@ export function registryEvents(before: readonly Registration[], after: readonly 
     if (!old) events.push({ type: 'up', registration });
     else if (fingerprint(old) !== fingerprint(registration)) events.push({ type: 'changed', registration });
   }
-  return [...[...known.values()].map((registration) => ({ type: 'down', registration }) as const), ...events];
+  const removed = [...known.values()].map((registration): RegistryEvent => ({ type: 'down', registration }));
+  return [...removed, ...events];
 }
 
 const fingerprint = ({ container, ...registration }: Registration): string =>

@@ -6,6 +6,7 @@ import { createNode } from '../../znodes/index.js';
 import { joinPath, type ZooKeeperSession } from '../../zookeeper/index.js';
 import type { Registration } from './join-containers.js';
 import { encodeName, servicePath } from './registry-paths.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export const STRATEGIES = ['round-robin', 'random', 'hash'] as const;
 export type Strategy = (typeof STRATEGIES)[number];
@@ -105,13 +106,18 @@ function pickByHash(usable: readonly AddressedRegistration[], key: string): Addr
 async function nextPosition(session: ZooKeeperSession, root: string, service: string): Promise<number> {
   const path = joinPath('/zkd/round-robin', encodeName(servicePath(root, service)));
   const emptyData = Buffer.alloc(0);
+  const increment = async (): Promise<number> => {
+    const { version } = await session.set(path, emptyData);
+    // The version is a signed 32-bit number that wraps around.
+    return version >>> 0;
+  };
   try {
-    return (await session.set(path, emptyData)).version >>> 0;
+    return await increment();
   } catch (error) {
     if (!hasReason(error, 'no-node')) throw error;
   }
-  await createNode(session, { path, data: emptyData, parents: true }).catch((error: unknown) => {
-    if (!hasReason(error, 'node-exists')) throw error;
-  });
-  return (await session.set(path, emptyData)).version >>> 0;
+  await createNode(session, { path, data: emptyData, parents: true }).catch(
+    ignoreError('Another process has created the counter', { only: (error) => hasReason(error, 'node-exists') }),
+  );
+  return increment();
 }

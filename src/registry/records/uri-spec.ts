@@ -11,6 +11,7 @@ const literal = (value: string): UriPart => ({ value, variable: false });
 
 /** Returns Spring Cloud's default, `{scheme}://{address}:{port}`. Curator itself adds no brackets for IPv6. */
 export function uriSpecOf(address: string): { readonly parts: readonly UriPart[] } {
-  const [before, after] = isIPv6(address) ? ['://[', ']:'] : ['://', ':'];
+  const before = isIPv6(address) ? '://[' : '://';
+  const after = isIPv6(address) ? ']:' : ':';
   return { parts: [variable('scheme'), literal(before), variable('address'), literal(after), variable('port')] };
 }

@@ -2,14 +2,13 @@
 import type { ContainerSpec, Labels, VolumeMount } from '../../engine/index.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 import { METADATA_LABEL, SERVICE_LABEL, splitTags } from '../records/labels.js';
+import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { EXPLICIT_LABEL, updateExplicitNames } from './explicit-names.js';
 import {
   appContainer,
   checkRun,
-  CONNECT_VARIABLE,
   digest,
   settingDigests,
-  RUN_LABEL,
   sortedItems,
   type ContainerSettings,
   type RunRequest,

@@ -10,6 +10,7 @@ import { listRegistrations, viewEngine } from '../records/list-registrations.js'
 import { SERVICE_LABEL } from '../records/labels.js';
 import { awaitsConfiguration, readMarks } from '../records/marks.js';
 import { encodeName, servicePath } from '../records/registry-paths.js';
+import { logIgnoredError } from '../../runtime/ignore-error.js';
 
 const POLL_INTERVAL_MS = 200;
 const LOG_TAIL_LINES = 8;
@@ -48,37 +49,38 @@ interface UnregisteredContainer {
 export async function awaitRegistered(session: ZooKeeperSession, engine: Engine, request: AwaitRequest): Promise<void> {
   const { containers, timeoutMs, signal } = request;
   let found: readonly Registration[] = [];
-  const look = async (): Promise<'registered' | 'hopeless' | undefined> => {
+  const poll = async (): Promise<'registered' | 'exited' | undefined> => {
     const view = await viewEngine(engine);
-    found = (await listRegistrations(session, request, Promise.resolve(view))).registrations;
-    const missing = containers.filter(
-      (id) => !found.some((registration) => belongsTo(registration, id) && isReady(registration)),
-    );
+    const { registrations } = await listRegistrations(session, request, Promise.resolve(view));
+    found = registrations;
+    const missing = containers.filter((id) => !isRegistered(id, registrations));
     if (missing.length === 0) return 'registered';
     request.onWait?.(missing.length);
     const states = missing.map((id) => view.containers.find((container) => container.id === id)?.state);
-    if (request.isRestartFatal === true && states.includes('restarting')) return 'hopeless';
-    return states.some((state) => state === undefined || state === 'exited' || state === 'dead')
-      ? 'hopeless'
-      : undefined;
+    if (request.isRestartFatal === true && states.includes('restarting')) return 'exited';
+    const hasExited = states.some((state) => state === undefined || state === 'exited' || state === 'dead');
+    return hasExited ? 'exited' : undefined;
   };
-  const outcome = await retryUntil(look, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
-  if (outcome !== 'registered') throw await notRegisteredError(session, engine, request, found, outcome === 'hopeless');
+  const outcome = await retryUntil(poll, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+  if (outcome !== 'registered') throw await notRegisteredError(session, engine, request, found, outcome === 'exited');
 }
 
 const belongsTo = ({ container }: Registration, id: string): boolean => container?.id === id;
-/** With a weight of 0, an instance is deliberately not usable. */
-const isReady = ({ usable, weight }: Registration): boolean => usable || weight === 0;
+
+/** Returns whether the container has a usable record. A weight of 0 also counts, because it is deliberate. */
+function isRegistered(id: string, registrations: readonly Registration[]): boolean {
+  const ownRecords = registrations.filter((registration) => belongsTo(registration, id));
+  return ownRecords.some(({ usable, weight }) => usable || weight === 0);
+}
 
 async function notRegisteredError(
   session: ZooKeeperSession,
   engine: Engine,
   { root, service, containers, timeoutMs }: AwaitRequest,
   found: readonly Registration[],
-  isHopeless: boolean,
+  hasExited: boolean,
 ): Promise<ZkdError> {
-  const isMissing = (id: string): boolean =>
-    !found.some((registration) => belongsTo(registration, id) && isReady(registration));
+  const isMissing = (id: string): boolean => !isRegistered(id, found);
   const marks = await readMarks(session, (await engine.identify()).id);
   const taken = new Set(found.map((registration) => registration.id));
   const explained = await Promise.all(
@@ -100,7 +102,7 @@ async function notRegisteredError(
   const lines = unregistered.map(({ container, cause, log }) =>
     [`  ${container}: ${cause}`, ...log.map((line) => `    | ${line}`)].join('\n'),
   );
-  const reason = isHopeless
+  const reason = hasExited
     ? 'cannot all be registered'
     : `are not all registered within ${formatDurationMs(timeoutMs)}`;
   return new ZkdError('timeout', [`The containers of service "${service}" ${reason}`, ...lines].join('\n'), {
@@ -142,8 +144,8 @@ export async function readLogTail(engine: Engine, id: string): Promise<string[]>
   const lines: string[] = [];
   try {
     for await (const { line } of engine.logs(id, { tail: LOG_TAIL_LINES })) lines.push(line);
-  } catch {
-    // The container is gone, or its log driver does not allow reading.
+  } catch (error) {
+    logIgnoredError('The container may be gone, or its log driver may not allow reading', error);
   }
   return lines;
 }

@@ -28,7 +28,16 @@ export async function adviseOnConflicts(
   const present = specs.map((spec) => readSettings(spec).env ?? {});
   const isUserMissing = request.files !== undefined && present.some((env) => !('ZKD_TLS_CERT' in env));
   if (isUserMissing) return removalAdvice(conflicts);
+  return [rolloutAdvice(request, existing, keys, present)];
+}
 
+/** Returns the rollout command for the settings that differ. `present` has the variables of each existing container. */
+function rolloutAdvice(
+  request: RunRequest,
+  existing: readonly ContainerSummary[],
+  keys: ReadonlySet<string>,
+  present: readonly Variables[],
+): Suggestion {
   const { command, env = {}, healthCheck, image } = request.container;
   const differs = (name: SettingName): boolean => keys.has(digestKey(name));
   const variables = differs('env') ? compareVariables(env, present) : { changed: [], removed: [] };
@@ -45,8 +54,8 @@ export async function adviseOnConflicts(
     ...(variables.changed.length > 0 ? [`export ${variables.changed.join(', ')}`] : []),
     ...(hasPlaceholder ? [`fill in ${PLACEHOLDER}`] : []),
   ];
-  const before = conditions.length > 0 ? `, ${conditions.join(', ')} and run` : '';
-  return [advice`To update them${before}: ${cmd`zkd containers rollout ${request.service} ${args}`}`];
+  const preparation = conditions.length > 0 ? `, ${conditions.join(', ')} and run` : '';
+  return advice`To update them${preparation}: ${cmd`zkd containers rollout ${request.service} ${args}`}`;
 }
 
 type Variables = Readonly<Record<string, string>>;
@@ -63,9 +72,12 @@ function selectContainers(request: RunRequest, existing: readonly ContainerSumma
   const { service, name = service, replicas } = request;
   const names = containerNames(request);
   const surplus = findSurplus(request, existing);
-  const ofService = existing.filter(({ labels }) => labels[SERVICE_LABEL.service] === service).map((one) => one.name);
-  const hasOthers = ofService.some((one) => !names.includes(one) && !surplus.includes(one));
-  const areReplicasMissing = surplus.length === 0 && names.some((one) => !ofService.includes(one));
+  const serviceContainers = existing.filter(({ labels }) => labels[SERVICE_LABEL.service] === service);
+  const existingNames = serviceContainers.map((container) => container.name);
+  const hasOthers = existingNames.some(
+    (existingName) => !names.includes(existingName) && !surplus.includes(existingName),
+  );
+  const areReplicasMissing = surplus.length === 0 && names.some((desiredName) => !existingNames.includes(desiredName));
   return [...(hasOthers ? ['--name', name] : []), ...(areReplicasMissing ? ['--replicas', String(replicas)] : [])];
 }
 

@@ -8,7 +8,6 @@ import { chooseImage, previewImage, type ImageRequest, type PullPolicy } from '.
 import { retryUntil } from '../../runtime/async/retry-until.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { describeFailedRollback, failedRollbacksOf, rollBack } from '../../runtime/rollback.js';
-import type { StepObserver } from '../../runtime/step-observer.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 import { adviseOnConflicts } from './rollout-advice.js';
 import { appContainer, type RunRequest } from './run-plan.js';
@@ -23,6 +22,7 @@ import {
   type RunStep,
 } from './run-steps.js';
 import { checkNoneReplaced } from './stop-first.js';
+import type { ActionContext } from '../../action-context.js';
 
 interface FailedContainer {
   readonly name: string;
@@ -50,11 +50,8 @@ export interface RunPreview {
   readonly plan: readonly string[];
 }
 
-export interface RunContext {
-  readonly engine: Engine;
+export interface RunContext extends Pick<ActionContext, 'engine' | 'signal' | 'observer'> {
   readonly pull: PullPolicy;
-  readonly signal: AbortSignal;
-  readonly observer: StepObserver;
 }
 
 /** How long to wait until the engine lists a container whose name is taken. */

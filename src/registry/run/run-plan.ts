@@ -7,8 +7,6 @@ import { CONNECT_VARIABLE, ownerLabels, RUN_LABEL, type Owner } from '../records
 import type { ZkdRecord } from '../records/records.js';
 import { EXPLICIT_LABEL, listExplicitNames } from './explicit-names.js';
 
-export { CONNECT_VARIABLE, RUN_LABEL };
-
 /** Container settings that concern the engine and not the registry. */
 export type ContainerSettings = Pick<
   ContainerSpec,
@@ -77,10 +75,11 @@ export function checkRun({ service, name, replicas, id, connectNames, tags, cont
       'usage',
       `Invalid tag ${JSON.stringify(invalidTag)}: a tag cannot be empty or end with a backslash`,
     );
-  if (!CONTAINER_NAME.test(name ?? `${service}-1`)) {
+  const containerName = name ?? `${service}-1`;
+  if (!CONTAINER_NAME.test(containerName)) {
     throw new ZkdError(
       'usage',
-      `${JSON.stringify(name ?? `${service}-1`)} is not a valid container name: give a valid one with --name`,
+      `${JSON.stringify(containerName)} is not a valid container name: give a valid one with --name`,
       {
         suggestions: ['--name NAME, of letters, digits, dots, dashes and underscores'],
       },
@@ -138,7 +137,7 @@ function registryLabels({
   payload,
   metadata,
 }: RunRequest): Record<string, string> {
-  const given = {
+  const labels = {
     [SERVICE_LABEL.service]: service,
     [SERVICE_LABEL.port]: String(port),
     [SERVICE_LABEL.network]: network,
@@ -149,10 +148,8 @@ function registryLabels({
     [SERVICE_LABEL.payload]: payload,
   };
   const metadataLabels = Object.entries(metadata).map(([key, value]) => [`${METADATA_LABEL}${key}`, value]);
-  return Object.fromEntries([
-    ...Object.entries(given).filter(([, value]) => value !== undefined),
-    ...metadataLabels,
-  ]) as Record<string, string>;
+  const setLabels = Object.entries(labels).filter(([, value]) => value !== undefined);
+  return Object.fromEntries([...setLabels, ...metadataLabels]) as Record<string, string>;
 }
 
 /**

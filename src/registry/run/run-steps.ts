@@ -3,16 +3,8 @@ import { isUp, type ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
-import { isOfOtherEnsemble } from '../records/ownership.js';
-import {
-  CONNECTION_KEY,
-  containerNames,
-  digest,
-  settingDigests,
-  RUN_LABEL,
-  settingsOf,
-  type RunRequest,
-} from './run-plan.js';
+import { isOfOtherEnsemble, RUN_LABEL } from '../records/ownership.js';
+import { CONNECTION_KEY, containerNames, digest, settingDigests, settingsOf, type RunRequest } from './run-plan.js';
 
 export type RunAction = 'created' | 'started' | 'kept';
 
@@ -52,7 +44,12 @@ export function findSurplus(request: RunRequest, existing: readonly ContainerSum
 
 /** Plans to create missing containers and to start those that do not run. There must be no conflicts. */
 export function planRun(request: RunRequest, existing: readonly ContainerSummary[]): RunPlan {
-  const found = containerNames(request).map((name) => ({ name, container: existing.find((one) => one.name === name) }));
+  const found = containerNames(request).map((name) => ({
+    name,
+    container: existing.find((candidate) => candidate.name === name),
+  }));
+  const isOutdated = ({ labels }: ContainerSummary): boolean =>
+    parseStoredObject(labels[RUN_LABEL] ?? '')?.[CONNECTION_KEY] !== digest(request.connect);
   return {
     steps: found.map(({ name, container }) => ({
       name,
@@ -60,11 +57,7 @@ export function planRun(request: RunRequest, existing: readonly ContainerSummary
       action: container ? actionFor(container) : 'created',
     })),
     surplus: findSurplus(request, existing),
-    outdated: found.flatMap(({ name, container }) =>
-      container && parseStoredObject(container.labels[RUN_LABEL] ?? '')?.[CONNECTION_KEY] !== digest(request.connect)
-        ? [name]
-        : [],
-    ),
+    outdated: found.filter(({ container }) => container && isOutdated(container)).map(({ name }) => name),
   };
 }
 

@@ -8,8 +8,9 @@ import {
 } from '../../engine/index.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
 import { SERVICE_LABEL } from '../records/labels.js';
+import { CONNECT_VARIABLE, RUN_LABEL } from '../records/ownership.js';
 import { readExplicitNames } from './explicit-names.js';
-import { CONNECT_VARIABLE, digest, RUN_LABEL, sortedPairs } from './run-plan.js';
+import { digest, sortedPairs } from './run-plan.js';
 
 /** Limits the search in {@link guessExplicitPairs}. */
 const MAX_GUESSES = 20_000;
@@ -23,9 +24,12 @@ export async function describeSuccessor(engine: Engine, old: ContainerSummary, i
     { container: old.name },
   );
   if (newer) throw newer;
-  const [{ command, user, healthCheck, mounts, env = {}, labels = {}, ...rest }, oldImage, details] = await Promise.all(
-    [engine.readSpec(old.id), engine.findImage(old.imageId), engine.findContainer(old.id)],
-  );
+  const [spec, oldImage, details] = await Promise.all([
+    engine.readSpec(old.id),
+    engine.findImage(old.imageId),
+    engine.findContainer(old.id),
+  ]);
+  const { command, user, healthCheck, mounts, env = {}, labels = {}, ...rest } = spec;
   const network = labels[SERVICE_LABEL.network] ?? old.networkMode;
   const networkAliases = details ? explicitAliases(details, network) : [];
   const successorEnv = withoutInherited(env, oldImage?.env ?? {}, {

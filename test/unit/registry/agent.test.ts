@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it, afterEach } from 'vitest';
 import { ZkdError } from '../../../src/errors.js';
-import { runAgent, type AgentLogEntry, type AgentRules } from '../../../src/registry/agent/agent.js';
+import { runAgent, type AgentRules } from '../../../src/registry/agent/agent.js';
+import type { AgentLogEntry } from '../../../src/registry/agent/agent-log.js';
 import { formatRecord, parseRecord } from '../../../src/registry/records/records.js';
 import { planRegisterOnce } from '../../../src/registry/agent/register-once.js';
 import type { ContainerSpec } from '../../../src/engine/index.js';
