@@ -69,12 +69,12 @@ async function removeIfPresent(engine: Engine, id: string): Promise<void> {
 
 export function imageRequest(
   desired: string,
-  { given, pull }: Pick<UpRequest, 'given' | 'pull'>,
+  { explicit, pull }: Pick<UpRequest, 'explicit' | 'pull'>,
   { signal, observer }: UpContext,
 ): ImageRequest {
   return {
     // An image chosen in an earlier `up` is not replaced by the default image either.
-    explicitImage: given.image ?? (desired === DEFAULT_IMAGE ? undefined : desired),
+    explicitImage: explicit.image ?? (desired === DEFAULT_IMAGE ? undefined : desired),
     preset: { reference: DEFAULT_IMAGE, repositories: ['zkd/haproxy'], versionLabel: IMAGE_VERSION_LABEL },
     pull,
     signal,

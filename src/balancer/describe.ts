@@ -69,7 +69,7 @@ export async function listBalancers(engine: Engine, onNewer: (error: ZkdError) =
 
 export async function describeBalancer(engine: Engine, balancer: Balancer): Promise<BalancerSummary> {
   const { name, container, creation } = balancer;
-  const [settings, { used, failedChecks, held, problem }, open] = await Promise.all([
+  const [settings, { used, failedChecks, held, problem }, openConnections] = await Promise.all([
     readSettings(engine, balancer),
     queryHaproxy(engine, balancer),
     container.state === 'running' ? readConnections(engine, container.id) : undefined,
@@ -96,7 +96,7 @@ export async function describeBalancer(engine: Engine, balancer: Balancer): Prom
     slots: settings.slots,
     up: used?.filter(({ isUp }) => isUp).length ?? null,
     total: used?.length ?? null,
-    connections: open?.filter(({ localPort }) => localPort !== PORT).length ?? null,
+    connections: openConnections?.filter(({ localPort }) => localPort !== PORT).length ?? null,
     failedChecks,
     held,
     registry: creation.registry.cluster ?? creation.registry.connect,

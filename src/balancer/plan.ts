@@ -66,26 +66,26 @@ function classifyChange(
 /**
  * The number of slots never shrinks. It grows to twice the number of servers, so that further servers need no reload.
  */
-function slotCount(now: number, needed: number, requested: number): number {
-  const min = Math.max(now, requested);
+function slotCount(current: number, needed: number, requested: number): number {
+  const min = Math.max(current, requested);
   if (needed <= min) return min;
   const powerOfTwo = 2 ** Math.ceil(Math.log2(needed * 2));
   return Math.max(needed, Math.min(MAX_SLOTS, powerOfTwo));
 }
 
 /** Servers keep their slots. New servers get free slots first, then slots of servers that are removed. */
-function assignSlots(now: readonly RunningSlot[], servers: readonly Server[], count: number): Slots {
+function assignSlots(current: readonly RunningSlot[], servers: readonly Server[], count: number): Slots {
   const desired = new Map(servers.map((server) => [serverKey(server), server]));
   const slots = Array.from({ length: count }, (_, index): Server | null => {
-    const slot = now[index];
+    const slot = current[index];
     const server = slot?.isUsed ? desired.get(serverKey(slot)) : undefined;
     if (server) desired.delete(serverKey(server));
     return server ?? null;
   });
   const unassigned = [...slots.keys()].filter((index) => slots[index] === null);
   const free = [
-    ...unassigned.filter((index) => now[index]?.isUsed !== true),
-    ...unassigned.filter((index) => now[index]?.isUsed === true),
+    ...unassigned.filter((index) => current[index]?.isUsed !== true),
+    ...unassigned.filter((index) => current[index]?.isUsed === true),
   ];
   for (const server of desired.values()) slots[free.shift() ?? slots.length] = server;
   return slots;
@@ -95,8 +95,8 @@ function assignSlots(now: readonly RunningSlot[], servers: readonly Server[], co
  * Adds servers before it removes others. A server in maintenance finishes its open requests,
  * even if its slot is reused.
  */
-function runtimeCommands(now: readonly RunningSlot[], slots: Slots, backend: string): string[] {
-  const steps = now.map((slot, index) => ({
+function runtimeCommands(current: readonly RunningSlot[], slots: Slots, backend: string): string[] {
+  const steps = current.map((slot, index) => ({
     slot,
     name: `${backend}/${slotName(index)}`,
     server: slots[index] ?? null,
@@ -131,10 +131,10 @@ function fillSlotCommands(name: string, server: Server | null): string[] {
 }
 
 function diffServers(
-  now: readonly RunningSlot[],
+  current: readonly RunningSlot[],
   servers: readonly Server[],
 ): Pick<HaproxyPlan, 'added' | 'removed' | 'reweighted'> {
-  const before = new Map(now.filter(({ isUsed }) => isUsed).map((slot) => [serverKey(slot), slot.weight]));
+  const before = new Map(current.filter(({ isUsed }) => isUsed).map((slot) => [serverKey(slot), slot.weight]));
   const after = new Map(servers.map((server) => [serverKey(server), server.weight]));
   const keys = [...after.keys()];
   return {

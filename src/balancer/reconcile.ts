@@ -195,9 +195,9 @@ class Reconciler {
 
   #isNewlyHeld(name: string, { held }: SyncOutcome): boolean {
     const before = this.#held.get(name) ?? '';
-    const now = [...held].sort().join(' ');
-    this.#held.set(name, now);
-    return now !== '' && now !== before;
+    const current = [...held].sort().join(' ');
+    this.#held.set(name, current);
+    return current !== '' && current !== before;
   }
 
   #reportFailure(name: string, error: unknown): void {

@@ -11,7 +11,7 @@ import type { UpRequest } from './up-request.js';
 export interface UpOptions extends Pick<UpRequest, 'service' | 'name' | 'pull' | 'timeoutMs'> {
   readonly registry: Omit<FollowedRegistry, 'id'>;
   /** The network may have the short name that it has in a compose file. */
-  readonly settings: Omit<UpRequest['given'], 'certificate'>;
+  readonly settings: Omit<UpRequest['explicit'], 'certificate'>;
   /** Null removes the current certificate. */
   readonly certificate: Certificate | null | undefined;
 }
@@ -32,7 +32,7 @@ export async function resolveRequest(
   const ensemble = cluster === null ? undefined : await readInternalAccess(engine, cluster);
   return {
     ...options,
-    given: {
+    explicit: {
       ...settings,
       ...(certificate !== undefined && { certificate: certificate?.summary ?? null }),
       ...(network !== undefined && { network }),

@@ -33,10 +33,10 @@ export interface SyncedBalancer {
 /** Finds the balancers of this engine that follow the registry, limited to `names` unless that is empty. */
 export async function findRegistryBalancers(engine: Engine, { registryId, names }: Selection): Promise<Balancer[]> {
   const all = await findBalancers(engine);
-  const own = all.filter(({ creation }) => creation.registry.id === registryId);
-  if (names.length === 0) return own;
-  const missing = names.find((name) => selectBalancers(own, [name]).length === 0);
-  if (missing === undefined) return selectBalancers(own, names);
+  const followers = all.filter(({ creation }) => creation.registry.id === registryId);
+  if (names.length === 0) return followers;
+  const missing = names.find((name) => selectBalancers(followers, [name]).length === 0);
+  if (missing === undefined) return selectBalancers(followers, names);
   const [other] = selectBalancers(all, [missing]);
   throw other ? otherRegistryError(other) : await balancerNotFoundError(engine, missing);
 }

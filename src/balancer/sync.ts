@@ -104,7 +104,7 @@ async function planSync(
   request: SyncRequest,
   { names, answers, containers }: AddressLookups,
 ): Promise<{ readonly decision: SyncDecision; readonly settings: LiveSettings; readonly synced: SyncOutcome }> {
-  const instances = containers.present(request.instances);
+  const instances = containers.withoutOutdated(request.instances);
   const state = await readHaproxyState(engine, request.containerId);
   const { running } = state;
   if (!running) throw noResponseError(request.name);
@@ -113,8 +113,8 @@ async function planSync(
   const hosts = new Map([...(only ? knownHosts : []), ...latestAddresses(names, answers, knownHosts)]);
   const { servers, leftOut } = toServers(instances, hosts);
   const settings = { ...readLiveSettings(state.configuration), ...request.settings };
-  const known = parseContainerIds(state.configuration);
-  const present = slotsInUse(running.slots).map((slot) => ({ ...slot, container: known.get(slot.name) }));
+  const containerIds = parseContainerIds(state.configuration);
+  const present = slotsInUse(running.slots).map((slot) => ({ ...slot, container: containerIds.get(slot.name) }));
   const memory = parseMemory(state.memory);
   const isSelected = (server: Server): boolean => !only || isServerOf(only, server, hosts);
   const selected = containers.identify(servers, present).filter(isSelected);
@@ -126,7 +126,11 @@ async function planSync(
     now: Date.now(),
     holdMs: settings.holdMs,
     windowMs: request.windowMs,
-    ended: new Set([...(request.ended ?? []), ...containers.taken(present), ...listDrainedKeys(instances, hosts)]),
+    ended: new Set([
+      ...(request.ended ?? []),
+      ...containers.listTakenKeys(present),
+      ...listDrainedKeys(instances, hosts),
+    ]),
   };
   const held: HoldDecision = only ? { kept: [], memory, untilMs: null } : decideHold(holdInput);
   const current = { slots: running.slots, configuration: state.configuration };

@@ -8,8 +8,8 @@ import { asBalancer, newerBalancerError, type Balancer } from './observe.js';
 import type { SyncOutcome } from './sync.js';
 import type { UpRequest } from './up-request.js';
 
-export const pickLiveSettings = (given: UpRequest['given']): Partial<LiveSettings> =>
-  Object.fromEntries(Object.entries(given).filter(([key]) => key in DEFAULTS));
+export const pickLiveSettings = (explicit: UpRequest['explicit']): Partial<LiveSettings> =>
+  Object.fromEntries(Object.entries(explicit).filter(([key]) => key in DEFAULTS));
 
 /** Returns the balancer in this container. Throws `conflict` unless it has the requested service and registry. */
 export function requireMatchingBalancer(container: ContainerSummary, { service, registry }: UpRequest): Balancer {
@@ -25,18 +25,18 @@ export function requireMatchingBalancer(container: ContainerSummary, { service, 
   const remedies = [cmd`zkd lb rm ${name} --force`, '--name NAME'];
   if (creation.service !== service) throw conflict(`the balancer of service "${creation.service}"`, remedies);
   if (creation.registry.id !== registry.id || creation.registry.root !== registry.root) {
-    const where = `${describeRegistry(creation.registry)}, ${creation.registry.root}`;
-    throw conflict(`a balancer of service "${service}" in another registry (${where})`, remedies);
+    const location = `${describeRegistry(creation.registry)}, ${creation.registry.root}`;
+    throw conflict(`a balancer of service "${service}" in another registry (${location})`, remedies);
   }
   return balancer;
 }
 
 export function resolveCreationSettings(
-  { service, registry, given, network }: UpRequest,
+  { service, registry, explicit, network }: UpRequest,
   existing: Balancer | undefined,
 ): CreationSettings {
   const old = existing?.creation;
-  const desiredNetwork = given.network ?? old?.network ?? network;
+  const desiredNetwork = explicit.network ?? old?.network ?? network;
   if (desiredNetwork === undefined) {
     throw new ZkdError('usage', 'With --connect you also have to give the network of the servers: --network', {
       suggestions: ['--network NAME'],
@@ -46,9 +46,9 @@ export function resolveCreationSettings(
     ...old,
     service,
     registry: old?.registry ?? registry,
-    publish: given.publish ?? old?.publish ?? null,
+    publish: explicit.publish ?? old?.publish ?? null,
     network: desiredNetwork,
-    image: given.image ?? old?.image ?? DEFAULT_IMAGE,
+    image: explicit.image ?? old?.image ?? DEFAULT_IMAGE,
   };
 }
 

@@ -89,7 +89,7 @@ export async function planBalancer(
 /** Describes the changes to a balancer that keeps running. */
 async function previewUpdate(balancer: Balancer, request: UpRequest, context: UpContext): Promise<string[]> {
   const before = await readSettings(context.engine, balancer);
-  const settings = { ...before, ...pickLiveSettings(request.given) };
+  const settings = { ...before, ...pickLiveSettings(request.explicit) };
   const synced = await previewSync(context.engine, {
     name: balancer.name,
     containerId: balancer.container.id,
@@ -110,7 +110,7 @@ async function previewStart(
   context: UpContext,
 ): Promise<string[]> {
   const before = existing ? await readSettings(context.engine, existing) : DEFAULTS;
-  const settings = { ...before, ...pickLiveSettings(request.given) };
+  const settings = { ...before, ...pickLiveSettings(request.explicit) };
   const [current] = existing ? await readFiles(context.engine, existing) : [''];
   const { configuration } = await buildInitialFiles({ ...request, network, settings, existing }, context);
   const present = parseServers(current).map(serverKey);

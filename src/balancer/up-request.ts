@@ -12,12 +12,12 @@ export interface UpRequest {
   readonly name?: string | undefined;
   readonly registry: FollowedRegistry;
   /** Settings the user gave. Others keep their current value, or get the default when the balancer is created. */
-  readonly given: Partial<LiveSettings> & {
+  readonly explicit: Partial<LiveSettings> & {
     readonly publish?: Publication;
     readonly network?: string;
     readonly image?: string;
   };
-  /** The certificate in `given`, with its key. */
+  /** The certificate in `explicit`, with its key. */
   readonly certificate?: Certificate | undefined;
   /** The ensemble's own network; if undefined, the user has to give one. */
   readonly network: string | undefined;

@@ -47,7 +47,7 @@ export async function bringUpBalancer(request: UpRequest, context: UpContext): P
   await finishInterruptedReplacement(engine, name, request.service);
   const existing = await findMatchingBalancer(engine, name, request);
   const before = existing ? await readSettings(engine, existing) : DEFAULTS;
-  const settings = { ...before, ...pickLiveSettings(request.given) };
+  const settings = { ...before, ...pickLiveSettings(request.explicit) };
   const creation = resolveCreationSettings(request, existing);
   const { network } = creation;
   const files = await buildInitialFiles({ ...request, network, settings, existing }, context);
@@ -100,7 +100,7 @@ export async function buildInitialFiles(
   { engine, instances }: UpContext,
 ): Promise<BalancerFiles> {
   const containers = await findServerContainers(engine, network);
-  const registered = containers.present(await instances());
+  const registered = containers.withoutOutdated(await instances());
   const [configuration, memory] = existing ? await readFiles(engine, existing) : ['', ''];
   const hosts = latestAddresses(hostNamesOf(registered), new Map(), parseHosts(memory));
   const { servers } = toServers(registered, hosts);
@@ -108,7 +108,7 @@ export async function buildInitialFiles(
   const held = decideHold({
     registered: servers,
     present,
-    ended: new Set([...containers.taken(present), ...listDrainedKeys(registered, hosts)]),
+    ended: new Set([...containers.listTakenKeys(present), ...listDrainedKeys(registered, hosts)]),
     memory: parseMemory(memory),
     now: Date.now(),
     holdMs: settings.holdMs,

@@ -13,9 +13,9 @@ export async function copyNetworksAndFiles(
   context: DeploymentContext,
 ): Promise<void> {
   const { engine } = context;
-  const firstNetworks = [spec.network, old.labels[SERVICE_LABEL.network]];
+  const primaryNetworks = [spec.network, old.labels[SERVICE_LABEL.network]];
   for (const { name } of old.networks)
-    if (!firstNetworks.includes(name)) await engine.connectNetwork(name, next.id, explicitAliases(old, name));
+    if (!primaryNetworks.includes(name)) await engine.connectNetwork(name, next.id, explicitAliases(old, name));
   await copyUserFolder(engine, old.id, next.id);
   await copyHistory(engine, old.id, next.id);
   await copyDeliveredFiles(context, view.engine, old, next);
@@ -26,9 +26,11 @@ export function describeLosses(old: ContainerSummary, spec: ContainerSpec): stri
   const addresses = old.networks.flatMap(({ name, fixedAddress }) =>
     fixedAddress === undefined ? [] : [`${old.name} loses its fixed address ${fixedAddress} on network ${name}`],
   );
-  const named = (spec.mounts ?? []).filter(({ volume, hostPath }) => (volume ?? hostPath) !== undefined);
+  const namedMounts = (spec.mounts ?? []).filter(({ volume, hostPath }) => (volume ?? hostPath) !== undefined);
   const volumes = Object.entries(old.volumes)
-    .filter(([target, volume]) => /^[0-9a-f]{64}$/.test(volume) && named.every((mount) => mount.target !== target))
+    .filter(
+      ([target, volume]) => /^[0-9a-f]{64}$/.test(volume) && namedMounts.every((mount) => mount.target !== target),
+    )
     .map(([target, volume]) => `${old.name} loses its files in ${target}: they stay in the anonymous volume ${volume}`);
   return [...addresses, ...volumes];
 }

@@ -12,7 +12,7 @@ import { newerFormatError, parseStoredObject } from '../runtime/stored-format.js
 import { MIB } from '../runtime/bytes.js';
 import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
-const PATH = '/.zkd-rollout';
+const HISTORY_PATH = '/.zkd-rollout';
 const VERSION = 1;
 const CIPHER = 'aes-256-gcm';
 const MAX_BYTES = 64 * MIB;
@@ -68,12 +68,12 @@ function decrypt(fields: Readonly<Record<string, unknown>>, key: Buffer): Histor
 }
 
 async function readFile(engine: Engine, id: string): Promise<Buffer | undefined> {
-  const file = await engine.findFile(id, PATH);
-  return file && file.sizeBytes <= MAX_BYTES ? engine.readFile(id, PATH) : undefined;
+  const file = await engine.findFile(id, HISTORY_PATH);
+  return file && file.sizeBytes <= MAX_BYTES ? engine.readFile(id, HISTORY_PATH) : undefined;
 }
 
 const writeFile = (engine: Engine, id: string, content: string | Buffer): Promise<void> =>
-  engine.writeFiles(id, [{ path: PATH, content, mode: 0o400, uid: 0, gid: 0 }]);
+  engine.writeFiles(id, [{ path: HISTORY_PATH, content, mode: 0o400, uid: 0, gid: 0 }]);
 
 /** Rejects with `refused` if a newer zkd has written it. */
 export async function readHistory(
@@ -85,7 +85,7 @@ export async function readHistory(
     const [file, key] = await Promise.all([readFile(engine, container.id), findKey(engine, container)]);
     const fields = file && parseStoredObject(file);
     if (!fields || !key) return;
-    const newer = newerFormatError(`File ${PATH} of container "${container.name}"`, {
+    const newer = newerFormatError(`File ${HISTORY_PATH} of container "${container.name}"`, {
       version: fields['version'],
       known: VERSION,
     });
@@ -124,15 +124,15 @@ interface Changes {
 
 /** Returns the history to write before the first change of a rollout. */
 export function startHistory(last: History | undefined, { present, added, removed }: Changes): History {
-  const open = last?.isFinished === false ? last : { previous: [], added: [], removed: [] };
-  const known = new Set([...open.previous.map(({ spec }) => spec.name), ...open.added]);
-  const previous = [...open.previous, ...present.filter(({ spec }) => !known.has(spec.name))];
+  const unfinished = last?.isFinished === false ? last : { previous: [], added: [], removed: [] };
+  const known = new Set([...unfinished.previous.map(({ spec }) => spec.name), ...unfinished.added]);
+  const previous = [...unfinished.previous, ...present.filter(({ spec }) => !known.has(spec.name))];
   const existed = (name: string): boolean => previous.some(({ spec }) => spec.name === name);
   return {
     sequence: (last?.sequence ?? 0) + 1,
     isFinished: false,
     previous,
-    added: [...new Set([...open.added, ...added])].filter((name) => !existed(name)),
-    removed: [...new Set([...open.removed, ...removed])].filter(existed),
+    added: [...new Set([...unfinished.added, ...added])].filter((name) => !existed(name)),
+    removed: [...new Set([...unfinished.removed, ...removed])].filter(existed),
   };
 }

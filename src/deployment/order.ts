@@ -25,16 +25,18 @@ export async function findExclusiveSources(
   old: ContainerSummary,
   spec: ContainerSpec,
 ): Promise<string[]> {
-  const ofNew = writableSources(spec.mounts);
-  if (ofNew.length === 0) return [];
+  const newSources = writableSources(spec.mounts);
+  if (newSources.length === 0) return [];
   const readSources = async (id: string): Promise<string[]> => writableSources((await engine.readSpec(id)).mounts);
-  const ofOld = await readSources(old.id);
-  const ofService = await engine.listContainers({ [SERVICE_LABEL.service]: old.labels[SERVICE_LABEL.service] ?? '' });
+  const oldSources = await readSources(old.id);
+  const serviceContainers = await engine.listContainers({
+    [SERVICE_LABEL.service]: old.labels[SERVICE_LABEL.service] ?? '',
+  });
   const series = seriesOf(old);
-  const replicas = ofService
-    .filter((other) => finalName(other) !== old.name)
-    .filter((other) => isUp(other) || (series !== undefined && seriesOf(other) === series));
-  const ofReplicas = await Promise.all(
+  const replicas = serviceContainers
+    .filter((container) => finalName(container) !== old.name)
+    .filter((container) => isUp(container) || (series !== undefined && seriesOf(container) === series));
+  const replicaSources = await Promise.all(
     replicas.map(({ id }) =>
       readSources(id).catch(
         ignoreError('A removed replica writes to nothing', {
@@ -44,8 +46,8 @@ export async function findExclusiveSources(
       ),
     ),
   );
-  const shared = new Set(ofReplicas.flat());
-  return [...new Set(ofNew)].filter((source) => ofOld.includes(source) && !shared.has(source));
+  const shared = new Set(replicaSources.flat());
+  return [...new Set(newSources)].filter((source) => oldSources.includes(source) && !shared.has(source));
 }
 
 /** Rejects with `refused` if the new container needs something that the old one has while it runs. */

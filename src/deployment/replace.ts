@@ -74,15 +74,15 @@ async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Pr
 /** Gets the new container serving and the old one stopped. All of this can be taken back. */
 async function handOver(replacement: Replacement, id: string, context: DeploymentContext): Promise<ContainerDetails> {
   const { old, spec, runningNextId, order, stopTimeoutMs, verify } = replacement;
-  const [before, next] = await Promise.all([findInstance(old.id, context), findInstance(id, context)]);
-  if (runningNextId === undefined) await copyNetworksAndFiles(before, next.container, spec, context);
+  const [oldInstance, next] = await Promise.all([findInstance(old.id, context), findInstance(id, context)]);
+  if (runningNextId === undefined) await copyNetworksAndFiles(oldInstance, next.container, spec, context);
   if (order === 'stop-first') {
-    const didAccept = before.container.health === null && (await acceptsConnections(before));
+    const acceptedConnections = oldInstance.container.health === null && (await acceptsConnections(oldInstance));
     await drainAndStop(old.id, stopTimeoutMs, context);
     context.signal.throwIfAborted();
-    await startAndWait(next, async () => didAccept, context);
+    await startAndWait(next, async () => acceptedConnections, context);
   } else {
-    await startAndWait(next, () => acceptsConnections(before), context);
+    await startAndWait(next, () => acceptsConnections(oldInstance), context);
     await verify(next.container);
     await drainAndStop(old.id, stopTimeoutMs, context);
   }

@@ -84,12 +84,13 @@ export class Replacements {
   async include(container: ContainerSummary): Promise<void> {
     const { engine, session, observer } = this.#context;
     if (!isReplacement(container)) return;
-    const now = await engine.findContainer(container.id);
+    const current = await engine.findContainer(container.id);
     const marks = await readMarks(session, (await engine.identify()).id);
-    if (!now || marks.has(`drained-${now.id}`) || marks.has(`replaced-${now.id}`)) return;
-    const mayBeStopped = now.state === 'exited' && STOP_EXIT_CODES.includes(now.exitCode) && !now.outOfMemory;
-    if (mayBeStopped || now.state === 'paused') observer.warn(`${container.name} is up to date, but not running`);
-    else this.#accepted.set(now.id, { name: container.name, restarts: now.restarts });
+    if (!current || marks.has(`drained-${current.id}`) || marks.has(`replaced-${current.id}`)) return;
+    const mayBeStopped =
+      current.state === 'exited' && STOP_EXIT_CODES.includes(current.exitCode) && !current.outOfMemory;
+    if (mayBeStopped || current.state === 'paused') observer.warn(`${container.name} is up to date, but not running`);
+    else this.#accepted.set(current.id, { name: container.name, restarts: current.restarts });
   }
 
   /**
@@ -119,13 +120,13 @@ export class Replacements {
   }
 
   async #findFailure(id: string, restarts: number): Promise<string | undefined> {
-    const now = await this.#context.engine.findContainer(id);
-    if (!now) return 'it has been removed';
-    if (now.exitCode !== null)
-      return `it has exited with code ${now.exitCode}${now.outOfMemory ? ' (out of memory)' : ''}`;
-    if (now.state !== 'running') return `it is ${now.state}`;
-    if (now.restarts > restarts) return 'it has exited, and the engine has restarted it';
-    if (now.health === 'unhealthy' && now.labels[SERVICE_LABEL.health] !== 'ignore') return 'it is unhealthy';
+    const current = await this.#context.engine.findContainer(id);
+    if (!current) return 'it has been removed';
+    if (current.exitCode !== null)
+      return `it has exited with code ${current.exitCode}${current.outOfMemory ? ' (out of memory)' : ''}`;
+    if (current.state !== 'running') return `it is ${current.state}`;
+    if (current.restarts > restarts) return 'it has exited, and the engine has restarted it';
+    if (current.health === 'unhealthy' && current.labels[SERVICE_LABEL.health] !== 'ignore') return 'it is unhealthy';
     const instance = await findInstance(id, this.#context);
     const queryBalancers = await createBalancerQuery(instance, () => false, this.#context);
     const down = (await queryBalancers()).find(({ state }) => state === 'down');

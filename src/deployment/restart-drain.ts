@@ -15,7 +15,7 @@ export class InstanceRestartDrain implements RestartDrain {
   readonly #mark: string;
   readonly #context: DeploymentContext;
   /** The instance before its restart. Afterwards it has no record for a while. */
-  #before: Instance | undefined;
+  #instanceBeforeRestart: Instance | undefined;
 
   constructor({ engineId, containerId, paths, ...context }: RestartDrainRequest) {
     const observer: StepObserver = {
@@ -33,7 +33,7 @@ export class InstanceRestartDrain implements RestartDrain {
   async drain(): Promise<void> {
     try {
       const instance = await findInstance(this.#containerId, this.#context);
-      this.#before = instance;
+      this.#instanceBeforeRestart = instance;
       await this.#changeMark(instance.registrations, true);
       await waitUntilIdle(instance, this.#context);
     } catch (error) {
@@ -49,9 +49,9 @@ export class InstanceRestartDrain implements RestartDrain {
 
   async undrain(): Promise<void> {
     if (!(await this.#isMarked())) return;
-    const now = await this.#findNow();
-    const staysDrained = await this.#changeMark(now?.registrations ?? [], false);
-    const instance = this.#before ?? now;
+    const current = await this.#findCurrentInstance();
+    const staysDrained = await this.#changeMark(current?.registrations ?? [], false);
+    const instance = this.#instanceBeforeRestart ?? current;
     // Without a record before its restart, nothing says that it gets one afterwards.
     if (staysDrained || !instance || instance.registrations.length === 0) return;
     const container = (await this.#context.engine.findContainer(this.#containerId)) ?? instance.container;
@@ -65,8 +65,8 @@ export class InstanceRestartDrain implements RestartDrain {
 
   async release(): Promise<void> {
     if (!(await this.#isMarked())) return;
-    const now = await this.#findNow();
-    await this.#changeMark(now?.registrations ?? [], false);
+    const current = await this.#findCurrentInstance();
+    await this.#changeMark(current?.registrations ?? [], false);
   }
 
   async #isMarked(): Promise<boolean> {
@@ -79,7 +79,7 @@ export class InstanceRestartDrain implements RestartDrain {
     return marks.has(this.#mark);
   }
 
-  #findNow(): Promise<Instance | undefined> {
+  #findCurrentInstance(): Promise<Instance | undefined> {
     return findInstance(this.#containerId, this.#context).catch(
       ignoreError('The mark can be removed without the records', {
         only: (error) => hasCode(error, 'not-found', 'denied'),

@@ -40,22 +40,22 @@ export async function planRollout(
     observer,
     suggestions: [cmd`docker image ls`],
   };
-  const local = image === undefined ? undefined : await previewImage(engine, image, imageRequest);
-  const planned = await scheduleWithoutLease(request, local?.id, context);
-  const report = ({ steps, warnings, image: used }: Schedule): RolloutResult => {
+  const imagePreview = image === undefined ? undefined : await previewImage(engine, image, imageRequest);
+  const planned = await scheduleWithoutLease(request, imagePreview?.id, context);
+  const report = ({ steps, warnings, image: scheduledImage }: Schedule): RolloutResult => {
     for (const warning of warnings) observer.warn(warning);
-    return { service, image: used, changed: steps.length > 0, plan: steps.map(({ text }) => text) };
+    return { service, image: scheduledImage, changed: steps.length > 0, plan: steps.map(({ text }) => text) };
   };
   return {
-    steps: [...(local?.steps ?? []), ...planned.steps.map(({ text }) => text)],
+    steps: [...(imagePreview?.steps ?? []), ...planned.steps.map(({ text }) => text)],
     preview: () => report(planned),
     async apply() {
       const leasePath = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
       const onWait = (holder: string): void => observer.warn(`waiting for another rollout: ${holder}`);
       await acquireLease(session, leasePath, signal, onWait);
-      const chosen = image === undefined ? undefined : await chooseImage(engine, imageRequest);
+      const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // The pull, or the rollout that had the lease, may have changed which containers are up to date.
-      const current = await buildSchedule(request, chosen?.id, context);
+      const current = await buildSchedule(request, chosenImage?.id, context);
       const result = report(current);
       await runSchedule(request, current, context);
       return result;

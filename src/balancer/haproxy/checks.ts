@@ -15,11 +15,11 @@ export interface HealthCheck {
 
 /** Parses the output of `show stat`. Servers in maintenance have no checks. */
 export function parseChecks(csv: string): HealthCheck[] {
-  const [head = [], ...rows] = csv.replace(/^# /, '').split('\n').map(parseCsvLine);
+  const [header = [], ...rows] = csv.replace(/^# /, '').split('\n').map(parseCsvLine);
   return rows.flatMap((row) => {
-    const cell = (name: string): string => row[head.indexOf(name)] ?? '';
-    const isOurs = [BACKEND, GUARDED_BACKEND].includes(cell('pxname')) && /^s\d+$/.test(cell('svname'));
-    if (!isOurs || cell('status').startsWith('MAINT')) return [];
+    const cell = (name: string): string => row[header.indexOf(name)] ?? '';
+    const isManagedServer = [BACKEND, GUARDED_BACKEND].includes(cell('pxname')) && /^s\d+$/.test(cell('svname'));
+    if (!isManagedServer || cell('status').startsWith('MAINT')) return [];
     return {
       server: cell('addr'),
       status: cell('check_status').replace(/^\* /, ''),

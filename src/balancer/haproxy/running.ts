@@ -81,6 +81,6 @@ export const slotsInUse = (slots: readonly RunningSlot[]): RunningSlot[] => slot
 /** Whether HAProxy's slots match the wanted servers. */
 export function slotsMatch(slots: readonly RunningSlot[], desired: readonly (Server | null)[]): boolean {
   const describe = (server: Server | null): string => (server ? `${serverKey(server)} ${server.weight}` : '-');
-  const now = slots.map((slot) => describe(slot.isUsed ? slot : null));
-  return now.length === desired.length && now.every((text, index) => text === describe(desired[index] ?? null));
+  const actual = slots.map((slot) => describe(slot.isUsed ? slot : null));
+  return actual.length === desired.length && actual.every((text, index) => text === describe(desired[index] ?? null));
 }

@@ -11,12 +11,12 @@ export const formatSections = (texts: Readonly<Record<string, string>>): string 
 /** Stops at the first text that is not a section. */
 export function parseSections(bytes: Buffer): ReadonlyMap<string, string> {
   const texts = new Map<string, string>();
-  for (let at = 0; at < bytes.length;) {
-    const start = bytes.indexOf('\n', at) + 1;
-    const [, name, length] = /^== (\S+) (\d+)\n$/.exec(bytes.toString('latin1', at, start)) ?? [];
+  for (let offset = 0; offset < bytes.length;) {
+    const start = bytes.indexOf('\n', offset) + 1;
+    const [, name, length] = /^== (\S+) (\d+)\n$/.exec(bytes.toString('latin1', offset, start)) ?? [];
     if (name === undefined) break;
-    at = start + Number(length);
-    texts.set(name, bytes.toString('utf8', start, at));
+    offset = start + Number(length);
+    texts.set(name, bytes.toString('utf8', start, offset));
   }
   return texts;
 }

@@ -30,19 +30,19 @@ export function parseCustomLines(file: string): CustomLine[] {
     if (text === '' || text.startsWith('#')) continue;
     const lineError = (reason: string): ZkdError =>
       new ZkdError('usage', `${describeLine(index + 1)}: ${reason}`, { details: { line: index + 1 } });
-    const [keyword = '', second = '#'] = text.split(/\s+/);
-    const started = SECTIONS.find((name) => name === keyword);
-    if (started) {
-      if (!second.startsWith('#')) throw lineError(`write "${keyword}" without a name: a balancer has only one`);
-      section = started;
+    const [keyword = '', argument = '#'] = text.split(/\s+/);
+    const sectionStart = SECTIONS.find((name) => name === keyword);
+    if (sectionStart) {
+      if (!argument.startsWith('#')) throw lineError(`write "${keyword}" without a name: a balancer has only one`);
+      section = sectionStart;
     } else if (section === undefined || OTHER_SECTIONS.test(keyword)) {
       throw lineError(
         'only lines for "global", "defaults", "frontend" and "backend" can be added, each below that word',
       );
-    } else if (section === 'global' && PROCESS_DIRECTIVES.test(`${keyword} ${second}`)) {
+    } else if (section === 'global' && PROCESS_DIRECTIVES.test(`${keyword} ${argument}`)) {
       throw lineError(`remove "${keyword}": zkd itself sets how HAProxy runs in its container`);
-    } else if (/^server(-template)?$/.test(keyword) && /^s\d*$/.test(second)) {
-      throw lineError(`zkd itself has servers with the name "${second}"`);
+    } else if (/^server(-template)?$/.test(keyword) && /^s\d*$/.test(argument)) {
+      throw lineError(`zkd itself has servers with the name "${argument}"`);
     } else {
       lines.push({ section, number: index + 1, text });
     }
@@ -62,15 +62,15 @@ const LINE_REFERENCE = /\[\S*haproxy\.cfg\S*:(\d+)\][ :]*/;
 /** Returns the error for the user if HAProxy complains about one of these lines; undefined for any other complaint. */
 export function findCustomLineError(output: string, configuration: string): ZkdError | undefined {
   const lines = configuration.split('\n');
-  const numberOf = (index: number): string | undefined => /^# line (\d+)$/.exec(lines[index - 1] ?? '')?.[1];
+  const customLineNumber = (index: number): string | undefined => /^# line (\d+)$/.exec(lines[index - 1] ?? '')?.[1];
   for (const alert of output.split('\n').filter((line) => line.includes('ALERT'))) {
     const reference = LINE_REFERENCE.exec(alert);
     // Some complaints only quote what they are about, at their end: `unable to find required use_backend: 'x'`.
     const quoted = /'([^']+)'[^']*$/.exec(alert)?.[1] ?? '\n';
     const index = reference
       ? Number(reference[1]) - 1
-      : lines.findIndex((line, at) => numberOf(at) && line.includes(quoted));
-    const line = numberOf(index);
+      : lines.findIndex((line, lineIndex) => customLineNumber(lineIndex) && line.includes(quoted));
+    const line = customLineNumber(index);
     if (line === undefined) continue;
     const reasonStart = reference ? reference.index + reference[0].length : alert.indexOf('config : ');
     const reason = alert.slice(reasonStart).replace('config : ', '');

@@ -43,13 +43,13 @@ export interface HoldDecision {
   readonly untilMs: number | null;
 }
 
-const NONE: ReadonlySet<string> = new Set();
+const NO_KEYS: ReadonlySet<string> = new Set();
 
 export function decideHold({
   registered,
   present,
   memory,
-  ended = NONE,
+  ended = NO_KEYS,
   now,
   holdMs,
   windowMs,

@@ -17,14 +17,14 @@ export class ServerContainers {
   }
 
   /** The instances that are at their address. A record may be older than the addresses of the containers. */
-  present(instances: readonly AddressedRegistration[]): AddressedRegistration[] {
+  withoutOutdated(instances: readonly AddressedRegistration[]): AddressedRegistration[] {
     return instances.filter(
       ({ address, container }) => container === null || !this.#holders.isHeldByOther(address, container.id),
     );
   }
 
   /** Keys of the servers whose address another container has now. */
-  taken(servers: readonly Server[]): string[] {
+  listTakenKeys(servers: readonly Server[]): string[] {
     return servers
       .filter(({ address, container }) => container !== undefined && this.#holders.isHeldByOther(address, container))
       .map(serverKey);

@@ -87,7 +87,7 @@ With --json, each line of the log is a document.`;
     const engine = await this.engine(flags);
     const { advertise, explicit: isExplicit, payload, network, root, resync: resyncMs, 'on-exit': onExit } = flags;
     const hostAddress = flags['host-address'] ?? engine.endpoint.remoteHost ?? undefined;
-    const given: AgentRules = {
+    const flagRules: AgentRules = {
       advertise,
       isExplicit,
       payload,
@@ -102,7 +102,7 @@ With --json, each line of the log is a document.`;
       throw new ZkdError('usage', '--advertise host requires --host-address');
     if (payload === 'spring')
       this.printWarning('Curator clients without Spring Cloud cannot read records with the Spring payload');
-    const rules: AgentRules = { ...given, cluster: await this.identifyCluster(flags) };
+    const rules: AgentRules = { ...flagRules, cluster: await this.identifyCluster(flags) };
     if (flags.once) return this.#runOnce(flags, rules);
     if (this.isDryRun) return this.#preview(flags, rules);
     this.isStream = true;

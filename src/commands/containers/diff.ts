@@ -57,7 +57,7 @@ Records of other engines are compared only with each other.`;
     for (const path of denied) this.printWarning(`"${path}" is not compared: access control denies reading it`);
     if (denied.length > 0) this.setExitCode('partial');
     if (drift.length > 0) this.setExitCode('negative');
-    this.printReport(drift.length === 0 ? ['no drift'] : drift.map((one) => this.#formatLine(one)));
+    this.printReport(drift.length === 0 ? ['no drift'] : drift.map((difference) => this.#formatLine(difference)));
     return { drift };
   }
 

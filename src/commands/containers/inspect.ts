@@ -59,12 +59,12 @@ export default class ContainersInspect extends RegistryCommand<InspectResult> {
       );
       return results.flatMap((result) => result.registrations);
     });
-    const registration = registrations.find((one) =>
-      instances.some((instance) => one.service === instance.service && one.id === instance.id),
+    const registration = registrations.find((candidate) =>
+      instances.some((instance) => candidate.service === instance.service && candidate.id === instance.id),
     );
     if (!registration) {
       throw new ZkdError('not-found', `No instance "${id}" of service "${service}" is registered`, {
-        details: { service, id, registered: registrations.map((one) => one.id) },
+        details: { service, id, registered: registrations.map((candidate) => candidate.id) },
         suggestions: [cmd`zkd containers ls ${service}`],
       });
     }

@@ -108,16 +108,16 @@ An existing record of the same container is replaced. If the record belongs to a
     { path, container }: RegisteredInstance,
     signal: AbortSignal,
   ): Promise<void> {
-    const held = holdNode(session, path, (isThere) => {
-      if (isThere) this.printInfo('Connected again');
+    const held = holdNode(session, path, (isConnected) => {
+      if (isConnected) this.printInfo('Connected again');
       else this.printWarning('the connection is lost; the record is removed unless the connection returns in time');
     });
-    const followed = new AbortController();
-    const stop = (): void => followed.abort();
+    const controller = new AbortController();
+    const stop = (): void => controller.abort();
     signal.addEventListener('abort', stop, { once: true });
     try {
       const onOutage = (cause: string): void => this.printWarning(`${cause}; the container stays registered`);
-      await Promise.race([held, waitForContainerExit(engine, container, followed.signal, onOutage)]);
+      await Promise.race([held, waitForContainerExit(engine, container, controller.signal, onOutage)]);
     } finally {
       stop();
       void markHandled(held);

@@ -127,8 +127,8 @@ With --connect, you have to give --network, too.`;
   };
 
   async run(): Promise<ContainersRunResult | ContainersRunDryRun> {
-    const { args, flags: given } = await this.parse(ContainersRun);
-    const flags = await this.preferClusterForNetwork(given);
+    const { args, flags: parsedFlags } = await this.parse(ContainersRun);
+    const flags = await this.preferClusterForNetwork(parsedFlags);
     const desired = await this.#desiredApp(args.image, flags);
     checkRun(desired);
     // A reserved name would otherwise be rejected only by the wait, after the containers have started.
@@ -188,11 +188,11 @@ With --connect, you have to give --network, too.`;
     engine: Engine,
     flags: TargetFlags,
   ): Promise<Pick<RunRequest, 'network' | 'connect' | 'ensemble' | 'owner'>> {
-    const given = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
+    const explicitNetwork = flags.network === undefined ? undefined : await fullNetworkName(engine, flags.network);
     const cluster = await this.selectedCluster(flags);
     if (cluster === undefined) {
       const connect = flags.connect ? formatConnectString(flags.connect) : '';
-      if (given === undefined) {
+      if (explicitNetwork === undefined) {
         throw new ZkdError('usage', 'With a connection string, give the network, too: --network', {
           suggestions: ['--network NAME'],
         });
@@ -200,12 +200,13 @@ With --connect, you have to give --network, too.`;
       if (flags.connect?.servers.some(({ host }) => isLoopback(host)))
         this.printWarning(`inside a container, ${connect} is that container itself`);
       this.setTargetName(connect);
-      return { network: given, connect, ensemble: connect, owner: { root: flags.root } };
+      return { network: explicitNetwork, connect, ensemble: connect, owner: { root: flags.root } };
     }
     this.setTargetName(`ensemble "${cluster}"`);
-    const { id: ensembleId, ...inside } = await readInternalAccess(engine, cluster);
+    const { id: ensembleId, ...access } = await readInternalAccess(engine, cluster);
     const owner = { cluster, ensembleId, root: flags.root };
-    if (given === undefined || given === inside.network) return { ...inside, ensemble: cluster, owner };
-    throw new ZkdError('usage', `Ensemble "${cluster}" is on network "${inside.network}", not on "${given}"`);
+    if (explicitNetwork === undefined || explicitNetwork === access.network)
+      return { ...access, ensemble: cluster, owner };
+    throw new ZkdError('usage', `Ensemble "${cluster}" is on network "${access.network}", not on "${explicitNetwork}"`);
   }
 }

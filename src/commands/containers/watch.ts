@@ -34,8 +34,8 @@ After a lost connection, the command reports how the registry differs from befor
         signal,
         view: () => this.engineView(flags),
         onRegistered: ({ length }) => this.printInfo(`Watching: ${length} registered`),
-        onConnection: (isThere) =>
-          this.printInfo(isThere ? 'Connected again' : 'The connection is lost; waiting for it to return'),
+        onConnection: (isConnected) =>
+          this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; waiting for it to return'),
         onDenied: (denied) => this.printWarning(`"${denied}" is not watched: access control denies reading it`),
       },
     );

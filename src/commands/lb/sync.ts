@@ -66,7 +66,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
       return this.execute(planSyncAll(session, engine, followers));
     });
     for (const { name, servers, error } of balancers) {
-      if (servers) this.#show(name, servers);
+      if (servers) this.#printOutcome(name, servers);
       else this.printWarning(`${name}: ${error}`);
     }
     if (balancers.length === 0) this.printInfo(this.withTarget('No balancer on this engine follows this registry'));
@@ -74,7 +74,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
     return { balancers, dryRun: this.isDryRun };
   }
 
-  #show(name: string, servers: SyncOutcome): void {
+  #printOutcome(name: string, servers: SyncOutcome): void {
     this.summarize(renderSynced(name, servers, this.style.stdout, this.isDryRun));
     for (const address of servers.leftOut)
       this.printWarning(`${name}: "${address}" is registered, but the balancer cannot use this address`);
@@ -115,8 +115,8 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
       },
       failed: (name, error) => this.printWarning(`${name}: ${messageOf(error)}`),
       recovered: (name) => this.printInfo(`${name}: recovered`),
-      connection: (isThere) =>
-        this.printInfo(isThere ? 'Connected again' : 'The connection is lost; the servers stay as they are'),
+      connection: (isConnected) =>
+        this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the servers stay as they are'),
     };
   }
 }

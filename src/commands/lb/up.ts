@@ -112,8 +112,8 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
   };
 
   async run(): Promise<LbUpResult | LbUpDryRun> {
-    const { args, flags: given } = await this.parse(LbUp);
-    const flags = await this.preferClusterForNetwork(given);
+    const { args, flags: explicitFlags } = await this.parse(LbUp);
+    const flags = await this.preferClusterForNetwork(explicitFlags);
     const startedAt = performance.now();
     const signal = this.interruption();
     const { publish, network, image } = flags;
@@ -149,21 +149,21 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     });
     const outcome = await this.execute(plan);
     if (!('balancer' in outcome)) {
-      this.#showPreview(outcome);
+      this.#printPreview(outcome);
       return { ...outcome, dryRun: true };
     }
     const { networksToJoin, ...result } = outcome;
     const { balancer } = result;
     if (flags.slots !== undefined && flags.slots < balancer.slots)
       this.printWarning(`the balancer keeps its ${balancer.slots} slots: their number can only grow`);
-    this.#warnAboutIneffectiveFlags(given, balancer);
+    this.#warnAboutIneffectiveFlags(explicitFlags, balancer);
     if (certificate === undefined) this.#warnAboutExpiry(balancer.certificate);
     for (const other of networksToJoin) this.#warnAboutNetwork(other);
-    this.#show(result);
+    this.#printResult(result);
     return { ...result, tookMs: Math.round(performance.now() - startedAt), dryRun: false };
   }
 
-  #showPreview({ name, changed, plan }: UpPreview): void {
+  #printPreview({ name, changed, plan }: UpPreview): void {
     this.print(plan);
     this.summarize(`${this.style.stdout.strong(name)}: ${changed ? 'would be changed' : 'nothing to do'}`);
   }
@@ -180,19 +180,20 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
   }
 
   /** Names the flags that do nothing with the balancer's other settings. */
-  #warnAboutIneffectiveFlags(given: object, { checkPath, mode }: UpResult['balancer']): void {
-    const without = (flags: readonly string[], needed: string): void => {
-      for (const flag of flags) if (flag in given) this.printWarning(`--${flag} has no effect without ${needed}`);
+  #warnAboutIneffectiveFlags(explicitFlags: object, { checkPath, mode }: UpResult['balancer']): void {
+    const warnIfSet = (flags: readonly string[], requirement: string): void => {
+      for (const flag of flags)
+        if (flag in explicitFlags) this.printWarning(`--${flag} has no effect without ${requirement}`);
     };
-    if (checkPath === null) without(['check-host', 'check-status'], '--check-path');
-    if (mode === 'tcp') without(['request-timeout'], '--mode http');
+    if (checkPath === null) warnIfSet(['check-host', 'check-status'], '--check-path');
+    if (mode === 'tcp') warnIfSet(['request-timeout'], '--mode http');
   }
 
   #connectString({ connect }: SessionFlagValues): string | null {
     return connect === undefined ? null : formatConnectString(connect);
   }
 
-  #show({ balancer, changed, plan, servers }: UpResult): void {
+  #printResult({ balancer, changed, plan, servers }: UpResult): void {
     const style = this.style.stdout;
     const { name, service, publish, up, total, failedChecks } = balancer;
     for (const address of servers.leftOut)
@@ -200,8 +201,8 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     if (failedChecks.length > 0) this.printWarning(renderFailedChecks(failedChecks));
     if (total === 0) this.printWarning(`service "${service}" has no available instance yet`);
     if (servers.how === 'reload') this.print(renderSynced(name, servers, style));
-    const what = changed ? plan.join(', ') : 'nothing to do';
-    this.summarize(`${style.strong(name)}: ${what}`);
+    const changes = changed ? plan.join(', ') : 'nothing to do';
+    this.summarize(`${style.strong(name)}: ${changes}`);
     this.print(`${style.strong(name)}: ${publish ?? 'not published'}, ${up ?? '-'} of ${total ?? '-'} servers up`);
     this.suggestNext(cmd`zkd lb ls`);
   }

@@ -4,10 +4,10 @@ import { parseStoredObject } from '../../runtime/stored-format.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** `leadPath` is the parent of the agents' queue. Returns undefined if no agent has run, or it knew no name. */
-export async function readAgentCluster(session: ZooKeeperSession, leadPath: string): Promise<string | undefined> {
+/** `leasePath` is the parent of the agents' queue. Returns undefined if no agent has run, or it knew no name. */
+export async function readAgentCluster(session: ZooKeeperSession, leasePath: string): Promise<string | undefined> {
   try {
-    const cluster = parseStoredObject((await session.get(leadPath)).data)?.['cluster'];
+    const cluster = parseStoredObject((await session.get(leasePath)).data)?.['cluster'];
     return typeof cluster === 'string' ? cluster : undefined;
   } catch (error) {
     if (hasReason(error, 'no-node') || hasCode(error, 'denied')) return undefined;
@@ -18,11 +18,11 @@ export async function readAgentCluster(session: ZooKeeperSession, leadPath: stri
 /** An agent that may not write the note can still register containers. */
 export async function writeAgentCluster(
   session: ZooKeeperSession,
-  leadPath: string,
+  leasePath: string,
   cluster: string | undefined,
 ): Promise<void> {
-  if ((await readAgentCluster(session, leadPath)) === cluster) return;
-  await session.set(leadPath, Buffer.from(JSON.stringify({ cluster }))).catch(
+  if ((await readAgentCluster(session, leasePath)) === cluster) return;
+  await session.set(leasePath, Buffer.from(JSON.stringify({ cluster }))).catch(
     ignoreError('The agent can register containers without storing the name of its ensemble', {
       only: (error) => hasCode(error, 'denied'),
     }),

@@ -59,7 +59,7 @@ class Agent {
   #session: ZooKeeperSession | undefined;
   #marks: Marks = new Set();
   /** Path of the node that represents this agent's lead. */
-  #leadNode: string | undefined;
+  #leaseNode: string | undefined;
   /** Whether the records that earlier agents left behind have been removed. */
   #areLeftoversCleared = false;
   #fail: (error: unknown) => void = () => undefined;
@@ -92,10 +92,10 @@ class Agent {
 
   async run(): Promise<void> {
     const { engine, signal } = this.#context;
-    const over = new AbortController();
+    const controller = new AbortController();
     const following = followEngine(engine, this.#observer, {
       resyncMs: this.#rules.resyncMs,
-      signal: AbortSignal.any([signal, over.signal]),
+      signal: AbortSignal.any([signal, controller.signal]),
       onRefresh: () => {
         this.#onFirstListing();
         void this.#verify();
@@ -111,7 +111,7 @@ class Agent {
       });
       await Promise.race([this.#register(), failed]);
     } finally {
-      over.abort();
+      controller.abort();
       clearTimeout(this.#retryTimer);
     }
   }
@@ -125,7 +125,7 @@ class Agent {
         await this.#lead(session);
       } catch (error) {
         if (signal.aborted) return this.#shutDown(session);
-        if (!isSessionOver(error)) throw error;
+        if (!isSessionFailure(error)) throw error;
         this.#log.reportSessionEnd(error);
       }
       this.#reconciler = undefined;
@@ -155,7 +155,7 @@ class Agent {
     const { id: engineId, name } = this.#identity;
     const leasePath = agentLeasePath(engineId, root);
     const { path } = await acquireLease(session, leasePath, signal, (leader) => this.#log.reportStandby(name, leader));
-    this.#leadNode = path;
+    this.#leaseNode = path;
     this.#areLeftoversCleared = false;
     this.#isConnected = true;
     await unlessAborted(writeAgentCluster(session, leasePath, cluster), signal);
@@ -276,9 +276,9 @@ class Agent {
     const count = this.#reconciler?.size ?? 0;
     this.#reconciler = undefined;
     const keepsRecords = this.#rules.onExit === 'keep';
-    if (keepsRecords && this.#leadNode !== undefined) {
+    if (keepsRecords && this.#leaseNode !== undefined) {
       // Release the lease, so that the next agent can become the leader before this session expires.
-      await session.delete(this.#leadNode).catch(ignoreError('The lease also ends with the session'));
+      await session.delete(this.#leaseNode).catch(ignoreError('The lease also ends with the session'));
     } else {
       await session.close();
     }
@@ -299,5 +299,5 @@ class Agent {
   }
 }
 
-const isSessionOver = (error: unknown): boolean =>
+const isSessionFailure = (error: unknown): boolean =>
   hasReason(error, 'session-expired', 'connection-lost', 'timeout', 'closed', 'no-node');

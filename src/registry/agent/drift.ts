@@ -74,13 +74,13 @@ export function findDrift(registrations: readonly Registration[], desired: reado
       id,
       container: container.name,
     }));
-  const wrong = registrations.flatMap((registration): Drift[] => {
+  const mismatches = registrations.flatMap((registration): Drift[] => {
     const isDuplicate = registration.address !== null && firstByAddress.get(addressKey(registration)) !== registration;
     const kind = classifyDrift(registration, desiredByPath.get(registration.path), isDuplicate);
     const { service, id, container } = registration;
     return kind === undefined ? [] : [{ kind, service, id, container: container?.name ?? null }];
   });
-  return [...missing, ...wrong].sort((a, b) => compare(a.service, b.service) || compare(a.id, b.id));
+  return [...missing, ...mismatches].sort((a, b) => compare(a.service, b.service) || compare(a.id, b.id));
 }
 
 function classifyDrift(

@@ -95,8 +95,7 @@ async function enqueue(session: ZooKeeperSession, base: string): Promise<string>
   throw sequenceExhaustedError(base, [base]);
 }
 
-const compareNodes = (one: string, other: string): number =>
-  compareSequence(one.slice(PREFIX.length), other.slice(PREFIX.length));
+const compareNodes = (a: string, b: string): number => compareSequence(a.slice(PREFIX.length), b.slice(PREFIX.length));
 
 /** The node right before this one in the queue; undefined for the first. */
 async function findPredecessor(session: ZooKeeperSession, path: string): Promise<string | undefined> {

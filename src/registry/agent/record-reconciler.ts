@@ -60,11 +60,11 @@ export class RecordReconciler {
   async reconcile(containerId: string, desired: readonly DesiredRecord[]): Promise<string[]> {
     const paths = new Set(desired.map(({ path }) => path));
     const obsolete = [...this.#held].filter(([path, held]) => held.containerId === containerId && !paths.has(path));
-    const done = await Promise.all([
+    const results = await Promise.all([
       ...obsolete.map(([path]) => this.#catchRecordError(() => this.#remove(path))),
-      ...desired.map((one) => this.#catchRecordError(() => this.#upsert(containerId, one))),
+      ...desired.map((record) => this.#catchRecordError(() => this.#upsert(containerId, record))),
     ]);
-    return done.filter((problem) => problem !== undefined);
+    return results.filter((problem) => problem !== undefined);
   }
 
   /**
@@ -175,7 +175,7 @@ export class RecordReconciler {
     const next = { ...record, registeredAtMs, unknown };
     const data = Buffer.from(formatRecord(next));
     const isSame = data.equals(before.data);
-    if (!this.#isOwn(before)) {
+    if (!this.#hasExpectedOwner(before)) {
       // Both requests are sent together, so that the record is missing only for a moment.
       const deleted = this.#writer.delete(path, { version: before.stat.version }).catch(ignoreMissingRecord);
       await Promise.all([deleted, this.#create(path, data)]);
@@ -192,7 +192,7 @@ export class RecordReconciler {
     return this.#session.get(path).catch(ignoreMissingRecord);
   }
 
-  #isOwn({ stat }: NodeData): boolean {
+  #hasExpectedOwner({ stat }: NodeData): boolean {
     return stat.ephemeralOwner === (this.#options.mode === 'ephemeral' ? this.#session.id : null);
   }
 

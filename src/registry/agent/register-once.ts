@@ -89,7 +89,7 @@ async function reconcileOnce(
     observer.ids.map(async (id) => {
       const container = observer.find(id);
       if (!container) return;
-      const desired = desiredRecords(container, rules, { identity, marks, find: (other) => observer.find(other) });
+      const desired = desiredRecords(container, rules, { identity, marks, find: (otherId) => observer.find(otherId) });
       const conflicts = await reconciler.reconcile(id, desired.records);
       notes.push(...desired.notes);
       for (const problem of [...desired.problems, ...conflicts]) problems.push({ container: container.name, problem });

@@ -74,24 +74,24 @@ function networkAddress(
       'usage',
       `Container "${name}" is on several networks: choose the one to register with --network`,
       {
-        suggestions: names.map((one) => `--network ${one}`),
+        suggestions: names.map((network) => `--network ${network}`),
         details: { container: name, networks: names },
       },
     );
   }
-  const full =
+  const fullName =
     requestedNetwork === undefined || names.includes(requestedNetwork)
       ? requestedNetwork
       : withProjectPrefix(requestedNetwork, labels);
-  const found = attached.find((network) => full === undefined || network.name === full);
+  const found = attached.find((network) => fullName === undefined || network.name === fullName);
   if (found) return found.address;
-  const what =
+  const problem =
     requestedNetwork === undefined
       ? 'has no network address of its own'
       : `has no address on network "${requestedNetwork}"`;
-  throw new ZkdError('conflict', `Container "${name}" ${what}`, {
+  throw new ZkdError('conflict', `Container "${name}" ${problem}`, {
     suggestions:
-      names.length > 0 ? names.map((one) => `--network ${one}`) : ['--advertise host --host-address ADDRESS'],
+      names.length > 0 ? names.map((network) => `--network ${network}`) : ['--advertise host --host-address ADDRESS'],
     details: { container: name, networks: names },
   });
 }
@@ -100,7 +100,7 @@ const bindingsOf = (
   { exposedPorts }: Pick<ContainerSummary, 'exposedPorts'>,
   { port, protocol }: Pick<ExposedPort, 'port' | 'protocol'>,
 ): ExposedPort['bindings'] =>
-  exposedPorts.find((one) => one.port === port && one.protocol === protocol)?.bindings ?? [];
+  exposedPorts.find((exposed) => exposed.port === port && exposed.protocol === protocol)?.bindings ?? [];
 
 function publishedAddress(
   { name, exposedPorts }: Pick<ContainerSummary, 'name' | 'exposedPorts'>,
@@ -108,13 +108,13 @@ function publishedAddress(
   hostAddress: string | undefined,
 ): ServiceAddress {
   const bindings = bindingsOf({ exposedPorts }, { port, protocol });
-  const binding = bindings.find((one) => !isLoopback(one.hostAddress)) ?? bindings[0];
+  const binding = bindings.find((candidate) => !isLoopback(candidate.hostAddress)) ?? bindings[0];
   if (!binding) {
     throw new ZkdError('conflict', `Container "${name}" does not publish port ${port}`, {
       suggestions: ['--advertise network'],
       details: {
         container: name,
-        published: exposedPorts.filter((one) => one.bindings.length > 0).map((one) => one.port),
+        published: exposedPorts.filter((exposed) => exposed.bindings.length > 0).map((exposed) => exposed.port),
       },
     });
   }
@@ -133,8 +133,8 @@ function publishedAddress(
   return { address: binding.hostAddress, port: binding.hostPort };
 }
 
-function missingHostAddressError(what: string): ZkdError {
-  return new ZkdError('usage', `--host-address is required for ${what}`, {
+function missingHostAddressError(subject: string): ZkdError {
+  return new ZkdError('usage', `--host-address is required for ${subject}`, {
     suggestions: ['--host-address ADDRESS', '--advertise network'],
   });
 }

@@ -60,12 +60,12 @@ export function desiredRecords(
   const { marks = new Set() } = engine;
   const mayServe = ({ record: { service } }: DesiredRecord): boolean =>
     service !== labelledService(container.labels) || !awaitsConfiguration(marks, rules.root, service, container.id);
-  const records = found.filter((one) => typeof one !== 'string').filter(mayServe);
+  const records = found.filter((result) => typeof result !== 'string').filter(mayServe);
   return {
     records: isDrained(marks, container.id)
       ? records.map(({ path, record }) => ({ path, record: { ...record, isDrained: true } }))
       : records,
-    problems: [...problems, ...found.filter((one) => typeof one === 'string')],
+    problems: [...problems, ...found.filter((result) => typeof result === 'string')],
     notes,
   };
 }
@@ -124,22 +124,23 @@ const effectiveAdvertiseMode = ({ networkMode }: ContainerDetails, advertise: Ad
 function withNetwork(container: ContainerDetails, engine: EngineFacts): ContainerDetails {
   const { networkMode, declaredPorts } = container;
   if (networkMode === 'host') {
-    const exposedPorts = declaredPorts.map((one) => ({
-      ...one,
-      bindings: [{ hostAddress: '0.0.0.0', hostPort: one.port }],
+    const exposedPorts = declaredPorts.map((declared) => ({
+      ...declared,
+      bindings: [{ hostAddress: '0.0.0.0', hostPort: declared.port }],
     }));
     return { ...container, exposedPorts };
   }
   const holder = networkMode.startsWith('container:') ? engine.find(networkMode.slice('container:'.length)) : undefined;
   if (!holder) return { ...container, exposedPorts: withDeclared(container.exposedPorts, declaredPorts) };
-  const holderPorts = declaredPorts.map((one) => holder.exposedPorts.find((other) => isSamePort(one, other)) ?? one);
+  const holderPorts = declaredPorts.map(
+    (declared) => holder.exposedPorts.find((exposed) => isSamePort(declared, exposed)) ?? declared,
+  );
   return { ...container, networks: holder.networks, exposedPorts: holderPorts };
 }
 
-const isSamePort = (one: ExposedPort, other: ExposedPort): boolean =>
-  one.port === other.port && one.protocol === other.protocol;
+const isSamePort = (a: ExposedPort, b: ExposedPort): boolean => a.port === b.port && a.protocol === b.protocol;
 
 function withDeclared(exposed: readonly ExposedPort[], declared: readonly ExposedPort[]): ExposedPort[] {
-  const missing = declared.filter((one) => !exposed.some((other) => isSamePort(one, other)));
+  const missing = declared.filter((port) => !exposed.some((other) => isSamePort(port, other)));
   return [...exposed, ...missing].sort((a, b) => a.port - b.port);
 }

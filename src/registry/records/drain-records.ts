@@ -23,24 +23,24 @@ export async function planDrainMark(
 ): Promise<ChangePlan<boolean>> {
   checkDrainable(registrations);
   const marks = await readMarks(session, engine.id);
-  const own = mark && `${mark}-${containerId}`;
+  const newMark = mark && `${mark}-${containerId}`;
   const isObsolete = (name: string): boolean => {
     const id = drainedContainerOf(name);
     if (id === undefined) return false;
-    return id === containerId ? name !== own : containers.every((one) => one.id !== id);
+    return id === containerId ? name !== newMark : containers.every((container) => container.id !== id);
   };
   const obsolete = [...marks].filter(isObsolete);
   const wasDrained = isDrained(marks, containerId);
   const changed = wasDrained !== (mark !== null);
   const restoreMarks = async (): Promise<void> => {
     await Promise.all(obsolete.map((name) => setMark(session, engine.id, name, 'persistent')));
-    if (own && !marks.has(own)) await removeMark(session, engine.id, own);
+    if (newMark && !marks.has(newMark)) await removeMark(session, engine.id, newMark);
   };
   return {
     preview: () => changed,
     async apply() {
       // The mark comes first: otherwise an agent could write the previous state into the records again.
-      if (own) await setMark(session, engine.id, own, 'persistent');
+      if (newMark) await setMark(session, engine.id, newMark, 'persistent');
       await Promise.all(obsolete.map((name) => removeMark(session, engine.id, name)));
       const rewritten: string[] = [];
       try {
@@ -97,12 +97,12 @@ export async function changeRestartMark(
 const isDrainable = ({ format }: Registration): boolean => format === 'curator' || format === 'spring';
 
 function checkDrainable(registrations: readonly Registration[]): void {
-  const other = registrations.find((registration) => !isDrainable(registration));
-  if (other)
+  const undrainable = registrations.find((registration) => !isDrainable(registration));
+  if (undrainable)
     throw new ZkdError(
       'refused',
-      `Record "${other.path}" has the format of ${other.format}, which cannot say "out of service"`,
-      { details: { path: other.path } },
+      `Record "${undrainable.path}" has the format of ${undrainable.format}, which cannot say "out of service"`,
+      { details: { path: undrainable.path } },
     );
 }
 

@@ -7,7 +7,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { createNode } from '../../znodes/index.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 
-const PATH = '/zkd/registry';
+const REGISTRY_ID_PATH = '/zkd/registry';
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 /**
@@ -21,15 +21,15 @@ export async function identifyRegistry(session: ZooKeeperSession): Promise<strin
 /** Returns the id of the registry, or undefined if it has none yet. Changes nothing. */
 export async function findRegistryId(session: ZooKeeperSession): Promise<string | undefined> {
   try {
-    const id = (await session.get(PATH)).data.toString();
+    const id = (await session.get(REGISTRY_ID_PATH)).data.toString();
     if (UUID.test(id)) return id;
   } catch (error) {
     if (hasReason(error, 'no-node')) return undefined;
     throw error;
   }
-  throw new ZkdError('conflict', `"${PATH}" does not hold the id of a registry`, {
-    suggestions: [cmd`zkd znode get ${PATH}`],
-    details: { path: PATH },
+  throw new ZkdError('conflict', `"${REGISTRY_ID_PATH}" does not hold the id of a registry`, {
+    suggestions: [cmd`zkd znode get ${REGISTRY_ID_PATH}`],
+    details: { path: REGISTRY_ID_PATH },
   });
 }
 
@@ -37,7 +37,7 @@ export async function findRegistryId(session: ZooKeeperSession): Promise<string 
 async function createRegistryId(session: ZooKeeperSession): Promise<string | undefined> {
   const id = randomUUID();
   try {
-    await createNode(session, { path: PATH, data: Buffer.from(id), parents: true });
+    await createNode(session, { path: REGISTRY_ID_PATH, data: Buffer.from(id), parents: true });
     return id;
   } catch (error) {
     if (hasReason(error, 'node-exists')) return undefined;
@@ -47,8 +47,10 @@ async function createRegistryId(session: ZooKeeperSession): Promise<string | und
 
 /** The other client may have written through another server: `sync` makes its write visible here. */
 async function readAfterSync(session: ZooKeeperSession): Promise<string> {
-  await session.sync(PATH);
+  await session.sync(REGISTRY_ID_PATH);
   const id = await findRegistryId(session);
   if (id !== undefined) return id;
-  throw new ZkdError('conflict', `"${PATH}" is created and removed again and again`, { details: { path: PATH } });
+  throw new ZkdError('conflict', `"${REGISTRY_ID_PATH}" is created and removed again and again`, {
+    details: { path: REGISTRY_ID_PATH },
+  });
 }

@@ -101,8 +101,8 @@ function containerFinder({ engine, containers }: EngineView): (record: ServiceRe
   const byId = new Map<string, ContainerSummary[]>();
   const byAddress = new Map<string, ContainerSummary>();
   for (const container of containers) {
-    const start = container.id.slice(0, MIN_ID_LENGTH);
-    byId.set(start, [...(byId.get(start) ?? []), container]);
+    const shortId = container.id.slice(0, MIN_ID_LENGTH);
+    byId.set(shortId, [...(byId.get(shortId) ?? []), container]);
     if (container.state !== 'running') continue;
     const addresses = [
       ...container.networks.map(({ address }) => address),

@@ -94,18 +94,18 @@ const NO_SERVICES: DesiredServices = { services: [], network: undefined, health:
 export function servicesOf(container: LabelledContainer, rules: LabelRules): DesiredServices {
   const { labels } = container;
   if (isExcluded(labels)) return NO_SERVICES;
-  const own = parseZkdLabels(labels);
-  const problems = [...own.problems];
-  const ports = portsOf(container, rules, own, problems);
+  const zkdLabels = parseZkdLabels(labels);
+  const problems = [...zkdLabels.problems];
+  const ports = portsOf(container, rules, zkdLabels, problems);
   const services = ports.flatMap(({ port, protocol }) => {
     const settings = portSettings(container, String(port));
     if (settings.ignore) return [];
-    const given = own.service ?? settings.name;
-    if (given === '' && rules.isExplicit) return [];
-    const name = given || imageBaseName(container.image);
+    const explicitName = zkdLabels.service ?? settings.name;
+    if (explicitName === '' && rules.isExplicit) return [];
+    const name = explicitName || imageBaseName(container.image);
     const service = ports.length > 1 && !settings.isNamedByPort ? `${name}-${port}` : name;
-    const tags = [...settings.tags, ...own.tags, ...rules.tags, ...(protocol === 'udp' ? ['udp'] : [])];
-    const { weight } = own;
+    const tags = [...settings.tags, ...zkdLabels.tags, ...rules.tags, ...(protocol === 'udp' ? ['udp'] : [])];
+    const { weight } = zkdLabels;
     return [
       {
         service,
@@ -113,14 +113,14 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
         protocol,
         weight,
         tags: [...new Set(tags)],
-        id: own.id ?? (settings.id || undefined),
-        metadata: { ...settings.metadata, ...own.metadata },
-        payload: own.payload ?? rules.payload,
+        id: zkdLabels.id ?? (settings.id || undefined),
+        metadata: { ...settings.metadata, ...zkdLabels.metadata },
+        payload: zkdLabels.payload ?? rules.payload,
       },
     ];
   });
-  const notes = own.payload === 'spring' ? services.map(({ service }) => springPayloadWarning(service)) : [];
-  return { services, network: labels[SERVICE_LABEL.network] || undefined, health: own.health, problems, notes };
+  const notes = zkdLabels.payload === 'spring' ? services.map(({ service }) => springPayloadWarning(service)) : [];
+  return { services, network: labels[SERVICE_LABEL.network] || undefined, health: zkdLabels.health, problems, notes };
 }
 
 /** The note shown wherever the Spring payload is requested. */
@@ -150,7 +150,7 @@ function parseZkdLabels(labels: LabelledContainer['labels']): ZkdLabels {
   const oneOf =
     <T extends string>(choices: readonly T[]) =>
     (text: string) =>
-      choices.find((variable) => variable === text);
+      choices.find((choice) => choice === text);
   const metadata = Object.entries(labels).flatMap(([key, value]) =>
     key.startsWith(METADATA_LABEL) ? [[key.slice(METADATA_LABEL.length), value] as const] : [],
   );
@@ -180,21 +180,21 @@ type Port = Pick<ExposedPort, 'port' | 'protocol'>;
 function portsOf(
   container: LabelledContainer,
   { advertise }: LabelRules,
-  own: ZkdLabels,
+  zkdLabels: ZkdLabels,
   problems: string[],
 ): readonly Port[] {
   const { exposedPorts } = container;
-  if (own.port !== undefined)
-    return [exposedPorts.find(({ port }) => port === own.port) ?? { port: own.port, protocol: 'tcp' }];
+  if (zkdLabels.port !== undefined)
+    return [exposedPorts.find(({ port }) => port === zkdLabels.port) ?? { port: zkdLabels.port, protocol: 'tcp' }];
   const isNamed = ({ port }: Port): boolean =>
-    own.service !== undefined || portSettings(container, String(port)).name !== '';
+    zkdLabels.service !== undefined || portSettings(container, String(port)).name !== '';
   const needsPublishedPort = advertise === 'published';
   const isPublished = ({ bindings }: ExposedPort): boolean => bindings.length > 0;
   const ports = exposedPorts.filter((port) => isPublished(port) || (!needsPublishedPort && isNamed(port)));
-  if (own.service !== undefined && ports.length !== 1) {
+  if (zkdLabels.service !== undefined && ports.length !== 1) {
     const portKind = needsPublishedPort ? 'published' : 'exposed';
     const problem = ports.length === 0 ? `has no ${portKind} port` : 'has several ports';
-    problems.push(`${problem}: set the label ${SERVICE_LABEL.port} to the port of "${own.service}"`);
+    problems.push(`${problem}: set the label ${SERVICE_LABEL.port} to the port of "${zkdLabels.service}"`);
     return [];
   }
   const unpublished = needsPublishedPort ? exposedPorts.filter((port) => !isPublished(port) && isNamed(port)) : [];
@@ -217,20 +217,27 @@ interface PortSettings {
  */
 function portSettings({ env, labels }: LabelledContainer, port: string): PortSettings {
   const settings = new Map<string, string>();
-  const ofPort = new Set<string>();
+  const portSpecificKeys = new Set<string>();
   for (const [variable, value] of [...Object.entries(env), ...Object.entries(labels)]) {
     if (!variable.startsWith('SERVICE_')) continue;
     const key = variable.slice('SERVICE_'.length).toLowerCase();
-    if (ofPort.has(key)) continue;
+    if (portSpecificKeys.has(key)) continue;
     const [, number, rest] = /^([+-]?\d+)_(.*)$/s.exec(key) ?? [];
     if (number === undefined || rest === undefined) settings.set(key, value);
     else if (number === port) {
       settings.set(rest, value);
-      ofPort.add(rest);
+      portSpecificKeys.add(rest);
     }
   }
   const { name = '', id = '', tags = '', ignore = '', ...metadata } = Object.fromEntries(settings);
-  return { name, id, tags: splitTags(tags), ignore: ignore !== '', metadata, isNamedByPort: ofPort.has('name') };
+  return {
+    name,
+    id,
+    tags: splitTags(tags),
+    ignore: ignore !== '',
+    metadata,
+    isNamedByPort: portSpecificKeys.has('name'),
+  };
 }
 
 /** Splits at commas, except `\,`. Omits empty tags. */

@@ -32,6 +32,6 @@ export async function listRegistrations(
   query: RegistryQuery,
   view: Promise<EngineView | undefined>,
 ): Promise<Registrations> {
-  const [{ instances, denied, warnings }, seen] = await Promise.all([readRegistry(session, query), view]);
-  return { registrations: joinContainers(instances, seen), denied, warnings };
+  const [{ instances, denied, warnings }, engineView] = await Promise.all([readRegistry(session, query), view]);
+  return { registrations: joinContainers(instances, engineView), denied, warnings };
 }

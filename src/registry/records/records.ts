@@ -153,9 +153,9 @@ export function withDrained(json: string, isDrained: boolean): string {
  * format version, so that the text of an unchanged record stays the same. Undefined if there is no `zkd` field.
  */
 export function unknownFields(data: Buffer): ZkdRecord['unknown'] {
-  const own = parseStoredObject(data)?.['zkd'];
-  if (!isObject(own)) return undefined;
-  return Object.fromEntries(Object.entries(own).filter(([key]) => !OWN_FIELDS.includes(key)));
+  const zkdFields = parseStoredObject(data)?.['zkd'];
+  if (!isObject(zkdFields)) return undefined;
+  return Object.fromEntries(Object.entries(zkdFields).filter(([key]) => !OWN_FIELDS.includes(key)));
 }
 
 const OWN_FIELDS: readonly string[] = ['tags', 'metadata', 'weight', 'container', 'engine', 'keeper', 'drained'];
@@ -220,9 +220,9 @@ function parseEndpoint(address: unknown, port: unknown): Pick<ServiceRecord, 'ad
   return { address: host, port: number, problem: problems.length === 0 ? null : `has ${problems.join(' and ')}` };
 }
 
-function describeInvalid(field: string, said: unknown): string {
-  if (said === undefined || said === null || said === '') return `no ${field}`;
-  return `the invalid ${field} ${typeof said === 'string' ? `"${said}"` : JSON.stringify(said)}`;
+function describeInvalid(field: string, value: unknown): string {
+  if (value === undefined || value === null || value === '') return `no ${field}`;
+  return `the invalid ${field} ${typeof value === 'string' ? `"${value}"` : JSON.stringify(value)}`;
 }
 
 /** A container's id, or the start of it. A start shorter than 12 characters could match several containers. */
@@ -234,12 +234,12 @@ function parseCurator(
   record: Readonly<Record<string, unknown>>,
   format: 'curator' | 'spring',
 ): ServiceRecord {
-  const said = isObject(record['zkd']) ? record['zkd'] : {};
-  const newer = newerFormatError(`Field "zkd" of "${path}"`, { version: said['version'], known: VERSION }, { path });
+  const stored = isObject(record['zkd']) ? record['zkd'] : {};
+  const newer = newerFormatError(`Field "zkd" of "${path}"`, { version: stored['version'], known: VERSION }, { path });
   // The address is in Curator's own fields, so the instance stays usable.
-  const own = newer ? {} : said;
-  const container = isObject(own['container']) ? own['container'] : {};
-  const engine = isObject(own['engine']) ? own['engine'] : {};
+  const zkdFields = newer ? {} : stored;
+  const container = isObject(zkdFields['container']) ? zkdFields['container'] : {};
+  const engine = isObject(zkdFields['engine']) ? zkdFields['engine'] : {};
   const payload = isObject(record['payload']) ? asStringMap(record['payload']['metadata']) : {};
   const { instance_status: status, ...metadata } = payload;
   const time = record['registrationTimeUTC'];
@@ -251,16 +251,16 @@ function parseCurator(
     // A service may have a TLS port only.
     ...parseEndpoint(record['address'], record['port'] ?? record['sslPort']),
     registeredAt: typeof time === 'number' && Math.abs(time) <= 8.64e15 ? new Date(time).toISOString() : null,
-    tags: asStringList(own['tags']),
-    metadata: { ...metadata, ...asStringMap(own['metadata']) },
-    weight: weightOf(own['weight']),
+    tags: asStringList(zkdFields['tags']),
+    metadata: { ...metadata, ...asStringMap(zkdFields['metadata']) },
+    weight: weightOf(zkdFields['weight']),
     isOutOfService: record['enabled'] === false || (status !== undefined && status !== 'UP'),
-    isDrained: record['enabled'] === false && own['drained'] === true,
+    isDrained: record['enabled'] === false && zkdFields['drained'] === true,
     containerId: containerIdOf(container['id']),
     container: containerName === null ? null : { name: containerName, image: asString(container['image']) ?? '' },
     engineId: asString(engine['id']),
     engineName: asString(engine['name']),
-    isAgentManaged: own['keeper'] === 'agent',
+    isAgentManaged: zkdFields['keeper'] === 'agent',
     ...(newer && { newer }),
   };
 }

@@ -9,7 +9,7 @@ import { joinPath } from '../../zookeeper/index.js';
 export const DEFAULT_ROOT = '/docker';
 
 /** Characters that a znode name cannot contain, and `%`, which begins an encoded one. */
-const UNSAFE = /[%/\p{Cc}\p{Co}\p{Cs}\uFFF0-\uFFFF\u{10000}-\u{10FFFF}]/gu;
+const UNSAFE_CHARACTERS = /[%/\p{Cc}\p{Co}\p{Cs}\uFFF0-\uFFFF\u{10000}-\u{10FFFF}]/gu;
 
 /**
  * Encodes the name of a service or an instance as a znode name. Percent-encodes slashes, percent signs, characters that
@@ -18,8 +18,10 @@ const UNSAFE = /[%/\p{Cc}\p{Co}\p{Cs}\uFFF0-\uFFFF\u{10000}-\u{10FFFF}]/gu;
 export function encodeName(name: string): string {
   if (name === '') throw new ZkdError('usage', 'The name of a service or an instance cannot be empty');
   if (/^\.\.?$/.test(name)) return name.replaceAll('.', '%2E');
-  return name.replace(UNSAFE, (unit) =>
-    Array.from(Buffer.from(unit, 'utf8'), (byte) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join(''),
+  return name.replace(UNSAFE_CHARACTERS, (character) =>
+    Array.from(Buffer.from(character, 'utf8'), (byte) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join(
+      '',
+    ),
   );
 }
 

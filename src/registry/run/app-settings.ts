@@ -81,7 +81,8 @@ export function changedSettings({ set, unset }: SettingChanges): SettingName[] {
 function changeValue(name: SettingName, present: unknown, { set, unset }: SettingChanges): unknown {
   const value: unknown = set[SETTING_FIELDS[name]];
   const removals = unset.filter(({ setting }) => setting === name);
-  const isKept = (key: string): boolean => !removals.some((one) => one.key === undefined || one.key === key);
+  const isKept = (key: string): boolean =>
+    !removals.some((removal) => removal.key === undefined || removal.key === key);
   if (MAP_SETTINGS.includes(name)) {
     const kept = Object.entries(present as Labels).filter(([key]) => isKept(key));
     return { ...Object.fromEntries(kept), ...(value as Labels | undefined) };

@@ -34,7 +34,7 @@ interface Cause {
   readonly text: string;
 }
 
-const WAITS_FOR_FILE: Cause = { kind: 'configuration', text: 'waits for its file from "zkd config sync"' };
+const WAITING_FOR_FILE: Cause = { kind: 'configuration', text: 'waits for its file from "zkd config sync"' };
 
 interface UnregisteredContainer {
   readonly container: string;
@@ -82,14 +82,14 @@ async function notRegisteredError(
 ): Promise<ZkdError> {
   const isMissing = (id: string): boolean => !isRegistered(id, found);
   const marks = await readMarks(session, (await engine.identify()).id);
-  const taken = new Set(found.map((registration) => registration.id));
+  const takenIds = new Set(found.map((registration) => registration.id));
   const explained = await Promise.all(
     containers.filter(isMissing).map(async (id) => {
       const container = await engine.findContainer(id);
       const record = found.find((registration) => belongsTo(registration, id));
       const hasEnded = container !== undefined && container.state !== 'running' && container.state !== 'paused';
       const isWaiting = container?.state === 'running' && awaitsConfiguration(marks, root, service, id);
-      const cause = isWaiting ? WAITS_FOR_FILE : causeOf(container, record, servicePath(root, service), taken);
+      const cause = isWaiting ? WAITING_FOR_FILE : causeOf(container, record, servicePath(root, service), takenIds);
       return {
         container: container?.name ?? id.slice(0, 12),
         cause,
@@ -115,13 +115,13 @@ function causeOf(
   container: ContainerDetails | undefined,
   record: Registration | undefined,
   path: string,
-  taken: ReadonlySet<string>,
+  takenIds: ReadonlySet<string>,
 ): Cause {
   if (!container) return { kind: 'container', text: 'is gone' };
   const problem = findContainerProblem(container);
   if (problem !== undefined) return { kind: 'container', text: problem };
   const id = container.labels[SERVICE_LABEL.id];
-  if (!record && id !== undefined && taken.has(id))
+  if (!record && id !== undefined && takenIds.has(id))
     return { kind: 'record', text: `another instance is registered as ${path}/${encodeName(id)}` };
   if (!record) return { kind: 'no-record', text: `no record of it below ${path}: is an agent running?` };
   if (record.drained) return { kind: 'record', text: 'is drained' };

@@ -24,7 +24,7 @@ export async function adviseOnConflicts(
   if (containers.some(({ labels }) => isOfOtherEnsemble(labels, request.owner?.cluster))) return [];
   const keys = new Set(conflicts.flatMap(({ differs }) => differs ?? ['unknown']));
   if ([...keys].some((key) => !CHANGEABLE_KEYS.has(key))) return removalAdvice(conflicts);
-  const specs = await Promise.all(containers.map((one) => describeSuccessor(engine, one, one.image)));
+  const specs = await Promise.all(containers.map((container) => describeSuccessor(engine, container, container.image)));
   const present = specs.map((spec) => readSettings(spec).env ?? {});
   const isUserMissing = request.files !== undefined && present.some((env) => !('ZKD_TLS_CERT' in env));
   if (isUserMissing) return removalAdvice(conflicts);

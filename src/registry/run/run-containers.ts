@@ -246,7 +246,7 @@ function incompleteRunError(
   const errors = failed.map(({ name, error }): FailedContainer => ({ name, error: messageOf(error) }));
   const failedRollbacks = failed.flatMap(({ error }) => failedRollbacksOf(error));
   const left = failed.flatMap(({ name, error }) =>
-    failedRollbacksOf(error).map((one) => `container ${name} (${one.error})`),
+    failedRollbacksOf(error).map((rollback) => `container ${name} (${rollback.error})`),
   );
   const details = {
     ...cause.details,
@@ -274,8 +274,11 @@ function incompleteRunError(
 }
 
 async function withAddresses(engine: Engine, done: readonly CompletedStep[], network: string): Promise<RunContainer[]> {
-  const seen = await engine.listContainers({});
+  const containers = await engine.listContainers({});
   const addressOf = (container: ContainerSummary | undefined): string | null =>
     container?.networks.find(({ name }) => name === network)?.address || null;
-  return done.map((one) => ({ ...one, address: addressOf(seen.find(({ id }) => id === one.id)) }));
+  return done.map((completed) => ({
+    ...completed,
+    address: addressOf(containers.find(({ id }) => id === completed.id)),
+  }));
 }

@@ -59,15 +59,15 @@ const CONTAINER_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;
 /** Throws `usage` for settings that are invalid or cannot be combined. */
 export function checkRun({ service, name, replicas, id, connectNames, tags, container }: DesiredApp): void {
   const { ports = [], env = {}, labels = {} } = container;
-  const invalidName = connectNames.find((one) => !/^[^=\s]+$/.test(one));
+  const invalidName = connectNames.find((variable) => !/^[^=\s]+$/.test(variable));
   if (invalidName !== undefined)
     throw new ZkdError('usage', `${JSON.stringify(invalidName)} is not a valid name of a variable`);
-  const taken = [CONNECT_VARIABLE, ...connectNames].find((one) => one in env);
-  if (taken !== undefined)
-    throw new ZkdError('usage', `Variable "${taken}" cannot be set: zkd puts the connection string there`);
-  const own = Object.keys(labels).find((label) => label.startsWith('zkd.'));
-  if (own !== undefined)
-    throw new ZkdError('usage', `Label "${own}" cannot be set: labels that begin with "zkd." are reserved`);
+  const reservedVariable = [CONNECT_VARIABLE, ...connectNames].find((variable) => variable in env);
+  if (reservedVariable !== undefined)
+    throw new ZkdError('usage', `Variable "${reservedVariable}" cannot be set: zkd puts the connection string there`);
+  const reservedLabel = Object.keys(labels).find((label) => label.startsWith('zkd.'));
+  if (reservedLabel !== undefined)
+    throw new ZkdError('usage', `Label "${reservedLabel}" cannot be set: labels that begin with "zkd." are reserved`);
   // Tags are joined by commas in the label, where a trailing backslash would escape the comma.
   const invalidTag = tags.find((tag) => tag === '' || tag.endsWith('\\'));
   if (invalidTag !== undefined)
@@ -88,10 +88,10 @@ export function checkRun({ service, name, replicas, id, connectNames, tags, cont
   if (replicas === 1) return;
   if (id !== undefined)
     throw new ZkdError('usage', '--id names a single instance: it cannot be given with several replicas');
-  const fixed = ports.find(({ hostPort }) => hostPort !== 0);
-  if (fixed) {
-    throw new ZkdError('usage', `Only one of ${replicas} replicas can have port ${fixed.hostPort} of the host`, {
-      suggestions: [`--publish ${fixed.containerPort}, where the engine chooses the host's port`],
+  const fixedPort = ports.find(({ hostPort }) => hostPort !== 0);
+  if (fixedPort) {
+    throw new ZkdError('usage', `Only one of ${replicas} replicas can have port ${fixedPort.hostPort} of the host`, {
+      suggestions: [`--publish ${fixedPort.containerPort}, where the engine chooses the host's port`],
     });
   }
 }
@@ -205,8 +205,8 @@ export function settingsOf(request: RunRequest): Readonly<Record<string, unknown
 
 /** A digest of each setting that was given. */
 export function settingDigests(request: RunRequest): Record<string, string> {
-  const given = Object.entries(settingsOf(request)).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(given.map(([name, value]) => [name, digest(value)]));
+  const settings = Object.entries(settingsOf(request)).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(settings.map(([name, value]) => [name, digest(value)]));
 }
 
 export const digest = (value: unknown): string =>

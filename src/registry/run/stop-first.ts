@@ -11,9 +11,12 @@ export const nextName = (name: string): string => `${name}.next`;
 
 /** Throws `conflict` if the plan would run a container beside a replacement that must run alone. */
 export function checkNoneReplaced({ steps }: RunPlan, existing: readonly ContainerSummary[]): void {
-  const stopFirstReplacements = existing.filter((one) => isUp(one) && one.labels[ORDER_LABEL] === 'stop-first');
+  const stopFirstReplacements = existing.filter(
+    (container) => isUp(container) && container.labels[ORDER_LABEL] === 'stop-first',
+  );
   const step = steps.find(
-    ({ name, action }) => action !== 'kept' && stopFirstReplacements.some((one) => one.name === nextName(name)),
+    ({ name, action }) =>
+      action !== 'kept' && stopFirstReplacements.some((container) => container.name === nextName(name)),
   );
   if (!step) return;
   const { name } = step;

@@ -17,7 +17,7 @@ async function bringUp(
   const request: UpRequest = {
     service: 'web',
     registry: { id: 'registry', cluster: null, connect: 'fake:2181', root: '/docker' },
-    given: { publish: parsePublication(publish), network: 'app', image: HAPROXY_IMAGE },
+    explicit: { publish: parsePublication(publish), network: 'app', image: HAPROXY_IMAGE },
     network: undefined,
     pull: 'missing',
     timeoutMs: 5000,
