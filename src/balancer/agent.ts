@@ -1,4 +1,4 @@
-/** Runs the registry's agent, and keeps the balancers of its engine in step once it leads. */
+/** Runs the registry's agent. Once it is the leader, it also keeps the balancers of its engine up to date. */
 import { messageOf } from '../errors.js';
 import { identifyRegistry, runAgent, type AgentContext, type AgentRules } from '../registry/index.js';
 import { retryDuringOutage } from '../runtime/async/retry-during-outage.js';
@@ -7,7 +7,7 @@ import { reconcileBalancers, type ReconcileLog } from './reconcile.js';
 import type { SyncOutcome } from './sync.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 
-/** `describe` puts a change of a balancer into words. */
+/** Runs the agent and the balancer reconciliation. `describe` formats a change of a balancer for the log. */
 export async function runAgentWithBalancers(
   rules: AgentRules,
   context: AgentContext,
@@ -27,7 +27,8 @@ export async function runAgentWithBalancers(
   const onOutage = (error: unknown): void =>
     report('warning', `load balancers are not updated yet: ${messageOf(error)}`);
   let balancing: Promise<unknown> | undefined;
-  // Once it has begun, it outlasts lost sessions just like the agent. Until then each new lead is another chance.
+  // Once the reconciliation has started, it survives lost sessions, as the agent does. If it fails to start, it is
+  // tried again the next time that the agent becomes the leader.
   const onLead = (session: ZooKeeperSession): void => {
     const isOutage = (): boolean => session.state !== 'expired' && session.state !== 'closed';
     balancing ??= retryDuringOutage({ signal, isOutage, onOutage }, () => identifyRegistry(session)).then(

@@ -6,7 +6,7 @@ import { CONFIGURATION_FILE, FOLDER, HAPROXY_UID, MEMORY_FILE, PORT, MASTER_SOCK
 import { balancerLabels, type CreationSettings } from './model/settings.js';
 import { MIB } from '../runtime/bytes.js';
 
-/** Corrects the addresses of the servers in the configuration, then runs the command that follows. */
+/** A command prefix that corrects the server addresses in the configuration, and then runs the rest of the command. */
 const START_WRAPPER = ['sh', '-c', 'perl -e "$0" start; exec "$@"', SCRIPT];
 
 export function balancerContainer(name: string, settings: CreationSettings, imageId: string): ContainerSpec {
@@ -25,7 +25,7 @@ export function balancerContainer(name: string, settings: CreationSettings, imag
     ...(settings.network !== 'bridge' && { networkAliases: [name] }),
     ...(publish && { ports: [{ containerPort: PORT, hostAddress: publish.address, hostPort: publish.port }] }),
     restart: 'unless-stopped',
-    // Workers from before a reload live until their connections end, each with one thread per processor.
+    // Old workers keep running after a reload until their connections close, and each has one thread per CPU.
     pidsLimit: 4096,
     dropAllCapabilities: true,
     noNewPrivileges: true,
@@ -36,9 +36,9 @@ export function balancerContainer(name: string, settings: CreationSettings, imag
 /** The files HAProxy starts with. */
 export interface BalancerFiles {
   readonly configuration: string;
-  /** Servers that were removed recently, and known host addresses; empty if there are none. */
+  /** The content of the memory file: recently removed servers and known host addresses. Empty if there are none. */
   readonly memory: string;
-  /** Absent if the container has it already, or needs none. */
+  /** The certificate to write. Absent if the container already has it, or needs none. */
   readonly certificate?: Certificate | undefined;
 }
 

@@ -19,7 +19,7 @@ const STOP_TIMEOUT_MS = 5000;
 export interface DesiredBalancer extends BalancerFiles {
   readonly name: string;
   readonly creation: CreationSettings;
-  /** Labels on the replaced container that only a newer zkd knows; they are kept. */
+  /** The labels of the replaced container that only a newer zkd knows. The new container keeps them. */
   readonly retainedLabels?: Labels;
 }
 
@@ -73,7 +73,7 @@ export function imageRequest(
   { signal, observer }: UpContext,
 ): ImageRequest {
   return {
-    // An image chosen in an earlier `up` is not replaced by the default image either.
+    // An image from an earlier `lb up` counts as explicit, so that it is not replaced by a fallback image.
     explicitImage: explicit.image ?? (desired === DEFAULT_IMAGE ? undefined : desired),
     preset: { reference: DEFAULT_IMAGE, repositories: ['zkd/haproxy'], versionLabel: IMAGE_VERSION_LABEL },
     pull,
@@ -88,7 +88,7 @@ async function chooseImageId(desired: string, request: UpRequest, context: UpCon
   return id;
 }
 
-/** Starts a balancer that does not run. If HAProxy does not start, the container gets its previous files back. */
+/** Starts a balancer that is not running. If HAProxy fails to start, restores the container's previous files. */
 export async function resumeBalancer(
   existing: Balancer,
   desired: DesiredBalancer,
@@ -143,9 +143,9 @@ async function startBalancer(engine: Engine, id: string, publish: Publication | 
 }
 
 /**
- * Replaces a balancer's container and returns the new id. If both publish the same port, the old container is stopped
- * before the new one starts, but only after another one without a port has shown that HAProxy starts. Otherwise it is
- * stopped as soon as the new one answers. Open requests get time to finish.
+ * Replaces a balancer's container and returns the new id. If both containers publish the same port, the old one is
+ * stopped before the new one starts, but only after a trial container without a port has shown that HAProxy starts.
+ * Otherwise the old one is stopped as soon as the new one responds. In-flight requests get time to finish.
  */
 export async function replaceBalancer(
   old: Balancer,

@@ -15,10 +15,10 @@ export interface BalancerSummary {
   readonly name: string;
   readonly service: string;
   readonly containerId: string;
-  /** As the engine reports it. */
+  /** The state of the container, as the engine reports it. */
   readonly state: ContainerState;
   readonly mode: Mode;
-  /** Null if the balancer is reachable only from its own network. */
+  /** The published host address and port; null if the balancer is reachable only from its own network. */
   readonly publish: string | null;
   readonly network: string;
   readonly image: string;
@@ -28,20 +28,20 @@ export interface BalancerSummary {
   readonly requestTimeoutMs: number;
   readonly sticky: boolean;
   readonly proxyProtocol: boolean;
-  /** With which the balancer serves TLS; null without TLS. */
+  /** The certificate with which the balancer serves TLS; null without TLS. */
   readonly certificate: Pick<CertificateSummary, 'names' | 'expiresAt'> | null;
   /** Number of lines that the user has added to HAProxy's configuration. */
   readonly furtherLines: number;
   readonly holdMs: number;
   readonly slots: number;
-  /** Servers whose health check succeeds; null if HAProxy does not answer. */
+  /** The number of servers that pass their health check; null if HAProxy does not respond. */
   readonly up: number | null;
   readonly total: number | null;
-  /** Open connections to servers, also to drained ones; null if unknown. */
+  /** The number of open connections to servers, including drained ones; null if unknown. */
   readonly connections: number | null;
-  /** What the health check of each server received, if none is up; else empty. */
+  /** The result of each server's health check if no server is up; otherwise empty. */
   readonly failedChecks: readonly HealthCheck[];
-  /** How many of these are no longer registered and kept for now. */
+  /** The number of servers that are no longer registered, but are still on hold. */
   readonly held: number;
   /** The ensemble's name, or else the connection string. */
   readonly registry: string | null;
@@ -51,8 +51,8 @@ export interface BalancerSummary {
 }
 
 /**
- * Lists all balancers of an engine, sorted by name, including those whose HAProxy does not answer. Skips balancers that
- * are removed in the meantime, and those created by a newer zkd; calls `onNewer` for each of the latter.
+ * Lists all balancers of an engine, sorted by name, including those whose HAProxy does not respond. Skips balancers
+ * that are removed in the meantime, and those created by a newer zkd; calls `onNewer` for each of the latter.
  */
 export async function listBalancers(engine: Engine, onNewer: (error: ZkdError) => void): Promise<BalancerSummary[]> {
   const balancers = await findBalancers(engine, onNewer);
@@ -127,7 +127,9 @@ async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<Ha
   }
 }
 
-/** The other networks on which containers have the addresses of servers that do not answer. */
+/**
+ * Returns the networks, other than the balancer's own, on which containers have the addresses of unreachable servers.
+ */
 export async function findNetworksToJoin(
   engine: Engine,
   { failedChecks, network }: BalancerSummary,

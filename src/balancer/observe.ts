@@ -23,7 +23,7 @@ export async function findBalancers(
   return containers.flatMap((container) => asBalancer(container) ?? []).sort((a, b) => compare(a.name, b.name));
 }
 
-/** Finds the container that is to replace a balancer, or that an interrupted replacement has left. */
+/** Finds the container that is about to replace a balancer, or that an interrupted replacement has left behind. */
 export async function findSuccessor(engine: Engine, name: string, service: string): Promise<Balancer | undefined> {
   const container = await engine.findContainer(successorName(name));
   const successor = container && asBalancer(container);
@@ -44,7 +44,7 @@ export function newerBalancerError({ name, labels }: ContainerSummary): ZkdError
   return newerFormatError(`Balancer "${name}"`, { version: labels[LABEL.schema], known: SCHEMA }, { balancer: name });
 }
 
-/** Reads a balancer's configuration and memory file, empty if missing. Works for stopped containers too. */
+/** Reads a balancer's configuration and memory file; a missing file is empty. Works for stopped containers too. */
 export async function readFiles(
   engine: Engine,
   { container }: Balancer,

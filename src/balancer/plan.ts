@@ -1,6 +1,6 @@
 /**
- * Compares HAProxy's state with the wanted one and plans the change: commands to its socket while the servers fit into
- * the existing slots, otherwise, or if other settings change, a reload. Pure.
+ * Compares HAProxy's state with the desired state, and plans the change. Commands to HAProxy's socket are enough while
+ * the servers fit into the existing slots and no setting changes. Anything else requires a reload. Pure.
  */
 import { backendOf, formatConfiguration, reloadRelevantPart, slotName, type Slots } from './haproxy/configuration.js';
 import type { RunningSlot } from './haproxy/running.js';
@@ -8,14 +8,16 @@ import { serverKey, type Server } from './servers/servers.js';
 import { MAX_SLOTS, type LiveSettings } from './model/settings.js';
 
 export interface HaproxyPlan {
-  /** `note`: HAProxy's state is up to date, but its configuration file is not. */
+  /**
+   * How the change is applied. `note` means that HAProxy is up to date, and only its configuration file is rewritten.
+   */
   readonly kind: 'nothing' | 'note' | 'runtime' | 'reload';
   /** Commands for HAProxy's socket, in order. Empty for a reload. */
   readonly commands: readonly string[];
   /** The slots after the change. */
   readonly slots: Slots;
   readonly configuration: string;
-  /** Why a reload is needed; null if it is not. */
+  /** Why a reload is needed: other settings (`shape`) or more slots. Null if no reload is needed. */
   readonly reason: 'shape' | 'slots' | null;
   readonly added: readonly string[];
   readonly removed: readonly string[];
@@ -64,7 +66,8 @@ function classifyChange(
 }
 
 /**
- * The number of slots never shrinks. It grows to twice the number of servers, so that further servers need no reload.
+ * Returns the number of slots, which never shrinks. If the servers do not fit, it grows to at least twice their number,
+ * so that the next servers need no reload.
  */
 function slotCount(current: number, needed: number, requested: number): number {
   const min = Math.max(current, requested);
@@ -73,7 +76,10 @@ function slotCount(current: number, needed: number, requested: number): number {
   return Math.max(needed, Math.min(MAX_SLOTS, powerOfTwo));
 }
 
-/** Servers keep their slots. New servers get free slots first, then slots of servers that are removed. */
+/**
+ * Assigns servers to slots. Existing servers keep theirs. New servers get free slots first, and then the slots of
+ * servers that are being removed.
+ */
 function assignSlots(current: readonly RunningSlot[], servers: readonly Server[], count: number): Slots {
   const desired = new Map(servers.map((server) => [serverKey(server), server]));
   const slots = Array.from({ length: count }, (_, index): Server | null => {
@@ -92,8 +98,8 @@ function assignSlots(current: readonly RunningSlot[], servers: readonly Server[]
 }
 
 /**
- * Adds servers before it removes others. A server in maintenance finishes its open requests,
- * even if its slot is reused.
+ * Returns the socket commands that lead to the desired slots. They add servers before they remove others. A server in
+ * maintenance finishes its open requests, even if its slot is reused.
  */
 function runtimeCommands(current: readonly RunningSlot[], slots: Slots, backend: string): string[] {
   const steps = current.map((slot, index) => ({
@@ -116,8 +122,9 @@ function runtimeCommands(current: readonly RunningSlot[], slots: Slots, backend:
 }
 
 /**
- * The slot must be in maintenance, so that no request goes to a half-changed server. HAProxy takes a server for healthy
- * when its maintenance ends, so it gets its weight only when it is marked as down. Its checks then bring it up.
+ * Returns the commands that put a server into a slot. The slot must be in maintenance, so that no request goes to a
+ * half-configured server. HAProxy considers a server healthy when its maintenance ends, so the server gets its weight
+ * only after it has been marked as down. Its health checks then bring it up.
  */
 function fillSlotCommands(name: string, server: Server | null): string[] {
   if (!server) return [];

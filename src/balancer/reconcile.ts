@@ -27,9 +27,9 @@ export interface ReconcileRequest {
   readonly engine: Engine;
   /** Opens a session; called again after the session is lost. */
   readonly open: () => Promise<ZooKeeperSession>;
-  /** As returned by `identifyRegistry`. Balancers that follow another registry are not changed. */
+  /** The result of `identifyRegistry`. Balancers that follow another registry are not changed. */
   readonly registryId: string;
-  /** A session timeout: see `SyncRequest`. */
+  /** The session timeout; see `SyncRequest`. */
   readonly windowMs: number;
   /** Selects the balancers to reconcile; all if absent. */
   readonly isSelected?: (balancer: Balancer) => boolean;
@@ -38,17 +38,17 @@ export interface ReconcileRequest {
 }
 
 export interface ReconcileLog {
-  /** A balancer was changed, or keeps other unregistered servers than before. */
+  /** Called when a balancer was changed, or when its set of held servers has changed. */
   readonly synced: (balancer: Balancer, synced: SyncOutcome) => void;
-  /** Reported once per error message, until the balancer recovers. */
+  /** Called once for each error message, until the balancer recovers. */
   readonly failed: (name: string, error: unknown) => void;
-  /** A balancer is in sync again after a failure. */
+  /** Called when a balancer is in sync again after a failure. */
   readonly recovered: (name: string) => void;
-  /** The connection to the registry was lost, or is back. */
+  /** Called when the connection to the registry is lost or restored. */
   readonly connection: (isConnected: boolean) => void;
 }
 
-/** Runs until the signal aborts, then resolves. Never rejects. */
+/** Reconciles the balancers until the signal aborts, and then resolves. Never rejects. */
 export async function reconcileBalancers(request: ReconcileRequest): Promise<void> {
   await new Reconciler(request).run();
 }
@@ -71,15 +71,15 @@ class Reconciler {
   /** The unregistered servers each balancer keeps, as last reported. */
   readonly #held = new Map<string, string>();
   readonly #observer: ContainerObserver;
-  /** Maps registered servers, present and past, to their container ids, as their records say. */
+  /** Maps current and former servers to the container ids in their records. */
   readonly #serverContainers = new Map<string, string>();
-  /** Maps addresses to the ids of the containers that were registered with them last. */
+  /** Maps each address to the id of the container that was last registered with it. */
   readonly #addressOwners = new Map<string, string>();
   /** Ids of containers that exist or existed on this engine. */
   readonly #localContainers = new Set<string>();
   /** Container ids of balancers that are being reconciled. */
   readonly #reconciling = new Set<string>();
-  /** Those of them that need another pass, because something changed in the meantime. */
+  /** Container ids of balancers that need another pass, because something changed during the current one. */
   readonly #pending = new Set<string>();
   /** When the next pass is due, by container id. */
   readonly #nextPassAtMs = new Map<string, number>();
@@ -90,8 +90,8 @@ class Reconciler {
     this.#request = request;
     const onChange = (id: string): void => {
       this.#localContainers.add(id);
-      // Only events of balancers matter. Other containers matter only when they get the address of a server, or stop
-      // while a balancer keeps unregistered servers: normally the registry reports what happens to servers.
+      // The registry normally reports what happens to servers. So the event of a container that is not a balancer
+      // matters only if it gets the address of a server, or stops while a balancer holds unregistered servers.
       const container = this.#observer.find(id);
       const isBalancer = container?.labels[LABEL.role] === ROLE;
       const hasTakenAddress = container?.networks.some(
@@ -136,8 +136,8 @@ class Reconciler {
   }
 
   /**
-   * Starts to reconcile one balancer, independently of the others. If that is already running, schedules another pass
-   * after it.
+   * Starts to reconcile one balancer, independently of the others. If it is already being reconciled, schedules another
+   * pass for afterwards.
    */
   #start(balancer: Balancer): void {
     const { id } = balancer.container;
@@ -249,7 +249,7 @@ class Reconciler {
     });
   }
 
-  /** Keys of servers whose containers on this engine have ended or are being stopped. */
+  /** Returns the keys of the servers whose containers on this engine have exited or are being stopped. */
   #listStoppedServers(): ReadonlySet<string> {
     const hasEnded = (id: string): boolean => this.#localContainers.has(id) && !this.#observer.isUp(id);
     return new Set([...this.#serverContainers].flatMap(([key, id]) => (hasEnded(id) ? [key] : [])));
@@ -268,13 +268,16 @@ class Reconciler {
   }
 }
 
-/** After a power loss, the engine may try a balancer before its overlay network is there, and does not try again. */
+/**
+ * Starts a balancer that failed to start because its network was missing. After a power loss, the engine may start a
+ * balancer before its overlay network exists, and does not try again.
+ */
 async function startAfterBoot(engine: Engine, id: string): Promise<void> {
   const found = await engine.findContainer(id);
   if (found?.restartPolicy !== 'no' && /network/i.test(found?.startError ?? '')) await engine.startContainer(id);
 }
 
-/** Returns undefined if some instances cannot be read: an unreadable instance must not count as removed. */
+/** Returns the instances of a service, or undefined if some cannot be read: these must not count as removed. */
 function findServiceInstances(
   { instances, denied }: RegistryView,
   root: string,

@@ -6,8 +6,8 @@ import { cmd } from '../runtime/text/suggestion.js';
 import { findBalancers, findSuccessor, newerBalancerError, type Balancer } from './observe.js';
 
 /**
- * Finds a balancer by container name, or else by service. Rejects with `not-found`, with `usage` if the service has
- * several, and with `refused` if a newer zkd created it.
+ * Finds a balancer by container name, or else by service. Rejects with `not-found` if there is none, with `usage` if
+ * the service has several, and with `refused` if a newer zkd created it.
  */
 export async function getBalancer(engine: Engine, nameOrService: string): Promise<Balancer> {
   const balancers = await findBalancers(engine);
@@ -38,8 +38,8 @@ export const selectBalancers = (balancers: readonly Balancer[], names: readonly 
   balancers.filter(({ name, creation }) => names.includes(name) || names.includes(creation.service));
 
 /**
- * Plans the removal of a balancer's container. A running one is removed only with `force`, which cuts its connections;
- * otherwise this rejects with `refused`.
+ * Plans the removal of a balancer's container. A running balancer is removed only with `force`, which closes its
+ * connections; otherwise this rejects with `refused`.
  */
 export async function planRemoval(
   engine: Engine,

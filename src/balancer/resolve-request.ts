@@ -10,9 +10,9 @@ import type { UpRequest } from './up-request.js';
 /** The balancer as the user has described it. Settings that are undefined keep their current value. */
 export interface UpOptions extends Pick<UpRequest, 'service' | 'name' | 'pull' | 'timeoutMs'> {
   readonly registry: Omit<FollowedRegistry, 'id'>;
-  /** The network may have the short name that it has in a compose file. */
+  /** The explicit settings. The network may be the short name from a compose file. */
   readonly settings: Omit<UpRequest['explicit'], 'certificate'>;
-  /** Null removes the current certificate. */
+  /** The new certificate. Null removes the current one. */
   readonly certificate: Certificate | null | undefined;
 }
 
@@ -21,7 +21,7 @@ export interface ResolvedRequest extends Omit<UpRequest, 'registry'> {
   readonly registry: UpOptions['registry'];
 }
 
-/** Rejects with `usage` if several compose projects have a network of the requested name. */
+/** Resolves the networks of a request. Rejects with `usage` if several compose projects have a network of that name. */
 export async function resolveRequest(
   { settings, certificate, ...options }: UpOptions,
   engine: Engine,

@@ -1,4 +1,4 @@
-/** What a balancer does with the servers of one container. */
+/** Reads the state that a balancer has for the servers of one container. */
 import { readConnections, type Engine } from '../engine/index.js';
 import { parseContainerIds } from './haproxy/configuration.js';
 import { readHaproxyState } from './haproxy/inside.js';
@@ -9,10 +9,10 @@ import { parseHosts } from './servers/hosts.js';
 
 export interface ServerState {
   readonly balancer: string;
-  /** `unknown` if HAProxy does not answer. */
+  /** The state of the container's servers; `unknown` if HAProxy does not respond. */
   readonly state: 'absent' | 'down' | 'up' | 'unknown';
   readonly connections: number;
-  /** The ports of the other servers that belong to no known container, such as those with a host's address. */
+  /** The ports of the balancer's other servers that belong to no known container, such as those with a host address. */
   readonly unidentifiedPorts: readonly number[];
 }
 

@@ -12,7 +12,7 @@ import { selectBalanced } from './servers/servers.js';
 import { previewSync, syncBalancer, type SyncOutcome, type SyncRequest } from './sync.js';
 
 interface Selection {
-  /** Undefined if the registry has no id yet: then no balancer follows it. */
+  /** The id of the registry; undefined if it has none yet, in which case no balancer follows it. */
   readonly registryId: string | undefined;
   /**
    * Container names or services; all balancers of the registry if empty. A name without a balancer is rejected with
@@ -25,7 +25,7 @@ export interface SyncedBalancer {
   readonly name: string;
   readonly service: string;
   readonly changed: boolean;
-  /** Null if the update failed. */
+  /** The changes to the servers; null if the update failed. */
   readonly servers: SyncOutcome | null;
   readonly error: string | null;
 }
@@ -52,7 +52,7 @@ function otherRegistryError({ name, creation }: Balancer): ZkdError {
   );
 }
 
-/** Plans the update of these balancers; with `only`, of nothing but the servers of that container. */
+/** Plans the update of these balancers. With `only`, it changes only the servers of that container. */
 export function planSyncAll(
   session: ZooKeeperSession,
   engine: Engine,
@@ -61,7 +61,7 @@ export function planSyncAll(
 ): ChangePlan<SyncedBalancer[]> {
   const update = async (request: SyncRequest): Promise<SyncOutcome> => {
     const synced = await syncBalancer(engine, { ...request, only });
-    // The caller may send requests next.
+    // Wait for the health checks of new servers, because the caller may send requests next.
     if (synced.added.length > 0) await readStateAfterChecks(engine, request.containerId);
     return synced;
   };

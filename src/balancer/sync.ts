@@ -29,7 +29,7 @@ export interface SyncRequest {
   /** The balancer's network. */
   readonly network: string;
   readonly service: string;
-  /** The instances of the service, as `balancedOf` chooses them. */
+  /** The instances of the service, as `selectBalanced` returns them. */
   readonly instances: readonly AddressedRegistration[];
   /** Settings to change; absent ones stay as they are. */
   readonly settings?: Partial<LiveSettings>;
@@ -37,21 +37,21 @@ export interface SyncRequest {
   readonly certificate?: Certificate | undefined;
   /** The session timeout: servers that disappear within this time may have a common cause. */
   readonly windowMs: number;
-  /** Servers (`address:port`) whose containers are known to have ended or to be stopping. */
+  /** The servers (`address:port`) whose containers are known to have exited or to be stopping. */
   readonly ended?: ReadonlySet<string>;
-  /** Limits the update to the servers of this container. The others stay, whatever the registry says of them. */
+  /** Limits the update to the servers of this container. The others stay, regardless of the registry. */
   readonly only?: ServingContainer | undefined;
 }
 
 export interface SyncOutcome {
   readonly how: 'unchanged' | 'runtime' | 'reload';
-  /** Servers as `address:port`; so are all lists below. */
+  /** The servers that were added. All lists here contain servers as `address:port`. */
   readonly added: readonly string[];
   readonly removed: readonly string[];
   readonly reweighted: readonly string[];
-  /** No longer registered, but kept for now. */
+  /** The servers that are no longer registered, but are still on hold. */
   readonly held: readonly string[];
-  /** Registered, but with an address that HAProxy cannot use. */
+  /** The instances that are registered with an address that HAProxy cannot use. */
   readonly leftOut: readonly string[];
   /** Number of servers HAProxy has now. */
   readonly servers: number;
@@ -59,13 +59,13 @@ export interface SyncOutcome {
   readonly againAtMs: number | null;
 }
 
-/** Another zkd may change the balancer at the same time; then the update starts again from the new state. */
+/** The number of attempts at an update. It starts over if another zkd process changes the balancer at the same time. */
 const MAX_ATTEMPTS = 5;
 
 /**
  * Updates HAProxy to the registered servers: through its socket, or by a reload if the socket is not enough. Safe to
- * repeat and to run concurrently. Rejects with `failure` if HAProxy does not answer or rejects the change; HAProxy then
- * continues with its previous state.
+ * repeat and to run concurrently. Rejects with `failure` if HAProxy does not respond or rejects the change; HAProxy
+ * then continues with its previous state.
  */
 export async function syncBalancer(engine: Engine, request: SyncRequest): Promise<SyncOutcome> {
   const lookups = await lookUpAddresses(engine, request);
@@ -77,7 +77,7 @@ export async function syncBalancer(engine: Engine, request: SyncRequest): Promis
   throw new ZkdError('conflict', `Other processes keep changing balancer "${name}"`, { details: { balancer: name } });
 }
 
-/** Returns what `syncBalancer` would change. It only reads, also inside the container. */
+/** Returns what `syncBalancer` would change, without changing anything. */
 export async function previewSync(engine: Engine, request: SyncRequest): Promise<SyncOutcome> {
   const { synced } = await planSync(engine, request, await lookUpAddresses(engine, request));
   return synced;
@@ -85,7 +85,7 @@ export async function previewSync(engine: Engine, request: SyncRequest): Promise
 
 interface AddressLookups {
   readonly names: readonly string[];
-  /** The addresses of these host names. */
+  /** The results of looking up `names`. */
   readonly answers: ReadonlyMap<string, string | null>;
   readonly containers: Awaited<ReturnType<typeof findServerContainers>>;
 }
@@ -156,7 +156,10 @@ interface SyncDecision {
   readonly plan: HaproxyPlan;
 }
 
-/** After a reload all servers count as healthy. So those that are new or down are added afterwards. */
+/**
+ * Applies the decision. HAProxy considers all servers healthy after a reload, so servers that are new or down are left
+ * out of a reload, and added afterwards.
+ */
 async function applyWithHealthChecks(
   engine: Engine,
   request: SyncRequest,
@@ -178,7 +181,9 @@ async function applyWithHealthChecks(
   return reloaded && applyServers(reloaded, servers);
 }
 
-/** Returns the new state; undefined if another process changed the balancer since its state was read. */
+/**
+ * Applies a plan and returns the new state, or undefined if another process has changed the balancer in the meantime.
+ */
 async function apply(
   engine: Engine,
   { name, containerId, certificate }: SyncRequest,

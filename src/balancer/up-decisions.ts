@@ -52,7 +52,7 @@ export function resolveCreationSettings(
   };
 }
 
-/** What has to happen to the container, with its line in the plan. */
+/** The action to take on the container, with its line in the plan. */
 export type ContainerStep =
   | { readonly action: 'create'; readonly text: string }
   | { readonly action: 'replace' | 'start'; readonly text: string; readonly existing: Balancer }
@@ -86,7 +86,7 @@ export function describeServerChanges({
   ];
 }
 
-/** Reports a change of settings that affects only the configuration file. */
+/** Returns the line of the plan for a change of settings that affects only the configuration file. */
 export const describeSettingsChange = (
   before: LiveSettings,
   after: LiveSettings,

@@ -37,8 +37,9 @@ interface UpOutcome extends UpResult {
 }
 
 /**
- * Rejects with `conflict` if the container name is taken, with `usage` without a network, with `denied` if the
- * instances cannot be read, and with `engine-unavailable` if the image is missing and may not be pulled.
+ * Plans `lb up`. Rejects with `conflict` if the container name is taken, with `usage` if the network is unknown, with
+ * `denied` if the instances cannot be read, and with `engine-unavailable` if the image is missing and may not be
+ * pulled.
  */
 export async function planBalancer(
   options: UpOptions,
@@ -53,7 +54,8 @@ export async function planBalancer(
   const resolved = await resolveRequest(options, engine, session);
   const name = options.name ?? containerNameOf(service);
   const withRegistryId = (id: string): UpRequest => ({ ...resolved, registry: { ...registry, id } });
-  // Another `lb up` may be running. In this order, the reads agree: it creates the id first and renames last.
+  // Another `lb up` may be running. It creates the registry id first and renames the container last, so reading in the
+  // opposite order gives a consistent result.
   const successor = await findSuccessor(engine, name, service);
   const named = await engine.findContainer(name);
   const request = withRegistryId((await unlessAborted(findRegistryId(session), signal)) ?? '');

@@ -11,19 +11,21 @@ export interface UpRequest {
   /** Name of the container; derived from the service's name if absent. */
   readonly name?: string | undefined;
   readonly registry: FollowedRegistry;
-  /** Settings the user gave. Others keep their current value, or get the default when the balancer is created. */
+  /**
+   * The settings that the user has passed. The others keep their current value, or get the default in a new balancer.
+   */
   readonly explicit: Partial<LiveSettings> & {
     readonly publish?: Publication;
     readonly network?: string;
     readonly image?: string;
   };
-  /** The certificate in `explicit`, with its key. */
+  /** The certificate of the explicit settings, with its key. */
   readonly certificate?: Certificate | undefined;
-  /** The ensemble's own network; if undefined, the user has to give one. */
+  /** The ensemble's own network. If it is undefined, the user has to pass one. */
   readonly network: string | undefined;
   readonly pull: 'missing' | 'always' | 'never';
   readonly timeoutMs: number;
-  /** A session timeout: see `SyncRequest`. */
+  /** The session timeout; see `SyncRequest`. */
   readonly windowMs: number;
 }
 

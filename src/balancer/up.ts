@@ -37,9 +37,9 @@ import type { UpContext, UpRequest, UpResult } from './up-request.js';
 import { step } from '../runtime/step-observer.js';
 
 /**
- * Creates or updates a balancer. Safe to repeat, also after it was killed at any point. Rejects with `conflict` if the
- * container name or port is taken, or the balancer belongs to another service; whatever this call created is removed
- * then.
+ * Creates or updates a balancer. Safe to repeat, even after it was killed at any point. Rejects with `conflict` if the
+ * container name or port is taken, or the balancer belongs to another service. In that case it removes whatever it has
+ * created.
  */
 export async function bringUpBalancer(request: UpRequest, context: UpContext): Promise<UpResult> {
   const { engine, signal } = context;
@@ -119,7 +119,7 @@ export async function buildInitialFiles(
   return { configuration: plan.configuration, memory: formatMemory(held.memory, hosts) };
 }
 
-/** Makes sure that a container with these settings runs, and returns its id. */
+/** Ensures that a container with these settings is running, and returns its id. */
 async function ensureContainer(
   containerStep: ContainerStep,
   desired: DesiredBalancer,
@@ -143,7 +143,7 @@ async function changeContainer(
 ): Promise<string> {
   if (containerStep.action === 'create') {
     return createBalancer(desired, request, context).catch(async (error: unknown) => {
-      // Another zkd, with another registry, was faster. This says whose the container is.
+      // Another zkd process, with another registry, has created the container first. This throws a more precise error.
       if (hasReason(error, 'name-taken')) await findMatchingBalancer(context.engine, desired.name, request);
       throw error;
     });

@@ -1,4 +1,4 @@
-/** Waits until HAProxy answers in a container that has just been started. */
+/** Waits until HAProxy responds in a container that has just been started. */
 import type { Engine } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { cmd } from '../runtime/text/suggestion.js';
@@ -13,12 +13,12 @@ export interface WaitOptions {
 }
 
 const POLL_INTERVAL_MS = 50;
-/** HAProxy 3 logs nine lines for each failed start. */
+/** The number of log lines to read. HAProxy 3 logs nine lines for each failed start. */
 const LOG_TAIL_LINES = 20;
 
 /**
- * Rejects with `timeout`, or with `failure` as soon as HAProxy has exited. Both errors include its last log line. If
- * HAProxy complains about a line of the user in `configuration`, rejects with `usage`.
+ * Waits until HAProxy responds. Rejects with `timeout`, or with `failure` as soon as HAProxy has exited; both errors
+ * include a line of its log. Rejects with `usage` if HAProxy reports an error in a custom line of `configuration`.
  */
 export async function waitForHaproxy(
   engine: Engine,

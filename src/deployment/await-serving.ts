@@ -15,7 +15,7 @@ import {
 } from './instance.js';
 import { logIgnoredError } from '../runtime/ignore-error.js';
 
-/** A program that cannot work usually ends within this time. */
+/** How long a container without any check has to keep running. A program that cannot work usually exits sooner. */
 const STABILITY_PERIOD_MS = 2000;
 
 const BALANCER_PROBLEMS = {

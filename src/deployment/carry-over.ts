@@ -1,4 +1,4 @@
-/** Gives a new container what its specification cannot hold: the other networks and the files of the old one. */
+/** Copies to a new container what its specification cannot hold: the additional networks and files of the old one. */
 import { copyUserFolder } from '../cluster/index.js';
 import { copyDeliveredFiles } from '../configuration/index.js';
 import { explicitAliases, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../engine/index.js';
@@ -21,7 +21,7 @@ export async function copyNetworksAndFiles(
   await copyDeliveredFiles(context, view.engine, old, next);
 }
 
-/** Returns a warning for each thing that the new container does not get. */
+/** Returns a warning for each fixed address and anonymous volume that the new container does not get. */
 export function describeLosses(old: ContainerSummary, spec: ContainerSpec): string[] {
   const addresses = old.networks.flatMap(({ name, fixedAddress }) =>
     fixedAddress === undefined ? [] : [`${old.name} loses its fixed address ${fixedAddress} on network ${name}`],

@@ -19,21 +19,25 @@ import { finalName } from './replace.js';
 
 export interface Update {
   readonly service: string;
-  /** Only the container with this name, or those with this name and a number. */
+  /** Limits the update to the container with this name, or to those with this name and a number. */
   readonly name?: string | undefined;
-  /** Default: each container keeps its image, even if the tag has moved. */
+  /** The new image. By default each container keeps its image, even if the tag now refers to another one. */
   readonly image?: string | undefined;
   readonly replicas?: number | undefined;
   readonly changes: SettingChanges;
 }
 
 export interface DesiredContainers {
-  /** The containers to keep, replace or add. The service's others are not changed, unless they are removed. */
+  /**
+   * The containers to keep, replace or add. Other containers of the service stay unchanged unless they are in
+   * `removed`.
+   */
   readonly revisions: readonly Revision[];
   readonly removed: readonly string[];
 }
 
 export const nameOf = ({ spec }: Revision): string => spec.name;
+/** Returns a container name without its replica number: the series of `web-2` is `web`. */
 export const seriesOf = (name: string): string => name.replace(/-\d+$/, '');
 
 function withImage(spec: ContainerSpec, image: string, imageDigest: unknown): ContainerSpec {
@@ -41,7 +45,7 @@ function withImage(spec: ContainerSpec, image: string, imageDigest: unknown): Co
   return { ...spec, image, labels: { ...spec.labels, [RUN_LABEL]: JSON.stringify(digests) } };
 }
 
-/** Describes a container so that a copy of it can be created, apart from {@link pinImage}. */
+/** Returns the revision from which a copy of the container can be created. {@link pinImage} makes its image exact. */
 export async function readRevision(engine: Engine, container: ContainerDetails): Promise<Revision> {
   const successor = await describeSuccessor(engine, container, container.image);
   const spec = withImage(successor, container.image, readDigests(container.labels)['IMAGE']);
@@ -50,7 +54,10 @@ export async function readRevision(engine: Engine, container: ContainerDetails):
   return { spec: { ...spec, name: finalName(container), labels }, imageId: container.imageId };
 }
 
-/** Returns what identifies a revision. `docker update` changes the limits and the policy without their digests. */
+/**
+ * Returns the values that identify a revision. The limits and the restart policy are included, because `docker update`
+ * changes them without updating their digests.
+ */
 function comparableOf({ imageId, spec: { labels, memoryBytes, cpus, restart } }: Revision): object {
   return { imageId, digests: readDigests(labels), memoryBytes, cpus, restart };
 }
@@ -58,7 +65,9 @@ function comparableOf({ imageId, spec: { labels, memoryBytes, cpus, restart } }:
 export const isSameRevision = (a: Revision, b: Revision): boolean =>
   isDeepStrictEqual(comparableOf(a), comparableOf(b));
 
-/** Returns the specification, with the image's id if its tag has moved. Rejects if the image is gone. */
+/**
+ * Returns the specification, with the image's id if the tag now refers to another image. Rejects if the image is gone.
+ */
 export async function pinImage(engine: Engine, { spec, imageId }: Revision): Promise<ContainerSpec> {
   if (imageId === undefined || (await engine.findImage(spec.image))?.id === imageId) return spec;
   if (await engine.findImage(imageId)) return { ...spec, image: imageId };
@@ -68,7 +77,10 @@ export async function pinImage(engine: Engine, { spec, imageId }: Revision): Pro
   });
 }
 
-/** `imageId` belongs to the update's image. Throws `usage` for settings that `containers run` would reject. */
+/**
+ * Returns the containers that the service has after an update. `imageId` is the id of the update's image. Throws
+ * `usage` for settings that `containers run` would reject.
+ */
 export function desiredAfterUpdate(
   update: Update,
   imageId: string | undefined,
@@ -97,7 +109,10 @@ export function desiredAfterUpdate(
   return { revisions, removed: presentNames.filter((presentName) => !names.includes(presentName)) };
 }
 
-/** The names are those of `containers run`, so that repeating it with the new number changes nothing. */
+/**
+ * Returns the container names after an update. They are the names that `containers run` uses, so that repeating that
+ * command with the new number of replicas changes nothing.
+ */
 function desiredNames({ service, name, replicas }: Update, present: readonly string[]): readonly string[] {
   if (replicas === undefined || (replicas === 1 && present.length === 1)) return present;
   const allSeries = name === undefined ? [...new Set(present.map(seriesOf))] : [name];
@@ -113,7 +128,7 @@ function desiredNames({ service, name, replicas }: Update, present: readonly str
   return containerNames({ service, name: series === service ? undefined : series, replicas });
 }
 
-/** Leaves out containers that the user has removed since the rollout. */
+/** Returns the containers that the service has after an undo, without those that the user has since removed. */
 export function desiredAfterUndo(
   service: string,
   history: History | undefined,

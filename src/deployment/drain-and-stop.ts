@@ -7,12 +7,12 @@ import { planDrain } from './drain.js';
 import { findInstance, POLL_INTERVAL_MS, type DeploymentContext } from './instance.js';
 import { waitUntil } from '../runtime/async/retry-until.js';
 
-/** A drain is a step of a rollout that is already being applied. */
+/** The options for a drain within a rollout, which is already being applied and needs no confirmation. */
 const WITHIN_ROLLOUT: ChangeOptions = { dryRun: false, yes: true };
 
 /**
- * Drains and stops a container. Connections that last longer than the time limit are cut: some never end. A container
- * that is stopped already gets no mark, so that a rollback leaves it stopped.
+ * Drains and stops a container. Connections that are still open after the timeout are closed, because some never end. A
+ * container that is already stopped gets no mark, so that a rollback leaves it stopped.
  */
 export async function drainAndStop(
   id: string,
@@ -33,11 +33,14 @@ export async function drainAndStop(
   for (const { path } of fixedRecords) await awaitRemoval(path, context);
 }
 
-/** Without a time limit, the container's own applies. */
+/** Stops a container. If `timeoutMs` is undefined, the container's own stop timeout applies. */
 export const stopWithTimeout = (id: string, timeoutMs: number | undefined, engine: Engine): Promise<void> =>
   engine.stopContainer(id, timeoutMs === undefined ? undefined : { timeoutMs });
 
-/** An agent that finds the path of a fixed id taken does not register the next container until its next resync. */
+/**
+ * Waits until the record of a fixed id is removed. An agent that finds this path taken would not register the new
+ * container until its next resync.
+ */
 async function awaitRemoval(path: string, { session, signal, timeoutMs }: DeploymentContext): Promise<void> {
   const isRemoved = async (): Promise<boolean> => !(await session.exists(path));
   await waitUntil(isRemoved, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });

@@ -1,4 +1,4 @@
-/** `containers drain` and `undrain`. */
+/** Plans `containers drain` and `containers undrain`. */
 import type { ServerState } from '../balancer/index.js';
 import { readConnections } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
@@ -104,7 +104,10 @@ function listServicePorts({ container, registrations }: Instance): number[] {
   return [labelledPort, ...registrations.map(({ port }) => toContainerPort(port))];
 }
 
-/** Rejects if a balancer may still use a published port of the instance. Only a record has the host's address. */
+/**
+ * Throws if a balancer may still use a published port of the instance. Without a record, zkd does not know the host
+ * address under which the balancer has it.
+ */
 function checkIdentified({ container, registrations }: Instance, states: readonly ServerState[]): void {
   if (registrations.length > 0) return;
   for (const { balancer, unidentifiedPorts } of states) {

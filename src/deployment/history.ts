@@ -1,7 +1,7 @@
 /**
- * Keeps the settings from before the last rollout in a file of each container, so that they disappear with the service.
- * The file is encrypted with a key from the network's id, which programs in the containers do not see. Otherwise they
- * could read an old secret, or make an undo mount a path of the host.
+ * Stores the settings from before the last rollout in a file in each container, so that they disappear with the
+ * service. The file is encrypted with a key derived from the network's id, which programs in the containers cannot see.
+ * Otherwise those programs could read an old secret, or make an undo mount a path of the host.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import type { ContainerSpec, ContainerSummary, Engine } from '../engine/index.js';
@@ -18,17 +18,20 @@ const CIPHER = 'aes-256-gcm';
 const MAX_BYTES = 64 * MIB;
 const CONCURRENCY = 4;
 
-/** A container as it is or should be. The name in `spec` is the final one. */
+/** The current or desired configuration of a container. `spec` has its final name. */
 export interface Revision {
   readonly spec: ContainerSpec;
-  /** Undefined if the image has not been pulled yet. */
+  /** The id of the image; undefined if it has not been pulled yet. */
   readonly imageId: string | undefined;
 }
 
 export interface History {
-  /** Grows with each write. Of the containers' files, the one with the highest number is valid. */
+  /** A counter that grows with each write. If the containers' files differ, the one with the highest value is valid. */
   readonly sequence: number;
-  /** Until then, further rollouts keep `previous`, so an undo never returns to a half-finished state. */
+  /**
+   * Whether the rollout has finished. Until it has, later rollouts keep `previous`, so that an undo never returns to a
+   * half-finished state.
+   */
   readonly isFinished: boolean;
   readonly previous: readonly Revision[];
   /** Names of the containers that the rollout adds and removes. */
@@ -53,7 +56,7 @@ function encrypt(history: History, key: Buffer): string {
   });
 }
 
-/** Returns undefined if the file was changed, or is from another service or network. */
+/** Decrypts a history file. Returns undefined if it was modified, or comes from another service or network. */
 function decrypt(fields: Readonly<Record<string, unknown>>, key: Buffer): History | undefined {
   const bytesOf = (name: string): Buffer => Buffer.from(String(fields[name]), 'base64');
   try {
@@ -75,7 +78,7 @@ async function readFile(engine: Engine, id: string): Promise<Buffer | undefined>
 const writeFile = (engine: Engine, id: string, content: string | Buffer): Promise<void> =>
   engine.writeFiles(id, [{ path: HISTORY_PATH, content, mode: 0o400, uid: 0, gid: 0 }]);
 
-/** Rejects with `refused` if a newer zkd has written it. */
+/** Returns the latest history that these containers have. Rejects with `refused` if a newer zkd has written one. */
 export async function readHistory(
   engine: Engine,
   containers: readonly ContainerSummary[],
@@ -110,7 +113,7 @@ export async function writeHistory(
   });
 }
 
-/** Passes the file on to a new container, before the old one is removed. */
+/** Copies the history file to a new container, before the old one is removed. */
 export async function copyHistory(engine: Engine, from: string, to: string): Promise<void> {
   const file = await readFile(engine, from);
   if (file) await writeFile(engine, to, file);

@@ -1,4 +1,4 @@
-/** One container as the registry and the balancers of its engine have it. */
+/** Looks up one container in the registry and in the balancers of its engine. */
 import { findRegistryBalancers, planSyncAll, readServerState, type ServerState } from '../balancer/index.js';
 import type { ContainerDetails } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
@@ -30,9 +30,13 @@ export interface Instance {
 }
 
 export const POLL_INTERVAL_MS = 150;
-/** An agent gets this time. If both changed a balancer at once, the older view of the registry might come last. */
+/**
+ * How long zkd waits for an agent to update a balancer before it does so itself. If both changed the balancer at once,
+ * the older view of the registry might be applied last.
+ */
 const AGENT_GRACE_MS = 2000;
 
+/** Finds a container with its records and services. Rejects with `not-found` if it belongs to no service here. */
 export async function findInstance(name: string, context: DeploymentContext): Promise<Instance> {
   const { engine, session, root } = context;
   const [container, view] = await Promise.all([
@@ -71,7 +75,9 @@ function listServices({ labels }: ContainerDetails, registrations: readonly Addr
   return service === undefined ? [] : [service];
 }
 
-/** Returns where the instance serves. Without a record, as when the agent has ended, its label has the port. */
+/**
+ * Returns the instance's addresses and ports. Without a record, as after the agent has exited, a label has the port.
+ */
 function endpointsOf({
   container,
   registrations,
@@ -82,8 +88,9 @@ function endpointsOf({
 }
 
 /**
- * Returns a function that queries the running balancers of its services. In those that stay behind, it updates the
- * servers of this instance, and no others: the registry may lack them only because no agent runs.
+ * Returns a function that queries the running balancers of the instance's services. If a balancer stays outdated, the
+ * function updates the servers of this instance in it. It leaves the other servers alone, because their records may be
+ * missing only because no agent is running.
  */
 export async function createBalancerQuery(
   instance: Instance,

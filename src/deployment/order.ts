@@ -1,11 +1,11 @@
-/** Decides whether a new container may run beside the one that it replaces. */
+/** Decides whether a new container may run at the same time as the one that it replaces. */
 import { isUp, type ContainerSpec, type ContainerSummary, type Engine, type VolumeMount } from '../engine/index.js';
 import { hasReason, ZkdError } from '../errors.js';
 import { SERVICE_LABEL } from '../registry/index.js';
 import { finalName, type Order } from './replace.js';
 import { ignoreError } from '../runtime/ignore-error.js';
 
-/** Names the volumes and host paths that can be written. An anonymous volume is never shared, so it is left out. */
+/** Describes the writable volumes and host paths. Anonymous volumes are left out, because they are never shared. */
 export function writableSources(mounts: readonly VolumeMount[] = []): string[] {
   return mounts.flatMap(({ volume, hostPath, readOnly }) => {
     if (readOnly === true) return [];
@@ -17,8 +17,8 @@ export function writableSources(mounts: readonly VolumeMount[] = []): string[] {
 const seriesOf = (container: ContainerSummary): string | undefined => /^(.+)-\d+$/.exec(finalName(container))?.[1];
 
 /**
- * Returns the volumes and host paths that both containers would write to, and no other replica does. Only a replica
- * shows that the program can share its files with a copy of itself; a backup job on the same volume does not.
+ * Returns the volumes and host paths that both containers would write to, and that no other replica writes to. Only a
+ * replica shows that the program can share its files with a copy of itself; a backup job on the same volume does not.
  */
 export async function findExclusiveSources(
   engine: Engine,
@@ -50,7 +50,7 @@ export async function findExclusiveSources(
   return [...new Set(newSources)].filter((source) => oldSources.includes(source) && !shared.has(source));
 }
 
-/** Rejects with `refused` if the new container needs something that the old one has while it runs. */
+/** Rejects with `refused` if both containers would run at once, but need the same host port or instance id. */
 export async function checkOrder(
   engine: Engine,
   old: ContainerSummary,

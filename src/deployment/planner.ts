@@ -18,15 +18,15 @@ export interface ScheduleRequest extends Update, ReplaceOptions {
   readonly undo: boolean;
 }
 
-/** The containers with one final name. */
+/** A container of the service, and its replacement if one exists. Both have the same final name. */
 export interface Slot {
   readonly container: ContainerDetails;
   readonly revision: Revision;
-  /** The new container that a killed rollout has left. */
+  /** The new container that a killed rollout has left behind. */
   readonly next: ContainerDetails | undefined;
 }
 
-/** A rollout that was killed while it added this container may not have given it its networks and files yet. */
+/** Returns whether a rollout was killed while it added this container, which may then lack its networks and files. */
 const isPartiallyAdded = ({ container, next }: Slot): boolean =>
   !next && container.state === 'created' && container.labels[REPLACES_LABEL] === container.name;
 
@@ -96,7 +96,7 @@ export class Planner {
     return conflict === undefined ? undefined : `is stopped and would write to ${conflict}`;
   }
 
-  /** Names a volume of this container, and another container that writes to it without being its replica. */
+  /** Describes a volume of this container that is also written by a running container that is not its replica. */
   #findOtherWriter(name: string, desired: Revision): string | undefined {
     const sources = writableSources(desired.spec.mounts);
     for (const [other, { container, revision }] of this.#slots) {
@@ -109,10 +109,10 @@ export class Planner {
     return undefined;
   }
 
-  /** For a container that a killed rollout was about to remove. */
+  /** Plans to put a container that a killed rollout was about to remove back into service. */
   #restore({ id, name }: ContainerDetails): void {
     const run = async (): Promise<void> => {
-      // The engine may still be stopping it, and would ignore a start until then.
+      // The engine may still be stopping the container, and would ignore a start until it has stopped.
       await drainAndStop(id, this.#request.stopTimeoutMs, this.#context);
       await this.#context.engine.startContainer(id);
       await executeChange(await planUndrain(id, this.#context), { dryRun: false, yes: true });
@@ -148,7 +148,7 @@ export class Planner {
       this.warnings.push(`${name} will write to ${sources}, as ${template} does`);
     const run = async (): Promise<void> => {
       await this.replacements.verify();
-      // A model that is going to be removed may still have its temporary name.
+      // A template that is going to be removed may still have its temporary name.
       const sibling = (await engine.findContainer(template)) ? template : nextName(template);
       await this.replacements.include(await addReplica(spec, sibling, this.#context));
     };
@@ -156,7 +156,9 @@ export class Planner {
     this.#started.add(name);
   }
 
-  /** Rejects with `refused` if the container serves, and none of the `remaining` ones would. */
+  /**
+   * Plans to remove a container. Rejects with `refused` if it is in service, and none of the `remaining` ones would be.
+   */
   async remove(name: string, remaining: readonly string[]): Promise<void> {
     const { service, stopTimeoutMs } = this.#request;
     const slot = this.#slots.get(name);

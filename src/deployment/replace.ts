@@ -13,7 +13,7 @@ import { findInstance, POLL_INTERVAL_MS, type DeploymentContext, type Instance }
 import { drainAndStop } from './drain-and-stop.js';
 import { step } from '../runtime/step-observer.js';
 
-/** The name of the container that this one was made to replace. */
+/** The label with the name of the container that a new container was created to replace. */
 export const REPLACES_LABEL = 'zkd.replaces';
 
 export type Order = 'start-first' | 'stop-first';
@@ -21,11 +21,11 @@ export type Order = 'start-first' | 'stop-first';
 interface Replacement {
   readonly old: ContainerSummary;
   readonly spec: ContainerSpec;
-  /** The new container, if a killed rollout has left it running. */
+  /** The id of the new container, if a killed rollout has left it running. */
   readonly runningNextId: string | undefined;
   readonly order: Order;
   readonly stopTimeoutMs: number | undefined;
-  /** Rejects if an earlier replacement has failed, or the given container. */
+  /** Rejects if an earlier replacement, or the container `next`, has failed. */
   readonly verify: (next: ContainerDetails | undefined) => Promise<void>;
 }
 
@@ -33,13 +33,16 @@ export { nextName };
 
 export const isReplacement = ({ labels }: ContainerSummary): boolean => REPLACES_LABEL in labels;
 
-/** The name that a container has after its rollout. */
+/** Returns the name that a container has after its rollout. */
 export function finalName({ name, labels }: ContainerSummary): string {
   const replaced = labels[REPLACES_LABEL];
   return replaced !== undefined && name === nextName(replaced) ? replaced : name;
 }
 
-/** Returns the new container as it was before its checks. If they fail, removes it and restores the old one. */
+/**
+ * Replaces a container, and returns the new one as it was before its checks. If the checks fail, removes the new
+ * container and restores the old one.
+ */
 export async function replaceContainer(
   replacement: Replacement,
   context: DeploymentContext,
@@ -53,13 +56,16 @@ export async function replaceContainer(
   const next = await handOver(replacement, id, context).catch(async (error: unknown) => {
     throw await rollBackReplacement(error, replacement, id, context);
   });
-  // Its anonymous volumes stay, as after "docker rm".
+  // The old container's anonymous volumes are kept, as with "docker rm".
   await engine.removeContainer(old.id, { force: true });
   await renameToFinalName(id, old.name, context);
   return next;
 }
 
-/** Without an agent, the old container would be stopped for a new one that can never become ready. */
+/**
+ * Waits until an agent is running. Without one, the old container would be stopped for a new one that can never become
+ * ready.
+ */
 async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Promise<void> {
   const { engine, session, root, signal, timeoutMs } = context;
   const path = agentLeasePath((await engine.identify()).id, root);
@@ -71,7 +77,7 @@ async function awaitAgent(old: ContainerSummary, context: DeploymentContext): Pr
   });
 }
 
-/** Gets the new container serving and the old one stopped. All of this can be taken back. */
+/** Puts the new container into service and stops the old one. Every step here can be reverted. */
 async function handOver(replacement: Replacement, id: string, context: DeploymentContext): Promise<ContainerDetails> {
   const { old, spec, runningNextId, order, stopTimeoutMs, verify } = replacement;
   const [oldInstance, next] = await Promise.all([findInstance(old.id, context), findInstance(id, context)]);
@@ -103,7 +109,10 @@ async function startAndWait(
   await step(context, `start ${name}, and wait until it is ready`, start, { title: `start ${name}` });
 }
 
-/** Takes a failed replacement back, and returns the error. An interrupted one is left to the next run, if it serves. */
+/**
+ * Reverts a failed replacement, and returns the error to throw. An interrupted replacement is left for the next run to
+ * finish, provided that one of its two containers is running.
+ */
 async function rollBackReplacement(
   error: unknown,
   replacement: Replacement,
@@ -136,7 +145,7 @@ export async function renameToFinalName(
 
 type Reversal = Pick<Replacement, 'old' | 'stopTimeoutMs'>;
 
-/** Lets the old container serve again, and removes the new one. */
+/** Puts the old container back into service, and removes the new one. */
 export async function revertReplacement(reversal: Reversal, nextId: string, context: DeploymentContext): Promise<void> {
   const { old, stopTimeoutMs } = reversal;
   const next = await context.engine.findContainer(nextId);
@@ -151,7 +160,7 @@ export async function revertReplacement(reversal: Reversal, nextId: string, cont
   await removeNewContainer(old, nextId, context);
 }
 
-/** Takes a replacement back so that the two containers never run at the same time. Does not wait for the old one. */
+/** Reverts a replacement so that the two containers never run at once. Does not wait until the old one is ready. */
 async function revertStopFirst(
   { old, stopTimeoutMs }: Reversal,
   nextId: string,

@@ -1,4 +1,4 @@
-/** Plans the replacements of one rollout, and checks that those it has made keep working. */
+/** Plans the replacements of one rollout, and checks that its new containers keep working. */
 import { isUp, type ContainerDetails, type ContainerSpec, type ContainerSummary } from '../engine/index.js';
 import { ZkdError } from '../errors.js';
 import { readLogTail, readMarks, SERVICE_LABEL } from '../registry/index.js';
@@ -10,9 +10,9 @@ import { isReplacement, replaceContainer, revertReplacement, type Order } from '
 import { stopWithTimeout } from './drain-and-stop.js';
 
 export interface ReplaceOptions {
-  /** Default: depends on the volumes of each container. */
+  /** The order of starting and stopping. By default it depends on the volumes of each container. */
   readonly order?: Order | undefined;
-  /** Default: the container's own. */
+  /** How long a container may take to stop. By default its own stop timeout applies. */
   readonly stopTimeoutMs?: number | undefined;
 }
 
@@ -38,8 +38,8 @@ export class Replacements {
   }
 
   /**
-   * Plans one replacement. `spec` has the final settings. `runningNextId` is the new container, if a killed rollout has left
-   * it running. Rejects with `refused` if the two containers would have to run side by side, and cannot.
+   * Plans one replacement. `spec` has the final settings. `runningNextId` is the new container, if a killed rollout has
+   * left it running. Rejects with `refused` if the two containers would have to run at the same time, but cannot.
    */
   async plan(old: ContainerSummary, spec: ContainerSpec, runningNextId: string | undefined): Promise<Step> {
     const { engine, observer } = this.#context;
@@ -62,7 +62,9 @@ export class Replacements {
     };
   }
 
-  /** Plans to remove the new container that a killed rollout has left, and to let the old one serve again. */
+  /**
+   * Plans to remove the new container that a killed rollout has left behind, and to put the old one back into service.
+   */
   planRevert(old: ContainerSummary, next: ContainerSummary): Step {
     const { engine, session } = this.#context;
     const { stopTimeoutMs } = this.#options;
@@ -70,7 +72,7 @@ export class Replacements {
       text: isUp(old) ? `remove ${next.name}` : `remove ${next.name}, and restore ${old.name}`,
       run: async () => {
         const marks = await readMarks(session, (await engine.identify()).id);
-        // The engine may still be stopping it for the killed rollout, and would ignore a start until then.
+        // The engine may still be stopping the old container, and would ignore a start until it has stopped.
         if (marks.has(`replaced-${old.id}`)) await stopWithTimeout(old.id, stopTimeoutMs, engine);
         await revertReplacement({ old, stopTimeoutMs }, next.id, this.#context);
       },
@@ -78,8 +80,8 @@ export class Replacements {
   }
 
   /**
-   * Includes a container that is up to date already in the checks. Otherwise, repeating a rollout that has stopped
-   * would replace the remaining containers.
+   * Adds a container that is already up to date to those that `verify` checks. Otherwise, repeating a rollout that
+   * stopped because of this container would replace the remaining ones.
    */
   async include(container: ContainerSummary): Promise<void> {
     const { engine, session, observer } = this.#context;
@@ -94,8 +96,8 @@ export class Replacements {
   }
 
   /**
-   * Rejects with `timeout` if a new container has failed. Call it before each removal, and at the end. `next` is the
-   * new container of the replacement in progress.
+   * Checks the new containers, and rejects with `timeout` if one has failed. Call this before each removal, and at the
+   * end. `next` is the new container of the replacement in progress.
    */
   async verify(next?: ContainerDetails): Promise<void> {
     const { engine } = this.#context;

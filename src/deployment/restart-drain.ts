@@ -1,4 +1,4 @@
-/** Drains an instance while `config sync` restarts it. A drain by a user or by another delivery stays as it is. */
+/** Drains an instance while `config sync` restarts it. Drains by a user or by another delivery are not affected. */
 import type { RestartDrain, RestartDrainRequest } from '../configuration/index.js';
 import { hasCode, messageOf, ZkdError } from '../errors.js';
 import { changeRestartMark, isDrained, readMarks, restartMark, type AddressedRegistration } from '../registry/index.js';
@@ -14,7 +14,7 @@ export class InstanceRestartDrain implements RestartDrain {
   readonly #containerId: string;
   readonly #mark: string;
   readonly #context: DeploymentContext;
-  /** The instance before its restart. Afterwards it has no record for a while. */
+  /** The instance as it was before its restart, because it has no record for a while afterwards. */
   #instanceBeforeRestart: Instance | undefined;
 
   constructor({ engineId, containerId, paths, ...context }: RestartDrainRequest) {
@@ -37,7 +37,7 @@ export class InstanceRestartDrain implements RestartDrain {
       await this.#changeMark(instance.registrations, true);
       await waitUntilIdle(instance, this.#context);
     } catch (error) {
-      // Some connections never end, and some records cannot be changed. The file is due all the same.
+      // Some connections never end, and some records cannot be changed. The file has to be delivered anyway.
       if (!hasCode(error, 'timeout', 'refused', 'denied', 'not-found')) throw error;
       this.warnings.add(`requests may have failed during its restart: ${messageOf(error)}`);
     }
@@ -52,7 +52,7 @@ export class InstanceRestartDrain implements RestartDrain {
     const current = await this.#findCurrentInstance();
     const staysDrained = await this.#changeMark(current?.registrations ?? [], false);
     const instance = this.#instanceBeforeRestart ?? current;
-    // Without a record before its restart, nothing says that it gets one afterwards.
+    // A container that had no record before its restart may never get one, so there is nothing to wait for.
     if (staysDrained || !instance || instance.registrations.length === 0) return;
     const container = (await this.#context.engine.findContainer(this.#containerId)) ?? instance.container;
     await awaitServing({ ...instance, container }, this.#context).catch(async (error: unknown) => {

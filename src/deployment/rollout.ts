@@ -19,11 +19,14 @@ export interface RolloutResult {
   readonly service: string;
   readonly image: string;
   readonly changed: boolean;
-  /** What was done, or would be done. */
+  /** The steps that were performed, or would be in a dry run. */
   readonly plan: readonly string[];
 }
 
-/** Plans a rollout. Rejects with `not-found` without a container, and with `refused` if one cannot be replaced. */
+/**
+ * Plans a rollout. Rejects with `not-found` if the service has no container, and with `refused` if one cannot be
+ * replaced.
+ */
 export async function planRollout(
   request: RolloutRequest,
   context: DeploymentContext,
@@ -54,7 +57,7 @@ export async function planRollout(
       const onWait = (holder: string): void => observer.warn(`waiting for another rollout: ${holder}`);
       await acquireLease(session, leasePath, signal, onWait);
       const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
-      // The pull, or the rollout that had the lease, may have changed which containers are up to date.
+      // Plan again: the pull, or the rollout that held the lease, may have changed which containers are up to date.
       const current = await buildSchedule(request, chosenImage?.id, context);
       const result = report(current);
       await runSchedule(request, current, context);
@@ -103,7 +106,7 @@ async function runSteps(steps: readonly Step[], signal: AbortSignal): Promise<vo
   }
 }
 
-/** Computes the steps while another rollout may remove containers, and starts again if it does. */
+/** Builds the schedule before the lease is held. Starts over if another rollout removes a container in the meantime. */
 async function scheduleWithoutLease(
   request: RolloutRequest,
   imageId: string | undefined,

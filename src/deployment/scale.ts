@@ -9,7 +9,10 @@ import { REPLACES_LABEL } from './replace.js';
 import { drainAndStop } from './drain-and-stop.js';
 import { step } from '../runtime/step-observer.js';
 
-/** `template` is the replica whose networks and files the new one gets. Removes the new one if it does not get ready. */
+/**
+ * Adds a replica, and removes it again if it does not become ready. `template` is the name of the replica whose
+ * networks and files it gets.
+ */
 export async function addReplica(
   spec: ContainerSpec,
   template: string,
@@ -36,7 +39,7 @@ export async function addReplica(
   return withRollback(startAsStep, [{ description: `remove container ${name}`, run: remove }]);
 }
 
-/** Drains, stops and removes a container. Its anonymous volumes stay, as after "docker rm". */
+/** Drains, stops and removes a container. Its anonymous volumes are kept, as with "docker rm". */
 export async function removeReplica(
   { id, name }: Pick<ContainerSummary, 'id' | 'name'>,
   stopTimeoutMs: number | undefined,

@@ -1,4 +1,4 @@
-/** Compares the present containers of a service with the desired ones, and returns the steps of a rollout. */
+/** Compares the existing containers of a service with the desired ones, and returns the steps of a rollout. */
 import type { ContainerDetails } from '../engine/index.js';
 import { readMarks } from '../registry/index.js';
 import { desiredAfterUndo, desiredAfterUpdate, isSameRevision, nameOf, readRevision } from './desired.js';
@@ -15,7 +15,7 @@ export interface Schedule {
   readonly replacements: Replacements;
   /** The image of the first desired container. */
   readonly image: string;
-  /** To be written before the first step. Undefined if there is nothing to record. */
+  /** The history to write before the first step; undefined if there is nothing to record. */
   readonly history: History | undefined;
 }
 
@@ -36,7 +36,7 @@ async function readSlots(
   return slots;
 }
 
-/** Whether this rollout only updates containers that the last one has skipped. An undo then takes back both. */
+/** Returns whether this rollout only updates containers that the last one skipped. An undo then reverts both. */
 function isCatchingUp(desired: readonly Revision[], slots: ReadonlyMap<string, Slot>, last: History): boolean {
   const states = desired.map((revision) => {
     const present = slots.get(nameOf(revision))?.revision;
@@ -49,7 +49,7 @@ function isCatchingUp(desired: readonly Revision[], slots: ReadonlyMap<string, S
   return states.includes('updated') && states.includes('skipped') && !states.includes('other');
 }
 
-/** `imageId` belongs to the request's image, and is undefined if that has not been pulled yet. */
+/** Builds the schedule of a rollout. `imageId` is the id of the request's image, or undefined before it is pulled. */
 export async function buildSchedule(
   request: ScheduleRequest,
   imageId: string | undefined,
@@ -63,7 +63,7 @@ export async function buildSchedule(
     readHistory(engine, own),
     readMarks(session, (await engine.identify()).id),
   ]);
-  // A drained container may have missed rollouts, so it is the last choice as the model of a new replica.
+  // A drained container may have missed rollouts, so it is the last choice as the template of a new replica.
   const rank = ({ container }: Slot): number => Number(marks.has(`drained-${container.id}`));
   const present = [...slots.values()].sort((a, b) => rank(a) - rank(b)).map(({ revision }) => revision);
   const { revisions, removed } = undo

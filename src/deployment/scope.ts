@@ -1,4 +1,4 @@
-/** Decides which containers belong to the ensemble and root that a command has named. */
+/** Decides which containers belong to the ensemble and root that a command has selected. */
 import type { ContainerDetails, Engine } from '../engine/index.js';
 import { hasCode, ZkdError } from '../errors.js';
 import {
@@ -16,9 +16,9 @@ import { parseConnectString, sharesServer, type ConnectTarget, type ZooKeeperSes
 
 export interface Scope {
   readonly root: string;
-  /** Name of the ensemble, if it is known to be one of this engine. */
+  /** The name of the ensemble, if it is known to run on this engine. */
   readonly cluster?: string | undefined;
-  /** The connection string, if that has selected the ensemble. */
+  /** The connection string, if the ensemble was selected by one. */
   readonly connect?: ConnectTarget | undefined;
 }
 
@@ -42,11 +42,11 @@ function connectionOf({ env }: ContainerDetails): ConnectTarget | undefined {
   }
 }
 
-/** Returns what the container belongs to, if that is known to be outside the scope. */
+/** Describes the ensemble or root that the container belongs to, if it is known to be outside the scope. */
 export function findOtherOwner(container: ContainerDetails, { cluster, root }: Scope): string | undefined {
   const ensemble = ensembleOf(container);
   if (cluster !== undefined && ensemble !== undefined && ensemble !== cluster) return `ensemble "${ensemble}"`;
-  // The default proves nothing: `containers run` needs the root only for --wait.
+  // The default root is no evidence, because `containers run` needs the root only for --wait.
   const ownRoot = container.labels[OWNER_LABEL.root] ?? DEFAULT_ROOT;
   return ownRoot === DEFAULT_ROOT || ownRoot === root ? undefined : `root ${ownRoot}`;
 }
@@ -60,8 +60,8 @@ function wasCreatedFor(container: ContainerDetails, { cluster, connect, root }: 
 }
 
 /**
- * Finds the service's containers of `containers run` in the scope. Rejects with `not-found` if there is none, and with
- * `refused` if the evidence is ambiguous.
+ * Finds the containers in the scope that `containers run` has created for the service. Rejects with `not-found` if
+ * there are none, and with `refused` if they may belong to different ensembles.
  */
 export async function findServiceContainers(service: string, context: ScopeContext): Promise<ServiceContainers> {
   const { engine } = context;
@@ -70,7 +70,8 @@ export async function findServiceContainers(service: string, context: ScopeConte
   const all = inspected.filter((container) => container !== undefined);
   const candidates = all.filter((container) => findOtherOwner(container, context) === undefined);
   const created = candidates.filter((container) => wasCreatedFor(container, context));
-  // Earlier releases did not record the root, so only a record shows that their containers use another one.
+  // Earlier releases did not store the root in a label. Only a record shows that their containers use a non-default
+  // root.
   const isCertain = ({ labels }: ContainerDetails): boolean =>
     context.root === DEFAULT_ROOT || OWNER_LABEL.root in labels;
   const uncertain = created.length > 0 ? created.filter((container) => !isCertain(container)) : candidates;
@@ -97,8 +98,9 @@ function explainSkip(container: ContainerDetails, scope: Scope): string {
 }
 
 /**
- * Selects containers whose connection string proves nothing, because an ensemble can have several addresses. A record
- * is weaker evidence: an agent also registers containers whose ensemble it cannot tell.
+ * Selects containers by their records. This is for containers whose connection string is inconclusive, because an
+ * ensemble can have several addresses. A record is weaker evidence, because an agent also registers containers whose
+ * ensemble it cannot determine.
  */
 async function selectRegistered(
   service: string,

@@ -1,15 +1,15 @@
-/** What HAProxy's health checks received, from its statistics. Pure. */
+/** Parses the results of HAProxy's health checks from its statistics. Pure. */
 import { BACKEND, GUARDED_BACKEND } from '../model/names.js';
 
-/** The last health check of a server that is not up, in HAProxy's own words. */
+/** The last health check of a server that is not up, as HAProxy reports it. */
 export interface HealthCheck {
-  /** `address:port` */
+  /** The server as `address:port`. */
   readonly server: string;
-  /** Such as `L4CON` or `L7STS`; all are in HAProxy's management guide. */
+  /** The check status, such as `L4CON` or `L7STS`. HAProxy's management guide lists all of them. */
   readonly status: string;
-  /** The HTTP status that the server answered; null if it answered none. */
+  /** The HTTP status of the server's response; null if there was none. */
   readonly code: number | null;
-  /** Such as `Layer4 connection problem: Connection refused`. */
+  /** The description of the result, such as `Layer4 connection problem: Connection refused`. */
   readonly reason: string;
 }
 
@@ -29,7 +29,7 @@ export function parseChecks(csv: string): HealthCheck[] {
   });
 }
 
-/** Cells with a comma or a quote are in quotes, and a quote in them is doubled. */
+/** Splits a CSV line into cells. A cell that contains a comma or a quote is quoted, and its quotes are doubled. */
 const parseCsvLine = (line: string): string[] =>
   [...line.matchAll(/(?:^|,)(?:"((?:[^"]|"")*)"|([^,]*))/g)].map(
     ([, quoted, plain = '']) => quoted?.replaceAll('""', '"') ?? plain,

@@ -9,7 +9,7 @@ import { serverKey, type Server } from '../servers/servers.js';
 import { liveSettingsLine, type LiveSettings } from '../model/settings.js';
 import { HANDOVER_RULE, handoverSections, withoutHandover } from './handover.js';
 
-/** Slot 1 comes first; null means that the slot is free. */
+/** The server of each slot, starting with slot 1; null means that the slot is free. */
 export type Slots = readonly (Server | null)[];
 
 export const slotName = (index: number): string => `s${index + 1}`;
@@ -20,7 +20,10 @@ const PLACEHOLDER_ADDRESS = '127.0.0.1:9';
 export const backendOf = ({ certificate, furtherLines }: LiveSettings): string =>
   certificate === null && furtherLines.length === 0 ? BACKEND : GUARDED_BACKEND;
 
-/** `service` only tells the cookies of balancers on one host apart, because browsers ignore the port. */
+/**
+ * Returns the text of haproxy.cfg. `service` is used only to give the balancers on one host different cookie names,
+ * because browsers ignore the port when they send cookies.
+ */
 export function formatConfiguration(settings: LiveSettings, slots: Slots, service = ''): string {
   const isHttp = settings.mode === 'http';
   const modeDefaults = isHttp ? [...HTTP_DEFAULTS, `timeout server ${settings.requestTimeoutMs}ms`] : TCP_DEFAULTS;
@@ -41,11 +44,11 @@ export function formatConfiguration(settings: LiveSettings, slots: Slots, servic
     'frontend service',
     ...indent([...frontendLines(settings), `default_backend ${backendOf(settings)}`]),
     ...formatCustomLines(settings.furtherLines, 'frontend'),
-    // HAProxy warns of an "http-request" rule that comes after this one.
+    // This rule comes last, because HAProxy warns about any "http-request" rule after it.
     ...indent(isHttp ? [HANDOVER_RULE] : []),
     `backend ${backendOf(settings)}`,
     ...indent(backendLines(settings, service)),
-    // Before the servers, because a "default-server" applies only to those after it.
+    // The custom lines precede the servers, because "default-server" applies only to the servers after it.
     ...formatCustomLines(settings.furtherLines, 'backend'),
     ...indent(slotLines(slots)),
     ...handoverSections(settings.mode, backendOf(settings)),
@@ -54,8 +57,8 @@ export function formatConfiguration(settings: LiveSettings, slots: Slots, servic
 }
 
 /**
- * The configuration without its servers and comments. HAProxy needs a reload to apply any change in this part. A
- * missing handover is no reason for one: that reload would leave behind the very worker that the handover is meant for.
+ * Returns the part of a configuration that HAProxy applies only by a reload: everything except servers and comments.
+ * The handover is left out too: a reload just to add it would leave behind the kind of old worker that it exists for.
  */
 export const reloadRelevantPart = (configuration: string): string =>
   withoutHandover(configuration)
@@ -75,7 +78,7 @@ export function parseServers(configuration: string): Server[] {
   }));
 }
 
-/** Tells the container's start whose addresses to look up: see `inside.pl`. */
+/** Returns the comments that name each server's container. `inside.pl` looks up their addresses at the start. */
 const containerLines = (slots: Slots): string[] =>
   slots.flatMap((server, index) =>
     server?.container === undefined ? [] : [`# container ${slotName(index)} ${server.container}`],
@@ -87,15 +90,15 @@ export const parseContainerIds = (configuration: string): ReadonlyMap<string, st
 
 const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
 
-/** Requests that are under way when HAProxy reloads have their whole time. */
+/** Returns how long an old worker may run after a reload, so that in-flight requests get their full timeout. */
 const hardStopTimeout = ({ requestTimeoutMs }: LiveSettings): string =>
   requestTimeoutMs > 300_000 ? `${requestTimeoutMs}ms` : '5m';
 
 function frontendLines({ mode, certificate }: LiveSettings): string[] {
   const isHttp = mode === 'http';
-  // Without HTTP/2: a reload refuses requests on its connections, and not every client sends them again.
+  // HTTP/2 is disabled, because a reload rejects requests on HTTP/2 connections, and not every client retries them.
   const tls = certificate ? ` ssl crt ${FOLDER}/${certificate.file}${isHttp ? ' alpn http/1.1' : ''}` : '';
-  // Tell servers who the client is. Another proxy in front of this one may already have done so.
+  // These headers identify the client to the servers. A proxy in front of this one may already have set them.
   const scheme = certificate ? 'https' : 'http if !{ req.hdr(X-Forwarded-Proto) -m found }';
   const forwarded = ['option forwardfor', `http-request set-header X-Forwarded-Proto ${scheme}`];
   return [`bind :${PORT}${tls}`, ...(isHttp ? forwarded : [])];
@@ -110,8 +113,8 @@ const COMMON_DEFAULTS = [
 ];
 
 /**
- * Ends connections to a host that has not answered for five seconds. "on-marked-down shutdown-sessions" would also cut
- * the requests that a server finishes while it stops.
+ * Closes connections to a host that has not responded for five seconds. "on-marked-down shutdown-sessions" is not used,
+ * because it would also abort the requests that a server finishes during a graceful stop.
  */
 const KEEPALIVE_DEFAULTS = ['option srvtcpka', 'srvtcpka-idle 2s', 'srvtcpka-intvl 1s', 'srvtcpka-cnt 3'];
 const HTTP_DEFAULTS = [

@@ -1,7 +1,7 @@
 /**
- * Configures workers from before a reload to pass their requests to the current worker. Such a worker keeps its idle
- * client connections until their next request. HAProxy accepts no change to its servers, so it would send that request
- * to a server that has been drained or removed since. Pure.
+ * Configures old workers, which keep running after a reload, to forward their requests to the current worker. An old
+ * worker keeps idle client connections open until their next request. Its servers can no longer be changed, so it would
+ * otherwise send that request to a server that has since been drained or removed. Pure.
  */
 import { FOLDER } from '../model/names.js';
 import type { Mode } from '../model/settings.js';
@@ -9,14 +9,18 @@ import type { Mode } from '../model/settings.js';
 const SOCKET = `unix@${FOLDER}/handover.sock`;
 const HEADING = '# Workers from before a reload pass their requests to the current one.';
 
-/** The rule for the frontend of an HTTP balancer. A TCP connection has its server from the start. */
+/**
+ * The forwarding rule for the frontend in HTTP mode. TCP mode needs none, because a connection never changes its
+ * server.
+ */
 export const HANDOVER_RULE = 'use_backend current-worker if { stopping }';
 
-/** Returns the last sections of a configuration. They exist in TCP mode too, for HTTP workers from before it. */
+/** Returns the last sections of a configuration. TCP mode has them too, for old workers that still run in HTTP mode. */
 export function handoverSections(mode: Mode, backend: string): string[] {
   return [
     HEADING,
-    // New defaults, so that the user's apply only once to a request. So do the timeouts of the other sections.
+    // A new "defaults" section keeps the user's defaults from applying twice to a request. Its timeouts are very long,
+    // so that only those of the other sections take effect.
     'defaults',
     `  mode ${mode}`,
     '  timeout connect 5s',
@@ -30,7 +34,7 @@ export function handoverSections(mode: Mode, backend: string): string[] {
   ];
 }
 
-/** Removes the rule and the sections from a configuration. */
+/** Removes the handover rule and sections from a configuration. */
 export function withoutHandover(configuration: string): string {
   const [before = ''] = configuration.split(`${HEADING}\n`);
   return before.replace(`  ${HANDOVER_RULE}\n`, '');

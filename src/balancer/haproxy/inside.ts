@@ -1,8 +1,8 @@
 /**
  * Reads and changes HAProxy from inside its container. Each operation is a single command, so it stays consistent if
  * zkd dies halfway or two zkd processes run at once. The command is a Perl script, because every Debian-based image has
- * Perl. It talks to the master's socket, which is not reachable from outside; through the engine this also works on a
- * remote host.
+ * Perl. The script uses the master's socket, which is not reachable from outside. It is run through the engine, so this
+ * also works on a remote host.
  */
 import type { Engine, ExecResult } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
@@ -15,9 +15,9 @@ import { formatSections, parseSections } from './sections.js';
 export interface RunningState {
   readonly configuration: string;
   readonly memory: string;
-  /** Undefined if HAProxy does not answer. */
+  /** The state of the processes and slots; undefined if HAProxy does not respond. */
   readonly running: { readonly master: MasterState; readonly slots: readonly RunningSlot[] } | undefined;
-  /** What the health check of each server received, if all have failed. Only `readStateAfterChecks` reads this. */
+  /** The result of each server's health check, if all have failed. Only `readStateAfterChecks` fills this in. */
   readonly failedChecks: readonly HealthCheck[];
 }
 
@@ -31,10 +31,11 @@ export interface HaproxyChange {
 }
 
 /**
+ * The result of a change that was applied (`done`), or the reason why it was not:
  * - `stale`: another process changed the files since they were read; nothing was done.
- * - `refused`: HAProxy rejects the configuration; nothing was changed.
+ * - `refused`: HAProxy rejected the configuration; nothing was changed.
  * - `failed`: HAProxy did not start with the new configuration, and runs with the previous one.
- * - `unproven`: as `failed`, but it could not be verified that HAProxy runs with the previous one.
+ * - `unproven`: like `failed`, but it could not be verified that HAProxy runs with the previous configuration.
  */
 export type ChangeOutcome =
   | { readonly kind: 'done'; readonly state: RunningState }
@@ -46,7 +47,7 @@ export async function readHaproxyState(engine: Engine, container: string): Promi
   return parseState(parseSections(await runScript(engine, container, 'look', {})));
 }
 
-/** Like `readHaproxyState`, after the first health checks. Waits at most four seconds for them. */
+/** Waits up to four seconds for the first health checks, and then reads the files and HAProxy's state. */
 export async function readStateAfterChecks(engine: Engine, container: string): Promise<RunningState> {
   return parseState(parseSections(await runScript(engine, container, 'checks', {})));
 }
@@ -78,8 +79,8 @@ export async function applyHaproxyChange(
 }
 
 /**
- * Looks up the IPv4 addresses of hosts from inside the container; null for a host that does not exist. Names without an
- * answer within two seconds are omitted and do not delay the others.
+ * Looks up the IPv4 addresses of hosts from inside the container. A host that does not exist maps to null. Lookups that
+ * take longer than two seconds are omitted, and do not delay the others.
  */
 export async function lookUpHosts(
   engine: Engine,

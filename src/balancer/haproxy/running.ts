@@ -8,7 +8,7 @@ import { slotName } from './configuration.js';
 /** A server slot of HAProxy. */
 export interface RunningSlot extends Server {
   readonly name: string;
-  /** The slot is not in maintenance: it gets requests while its health check succeeds. */
+  /** Whether the slot is out of maintenance, so that it gets requests while its health check succeeds. */
   readonly isUsed: boolean;
   readonly isUp: boolean;
 }
@@ -20,7 +20,7 @@ export interface MasterState {
   readonly failed: number;
   /** Process id of the worker that accepts new connections; null if there is none. */
   readonly worker: number | null;
-  /** Whether that worker was created in this generation. */
+  /** Whether the current worker was created in this generation. */
   readonly isFresh: boolean;
 }
 
@@ -56,8 +56,8 @@ const isManagedServer = (backend: string, server: string): boolean =>
   [BACKEND, GUARDED_BACKEND].includes(backend) && /^s\d+$/.test(server);
 
 /**
- * Parses the output of `show servers state`, sorted by slot number. Leaves out servers that the user has added. Returns
- * undefined if it does not contain our backend.
+ * Parses the output of `show servers state` into slots, sorted by number. Leaves out servers that the user has added.
+ * Returns undefined if the output does not contain zkd's backend.
  */
 export function parseSlots(text: string): RunningSlot[] | undefined {
   const rows = text.split('\n').map((line) => line.split(' '));
@@ -78,7 +78,7 @@ export function parseSlots(text: string): RunningSlot[] | undefined {
 
 export const slotsInUse = (slots: readonly RunningSlot[]): RunningSlot[] => slots.filter(({ isUsed }) => isUsed);
 
-/** Whether HAProxy's slots match the wanted servers. */
+/** Returns whether HAProxy's slots contain exactly the desired servers. */
 export function slotsMatch(slots: readonly RunningSlot[], desired: readonly (Server | null)[]): boolean {
   const describe = (server: Server | null): string => (server ? `${serverKey(server)} ${server.weight}` : '-');
   const actual = slots.map((slot) => describe(slot.isUsed ? slot : null));

@@ -8,7 +8,7 @@ export const formatSections = (texts: Readonly<Record<string, string>>): string 
     .map(([name, text]) => `== ${name} ${Buffer.byteLength(text)}\n${text}`)
     .join('');
 
-/** Stops at the first text that is not a section. */
+/** Parses sections into a map from name to text. Stops at the first line that is not a section header. */
 export function parseSections(bytes: Buffer): ReadonlyMap<string, string> {
   const texts = new Map<string, string>();
   for (let offset = 0; offset < bytes.length;) {

@@ -1,24 +1,24 @@
-/** The certificate for TLS: checks what the user gives, and describes it without its private key. Pure. */
+/** Validates the user's TLS certificate, and describes it without its private key. Pure. */
 import { createHash, createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { ZkdError } from '../../errors.js';
 
-/** What is stored in the settings. The certificate and its private key are in a file of HAProxy's container. */
+/** The description of a certificate in the settings. The certificate and its key are in a file in the container. */
 export interface CertificateSummary {
-  /** Name of that file, which is another one for each certificate. */
+  /** The name of the PEM file in the container, which differs for each certificate. */
   readonly file: string;
-  /** Host names and IP addresses it is valid for. */
+  /** The host names and IP addresses that the certificate is valid for. */
   readonly names: readonly string[];
-  /** ISO-8601, UTC. */
+  /** The expiry time in ISO 8601, UTC. */
   readonly expiresAt: string;
 }
 
 export interface Certificate {
   readonly summary: CertificateSummary;
-  /** The file's content: the certificate, those of its authorities, and the private key. A secret. */
+  /** The content of the PEM file: the certificate, its CA certificates, and the private key. This is a secret. */
   readonly pem: string;
 }
 
-/** A PEM file as the user gave it. */
+/** A PEM file that the user has passed. */
 export interface PemFile {
   readonly path: string;
   readonly text: string;
@@ -27,8 +27,8 @@ export interface PemFile {
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
 
 /**
- * Reads a certificate and its key, which may be in the same file. Rejects with `usage` whatever HAProxy could not use.
- * No message contains anything of the key.
+ * Parses a certificate and its key, which may be in the same file. Throws `usage` for anything that HAProxy could not
+ * use. The error messages never contain any part of the key.
  */
 export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certificate {
   const chain = findPemBlocks(file, /CERTIFICATE$/).map((pem) => parseX509(pem, file));
@@ -42,7 +42,7 @@ export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certif
     );
   }
   const key = parsePrivateKey(keyFile);
-  // HAProxy expects the server's certificate first, and then those of its authorities.
+  // HAProxy expects the server's certificate first, followed by the CA certificates.
   const leaf = chain.find((certificate) => certificate.checkPrivateKey(key));
   if (!leaf)
     throw new ZkdError(
@@ -102,7 +102,7 @@ function namesOf({ subjectAltName, subject }: X509Certificate): string[] {
 
 const EXPIRY_WARNING_MS = 14 * 24 * 60 * 60 * 1000;
 
-/** Returns a warning if the certificate has expired or will soon; null for any other. */
+/** Returns a warning if the certificate has expired or expires soon, and null otherwise. */
 export function expiryWarning({ expiresAt }: Pick<CertificateSummary, 'expiresAt'>, now = Date.now()): string | null {
   const remainingMs = Date.parse(expiresAt) - now;
   const day = expiresAt.slice(0, 10);

@@ -1,4 +1,4 @@
-/** Lines that a user adds to HAProxy's configuration. Pure. */
+/** Parses and formats the custom lines that a user adds to HAProxy's configuration. Pure. */
 import { ZkdError } from '../../errors.js';
 
 export const SECTIONS = ['global', 'defaults', 'frontend', 'backend'] as const;
@@ -6,21 +6,23 @@ type Section = (typeof SECTIONS)[number];
 
 export interface CustomLine {
   readonly section: Section;
-  /** Its number in the user's file, for messages. */
+  /** The line number in the user's file, for messages. */
   readonly number: number;
   readonly text: string;
 }
 
-/** What begins another section would take the lines of zkd that follow. */
+/**
+ * Keywords that start another section. They are rejected, because zkd's following lines would end up in that section.
+ */
 const OTHER_SECTIONS =
   /^(acme|cache|crt-store|fcgi-app|healthcheck|http-errors|listen|log-forward|log-profile|mailers|peers|program|resolvers|ring|traces|userlist)$/;
 
-/** HAProxy's check accepts these, but with them it ends, or zkd loses control of it. */
+/** Directives that pass HAProxy's configuration check, but make HAProxy exit or make zkd lose control of it. */
 const PROCESS_DIRECTIVES = /^(chroot|daemon|gid|group|master-worker|nbproc|pidfile|uid|user) |^stats socket$/;
 
 /**
- * Parses the user's file: lines of HAProxy's own configuration, below the names of their sections. Only HAProxy knows
- * what they mean, so it checks them.
+ * Parses the user's file, which has lines of HAProxy configuration below section names. The lines themselves are
+ * validated later by HAProxy, because only HAProxy knows what they mean.
  */
 export function parseCustomLines(file: string): CustomLine[] {
   const lines: CustomLine[] = [];
@@ -52,20 +54,20 @@ export function parseCustomLines(file: string): CustomLine[] {
 
 const describeLine = (line: number): string => `Line ${line} of the file for --haproxy-config`;
 
-/** Formats the lines of a section. A comment before each says where it comes from. */
+/** Formats the custom lines of a section. Each one is preceded by a comment with its number in the user's file. */
 export const formatCustomLines = (lines: readonly CustomLine[], section: Section): string[] =>
   lines.flatMap((line) => (line.section === section ? [`# line ${line.number}`, `  ${line.text}`] : []));
 
-/** How HAProxy names a line of its configuration: `parsing [/zkd/haproxy.cfg:12] : `. */
+/** Matches HAProxy's reference to a line of its configuration, as in `parsing [/zkd/haproxy.cfg:12] : `. */
 const LINE_REFERENCE = /\[\S*haproxy\.cfg\S*:(\d+)\][ :]*/;
 
-/** Returns the error for the user if HAProxy complains about one of these lines; undefined for any other complaint. */
+/** Returns a `usage` error if HAProxy's output has an alert about a custom line, and undefined otherwise. */
 export function findCustomLineError(output: string, configuration: string): ZkdError | undefined {
   const lines = configuration.split('\n');
   const customLineNumber = (index: number): string | undefined => /^# line (\d+)$/.exec(lines[index - 1] ?? '')?.[1];
   for (const alert of output.split('\n').filter((line) => line.includes('ALERT'))) {
     const reference = LINE_REFERENCE.exec(alert);
-    // Some complaints only quote what they are about, at their end: `unable to find required use_backend: 'x'`.
+    // Some alerts have no line number and only end with a quotation: `unable to find required use_backend: 'x'`.
     const quoted = /'([^']+)'[^']*$/.exec(alert)?.[1] ?? '\n';
     const index = reference
       ? Number(reference[1]) - 1

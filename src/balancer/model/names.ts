@@ -19,14 +19,14 @@ export const LABEL = {
 
 /** `bin/setup` puts this label on the image it builds; the value is HAProxy's version. */
 export const IMAGE_VERSION_LABEL = 'zkd.haproxy.version';
-/** The version zkd is tested with, a long-term release. */
+/** The HAProxy image that zkd is tested with, a long-term support release. */
 export const DEFAULT_IMAGE = 'haproxy:2.6';
 /** User id of HAProxy in the official image. */
 export const HAPROXY_UID = 99;
 
 /**
- * Holds all of zkd's files in the container. It is in the container's own layer: it survives restarts, but not the
- * container.
+ * The folder with all of zkd's files in the container. It is in the container's writable layer, so it survives a
+ * restart, but not the removal of the container.
  */
 export const FOLDER = '/zkd';
 export const CONFIGURATION_FILE = `${FOLDER}/haproxy.cfg`;
@@ -38,8 +38,8 @@ export const PORT = 8080;
 /** Name of the HAProxy backend that contains the servers. */
 export const BACKEND = 'servers';
 /**
- * Its name in a configuration with parts that earlier versions of zkd would remove, such as a certificate. They do not
- * find the servers then, and change nothing.
+ * The name of the backend if the configuration has parts that earlier versions of zkd would remove, such as a
+ * certificate. Those versions do not find the servers under this name, and therefore change nothing.
  */
 export const GUARDED_BACKEND = 'guarded-servers';
 
@@ -65,9 +65,9 @@ export function parseContainerName(input: string): string {
   );
 }
 
-/** Path of the lock, in the followed registry, that serializes concurrent `lb up` of one balancer. */
+/** Returns the path of the lease in the registry that serializes concurrent `lb up` commands for one balancer. */
 export const leasePath = (engineId: string, service: string, name = containerNameOf(service)): string =>
   joinPath(joinPath('/zkd/balancers', engineId), name);
 
-/** Temporary name of a new container, until it replaces the old one and gets its name. */
+/** Returns the temporary name that a new container has until it replaces the old one. */
 export const successorName = (name: string): string => `${name}-new`;

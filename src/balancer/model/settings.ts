@@ -1,6 +1,6 @@
 /**
- * The settings of a balancer and how they are stored: those that need a new container in a label, the others in
- * HAProxy's configuration. Pure.
+ * Defines the settings of a balancer and how they are stored. Settings whose change requires a new container are stored
+ * in a label, and the others in HAProxy's configuration. Pure.
  */
 import { isIP } from 'node:net';
 import type { ContainerSummary, Labels } from '../../engine/index.js';
@@ -19,13 +19,13 @@ export interface Publication {
   readonly port: number;
 }
 
-/** The registry it follows. */
+/** The registry from which a balancer gets its servers. */
 export interface FollowedRegistry {
-  /** Identifies the registry; stored in one of its znodes. */
+  /** The id of the registry, which is stored in one of its znodes. */
   readonly id: string;
   /** The ensemble's name on the engine when the balancer was created; null if only the connection string is known. */
   readonly cluster: string | null;
-  /** Without credentials. */
+  /** The connection string, without credentials. */
   readonly connect: string | null;
   /** The znode whose children are the services. */
   readonly root: string;
@@ -40,10 +40,10 @@ export function describeRegistry({ cluster, connect }: FollowedRegistry): string
 export interface CreationSettings {
   readonly service: string;
   readonly registry: FollowedRegistry;
-  /** Null if the balancer is reachable only from its network. */
+  /** Where the balancer is published; null if it is reachable only from its network. */
   readonly publish: Publication | null;
   readonly network: string;
-  /** The image reference as the user gave it. */
+  /** The image reference as the user has passed it. */
   readonly image: string;
 }
 
@@ -56,17 +56,17 @@ export interface LiveSettings {
   readonly checkHost: string;
   /** Accepted status codes, such as `200-399` or `200,401`. */
   readonly checkStatus: string;
-  /** How long a server may take to answer an HTTP request. */
+  /** How long a server may take to respond to an HTTP request. */
   readonly requestTimeoutMs: number;
   /** Whether the requests of a client go to the same server as long as it is available. */
   readonly sticky: boolean;
   /** Whether servers get the client's address by the PROXY protocol. */
   readonly proxyProtocol: boolean;
-  /** With which HAProxy serves TLS; null for plain HTTP or TCP. */
+  /** The certificate with which HAProxy serves TLS; null for plain HTTP or TCP. */
   readonly certificate: CertificateSummary | null;
-  /** Lines of the user for HAProxy's configuration. */
+  /** The custom lines that the user has added to HAProxy's configuration. */
   readonly furtherLines: readonly CustomLine[];
-  /** How long servers are kept that disappear from the registry all at once. */
+  /** How long servers are kept if they all disappear from the registry at once. */
   readonly holdMs: number;
   /** Number of servers that fit without a reload; grows with the service. */
   readonly slots: number;
@@ -103,15 +103,15 @@ export const formatPublication = ({ address, port }: Publication): string =>
   isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 
 /**
- * Rejects the host's network, because HAProxy's port would be open on the host, and other modes without a network of
- * their own.
+ * Validates the network of a balancer. Rejects `host`, because HAProxy's port would be open on the host, and the other
+ * modes in which a container has no network of its own.
  */
 export function parseNetwork(input: string): string {
   if (input !== 'host' && input !== 'none' && !input.startsWith('container:')) return input;
   throw new ZkdError('usage', `A balancer cannot use network "${input}": give the network of the servers`);
 }
 
-/** Accepts only URL paths that need no escaping in HAProxy's configuration. */
+/** Validates the path of the health check. Accepts only paths that need no escaping in HAProxy's configuration. */
 export function parseCheckPath(input: string): string {
   if (/^\/[\w\-./~%!$&*+,;=:@?]*$/.test(input) && input.length <= 1024) return input;
   throw new ZkdError(
@@ -145,8 +145,8 @@ export function balancerLabels(settings: CreationSettings): Labels {
 }
 
 /**
- * Returns undefined if the container is not a balancer, or has another format version. Keeps settings that only a newer
- * zkd knows.
+ * Reads the creation settings from a container's labels, including those that only a newer zkd knows. Returns undefined
+ * if the container is not a balancer, or has another format version.
  */
 export function readCreationSettings({ labels }: Pick<ContainerSummary, 'labels'>): CreationSettings | undefined {
   if (labels[LABEL.role] !== ROLE || labels[LABEL.schema] !== SCHEMA) return undefined;

@@ -4,11 +4,13 @@ import type { Server } from './servers.js';
 
 export interface ServingContainer {
   readonly id: string;
-  /** Where it is known to serve. An address may be a host name. */
+  /** The addresses and ports at which the container is known to serve. An address may be a host name. */
   readonly endpoints: readonly Pick<Server, 'address' | 'port'>[];
 }
 
-/** Whether the server has an endpoint of the container, or the balancer has noted the container's id for it. */
+/**
+ * Returns whether the server has an endpoint of the container, or the balancer has stored the container's id for it.
+ */
 export function isServerOf({ id, endpoints }: ServingContainer, server: Omit<Server, 'weight'>, hosts: Hosts): boolean {
   if (server.container !== undefined && id.startsWith(server.container)) return true;
   return endpoints.some(

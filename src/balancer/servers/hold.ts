@@ -1,8 +1,9 @@
 /**
  * Decides which servers stay in use although they are no longer registered. Servers that disappear one by one are
- * removed at once. If all disappear, or more than half within one session timeout, the registry may have failed rather
- * than the servers: they are kept for a while, and HAProxy's own health checks judge them. Servers whose containers are
- * known to have ended do not count, because that explains the missing records. Pure.
+ * removed immediately. If all disappear, or more than half within one session timeout, the registry may have failed
+ * rather than the servers. They are then held for a while, and HAProxy's own health checks decide whether they get
+ * requests. Servers whose containers are known to have exited do not count, because that explains their missing
+ * records. Pure.
  */
 import { hostEntries, type Hosts } from './hosts.js';
 import { serverKey, type Server } from './servers.js';
@@ -11,9 +12,9 @@ import { parseJson } from '../model/settings.js';
 /** A server that is not registered any more. */
 interface MissingServer {
   readonly key: string;
-  /** Unix time in milliseconds. */
+  /** When the server disappeared from the registry, as Unix time in milliseconds. */
   readonly since: number;
-  /** The server stays in use until the hold time has passed. */
+  /** Whether the server stays in use until the hold time has passed. */
   readonly isHeld: boolean;
 }
 export type ServerMemory = readonly MissingServer[];
@@ -25,12 +26,12 @@ export interface HoldInput {
   readonly present: readonly Server[];
   readonly memory: ServerMemory;
   /**
-   * Keys of servers whose containers have ended or are ending, according to the engine. They do not indicate a registry
-   * failure.
+   * The keys of the servers whose containers have exited or are stopping, according to the engine. Their missing
+   * records do not indicate a registry failure.
    */
   readonly ended?: ReadonlySet<string>;
   readonly now: number;
-  /** How long a server is kept; 0 disables this. */
+  /** How long a server is held; 0 disables holding. */
   readonly holdMs: number;
   /** The session timeout: servers that disappear within this time may have a common cause. */
   readonly windowMs: number;
@@ -74,13 +75,13 @@ export function decideHold({
   };
 }
 
-/** Formats the file in a balancer's container that stores these servers and the last addresses of host names. */
+/** Formats a balancer's memory file, which stores the missing servers and the last known addresses of host names. */
 export function formatMemory(memory: ServerMemory, hosts: Hosts = new Map()): string {
   const entries = [...memory, ...hostEntries(hosts)];
   return entries.length === 0 ? '' : `${JSON.stringify(entries)}\n`;
 }
 
-/** Ignores invalid entries. */
+/** Parses the missing servers from a memory file. Ignores invalid entries. */
 export function parseMemory(text: string): ServerMemory {
   const saved = parseJson(text);
   if (!Array.isArray(saved)) return [];

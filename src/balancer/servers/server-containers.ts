@@ -1,12 +1,12 @@
 /**
- * Matches servers with the containers that have their addresses. After a restart, containers may have each other's, and
- * a request must not reach a container of another service.
+ * Matches servers with the containers that have their addresses. Containers may swap addresses in a restart, and a
+ * request must not reach a container of another service.
  */
 import type { Engine } from '../../engine/index.js';
 import { addressHolders, type AddressHolders, type AddressedRegistration } from '../../registry/index.js';
 import { serverKey, type Server } from './servers.js';
 
-/** Length of the ids by which containers find each other. */
+/** The length of the short container ids, which containers can resolve as host names. */
 const SHORT_ID_LENGTH = 12;
 
 export class ServerContainers {
@@ -16,21 +16,21 @@ export class ServerContainers {
     this.#holders = holders;
   }
 
-  /** The instances that are at their address. A record may be older than the addresses of the containers. */
+  /** Drops the instances whose address now belongs to another container, because their records are out of date. */
   withoutOutdated(instances: readonly AddressedRegistration[]): AddressedRegistration[] {
     return instances.filter(
       ({ address, container }) => container === null || !this.#holders.isHeldByOther(address, container.id),
     );
   }
 
-  /** Keys of the servers whose address another container has now. */
+  /** Returns the keys of the servers whose address now belongs to another container. */
   listTakenKeys(servers: readonly Server[]): string[] {
     return servers
       .filter(({ address, container }) => container !== undefined && this.#holders.isHeldByOther(address, container))
       .map(serverKey);
   }
 
-  /** Adds the container to each registered server. One that does not run at the moment is known from `before`. */
+  /** Adds the container id to each server. If that container is not running, the id is taken from `before`. */
   identify(servers: readonly Server[], before: readonly Server[]): Server[] {
     const known = new Map(before.map((server) => [serverKey(server), server.container]));
     return servers.map((server) => ({
@@ -40,7 +40,7 @@ export class ServerContainers {
   }
 }
 
-/** Takes one request. `network`: that of the balancer. */
+/** Reads the addresses of the containers on the balancer's network, with one request to the engine. */
 export async function findServerContainers(engine: Engine, network: string): Promise<ServerContainers> {
   return new ServerContainers(addressHolders(await engine.listContainers({}), new Set([network])));
 }

@@ -7,7 +7,7 @@ export interface Server {
   /** An IP address. */
   readonly address: string;
   readonly port: number;
-  /** 1 to 256. */
+  /** The weight, from 1 to 256. */
   readonly weight: number;
   /** The short id of the container with this address, if it is on the balancer's network. */
   readonly container?: string | undefined;
@@ -33,7 +33,10 @@ export const hostNamesOf = (instances: readonly AddressedRegistration[]): string
   ),
 ];
 
-/** The usable instances, and the drained ones: those are never held, because the registry has not lost them. */
+/**
+ * Returns the usable instances and the drained ones. The drained ones are needed so that they are not held: the
+ * registry has not lost them.
+ */
 export const selectBalanced = (registrations: readonly Registration[]): AddressedRegistration[] =>
   registrations.filter(
     (registration): registration is AddressedRegistration =>
@@ -83,7 +86,7 @@ export function toServers(
 }
 
 /**
- * Formats an IP address as HAProxy prints it. Returns undefined if it is invalid or means HAProxy's own container,
+ * Formats an IP address as HAProxy prints it. Returns undefined if it is invalid or refers to HAProxy's own container,
  * because requests would then loop forever.
  */
 function normalizeAddress(address: string): string | undefined {
@@ -93,7 +96,7 @@ function normalizeAddress(address: string): string | undefined {
   const host = URL.canParse(`http://[${address}]`) ? new URL(`http://[${address}]`).hostname.slice(1, -1) : '';
   const [, high, low] = /^::ffff:([\da-f]+):([\da-f]+)$/.exec(host) ?? [];
   if (high !== undefined && low !== undefined) return normalizeAddress(toDottedQuad(high, low));
-  // The first 96 bits are 0: loopback, unspecified, or an obsolete form of an IPv4 address.
+  // If the first 96 bits are 0, the address is loopback, unspecified, or an obsolete form of an IPv4 address.
   return host === '' || /^::([\da-f]+(:[\da-f]+)?)?$/.test(host) ? undefined : host;
 }
 

@@ -143,7 +143,7 @@ With --json, each line of the log is a document.`;
     return { ...result, dryRun: this.isDryRun };
   }
 
-  /** Changes are the result and go to stdout; everything else goes to stderr. */
+  /** Prints a log entry. Changes of records are the result and go to stdout; everything else goes to stderr. */
   #printEntry(logged: AgentLogEntry): void {
     const isStart = logged.event === 'leading' || logged.event === 'standing-by';
     const entry = isStart ? { ...logged, message: this.withTarget(logged.message) } : logged;

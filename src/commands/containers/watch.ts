@@ -45,7 +45,7 @@ After a lost connection, the command reports how the registry differs from befor
     return {};
   }
 
-  /** Returns false if the reader has gone. */
+  /** Prints an event. Returns false if the reader has closed stdout. */
   #printEvent(event: RegistrationEvent): Promise<boolean> {
     const { type, time, registration } = event;
     return this.writePart({ type, time, registration }, () => renderRegistrationEvent(event, this.style.stdout));

@@ -33,7 +33,7 @@ interface LbUpDryRun extends UpPreview {
   readonly dryRun: boolean;
 }
 
-/** Time limit for connecting to the ensemble. It is shorter than the one for the image and HAProxy. */
+/** The timeout for connecting to the ensemble. It is shorter than the one for the image and for HAProxy's start. */
 const CONNECT_TIMEOUT_MS = 10_000;
 
 export default class LbUp extends SessionCommand<LbUpResult | LbUpDryRun> {
@@ -179,7 +179,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     if (warning) this.printWarning(warning);
   }
 
-  /** Names the flags that do nothing with the balancer's other settings. */
+  /** Warns about explicit flags that have no effect with the balancer's other settings. */
   #warnAboutIneffectiveFlags(explicitFlags: object, { checkPath, mode }: UpResult['balancer']): void {
     const warnIfSet = (flags: readonly string[], requirement: string): void => {
       for (const flag of flags)

@@ -1,10 +1,15 @@
-/** An agent notes the name of its ensemble in ZooKeeper, so that other commands know which containers it skips. */
+/**
+ * Stores the name of an agent's ensemble in ZooKeeper, so that other commands know which containers the agent skips.
+ */
 import { hasCode, hasReason } from '../../errors.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 import type { ZooKeeperSession } from '../../zookeeper/index.js';
 import { ignoreError } from '../../runtime/ignore-error.js';
 
-/** `leasePath` is the parent of the agents' queue. Returns undefined if no agent has run, or it knew no name. */
+/**
+ * Reads the name of the agent's ensemble from the parent of the agents' queue. Returns undefined if no agent has run,
+ * or if it did not know the name.
+ */
 export async function readAgentCluster(session: ZooKeeperSession, leasePath: string): Promise<string | undefined> {
   try {
     const cluster = parseStoredObject((await session.get(leasePath)).data)?.['cluster'];
@@ -15,7 +20,7 @@ export async function readAgentCluster(session: ZooKeeperSession, leasePath: str
   }
 }
 
-/** An agent that may not write the note can still register containers. */
+/** Stores the name of the agent's ensemble, if the session has the permission to do so. */
 export async function writeAgentCluster(
   session: ZooKeeperSession,
   leasePath: string,

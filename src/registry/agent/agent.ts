@@ -1,7 +1,7 @@
 /**
- * The agent keeps the registrations of an engine's containers up to date. The engine and ZooKeeper (session, lead,
- * records) can each fail and recover independently; a change on either side reconciles the records of the affected
- * containers.
+ * The agent keeps the registrations of an engine's containers up to date. The engine and ZooKeeper (session, lease,
+ * records) can each fail and recover independently. After a change on either side, the agent reconciles the records of
+ * the affected containers.
  */
 import type { ContainerDetails, Engine, EngineIdentity } from '../../engine/index.js';
 import { hasReason, ZkdError } from '../../errors.js';
@@ -24,7 +24,9 @@ const RETRY_DELAY_MS = 1000;
 
 export interface AgentRules extends RegistrationRules {
   readonly resyncMs: number;
-  /** `keep`: the records stay until the session expires, so that another agent can take them over. */
+  /**
+   * What happens to the records on exit. With `keep` they stay until the session expires, for another agent to adopt.
+   */
   readonly onExit: 'deregister' | 'keep';
 }
 
@@ -38,8 +40,8 @@ export interface AgentContext {
 }
 
 /**
- * Runs until the signal aborts, then removes or keeps the records as the rules say and resolves. Rejects if the engine
- * or ZooKeeper cannot be reached at the start; later it waits for either to return.
+ * Runs the agent until the signal aborts, and then removes or keeps the records according to `onExit`. Rejects if the
+ * engine or ZooKeeper is unreachable at the start. During later outages it waits.
  */
 export async function runAgent(rules: AgentRules, context: AgentContext): Promise<void> {
   const agent = new Agent(rules, context, await context.engine.identify());
@@ -54,11 +56,11 @@ class Agent {
   readonly #observer: ContainerObserver;
   readonly #firstListing: Promise<void>;
   #onFirstListing: () => void = () => undefined;
-  /** Undefined while this agent is not the leader. */
+  /** The reconciler of the current session; undefined while this agent is not the leader. */
   #reconciler: RecordReconciler | undefined;
   #session: ZooKeeperSession | undefined;
   #marks: Marks = new Set();
-  /** Path of the node that represents this agent's lead. */
+  /** The path of the znode that represents this agent's lease. */
   #leaseNode: string | undefined;
   /** Whether the records that earlier agents left behind have been removed. */
   #areLeftoversCleared = false;
@@ -73,7 +75,7 @@ class Agent {
   }
 
   #isConnected = true;
-  /** Whether it was reported that ZooKeeper does not answer. */
+  /** Whether the log has reported that ZooKeeper is not responding. */
   #isOutageReported = false;
 
   constructor(rules: AgentRules, context: AgentContext, identity: EngineIdentity) {
@@ -116,7 +118,7 @@ class Agent {
     }
   }
 
-  /** Leads with one session after another until the signal aborts. */
+  /** Runs as the leader with one session after another, until the signal aborts. */
   async #register(): Promise<void> {
     const { signal } = this.#context;
     let session = await this.#context.open();
@@ -146,8 +148,8 @@ class Agent {
   }
 
   /**
-   * Waits for the lead, then registers the containers. Never resolves: rejects when the session ends or the lead is
-   * lost.
+   * Waits for the lease, and then registers the containers. Never resolves; rejects when the session ends or the lease
+   * is lost.
    */
   async #lead(session: ZooKeeperSession): Promise<never> {
     const { signal } = this.#context;
@@ -225,7 +227,7 @@ class Agent {
     });
   }
 
-  /** Includes containers that are gone, because their records may still exist. */
+  /** Reconciles all containers, including removed ones, because their records may still exist. */
   async #reconcileAll(): Promise<void> {
     const ids = new Set([...this.#observer.ids, ...(this.#reconciler?.containers ?? [])]);
     await Promise.all([...ids].map((id) => this.#reconcile(id)));
@@ -271,7 +273,7 @@ class Agent {
     this.#log.reportRecovery();
   }
 
-  /** Removes or keeps the records at the end, as the rules say. */
+  /** Removes or keeps the records when the agent exits, according to `onExit`. */
   async #shutDown(session: ZooKeeperSession): Promise<void> {
     const count = this.#reconciler?.size ?? 0;
     this.#reconciler = undefined;

@@ -6,7 +6,7 @@ import { constants } from 'node:os';
 import type { ContainerDetails, ContainerHealth, ContainerState, Engine, EngineEvent } from '../../engine/index.js';
 import { forEachConcurrently } from '../../runtime/async/work-pool.js';
 
-/** A container that still runs this long after its stop signal counts as running again. */
+/** A container that is still running this long after its stop signal no longer counts as stopping. */
 export const STOP_GRACE_MS = 60_000;
 /** Maximum number of concurrent inspections. */
 const MAX_CONCURRENT_INSPECTIONS = 8;
@@ -23,7 +23,7 @@ interface ObservedContainer {
 export interface ObserverOptions {
   /** Called for each container that may have changed. */
   readonly onChange: (id: string) => void;
-  /** How long a container that still runs after its stop signal counts as stopping. */
+  /** How long a container counts as stopping after its stop signal, if it keeps running. */
   readonly stopGraceMs: number;
   readonly now?: () => number;
 }
@@ -32,7 +32,9 @@ export class ContainerObserver {
   readonly #engine: Engine;
   readonly #options: Required<ObserverOptions>;
   readonly #containers = new Map<string, ObservedContainer>();
-  /** Number of events per container. An answer requested before the latest event may be out of date. */
+  /**
+   * The number of events for each container. A response to a request from before the latest event may be out of date.
+   */
   readonly #eventCounts = new Map<string, number>();
   readonly #inspecting = new Set<string>();
 
@@ -49,13 +51,15 @@ export class ContainerObserver {
     return this.#containers.get(id)?.details;
   }
 
-  /** Whether the container runs and has not been told to stop. */
+  /** Returns whether the container is running and has not received its stop signal. */
   isUp(id: string): boolean {
     const observed = this.#containers.get(id);
     return observed?.details.state === 'running' && observed.stoppingSinceMs === null;
   }
 
-  /** Lists all containers: two requests, and one more for each new container. Rejects if the engine does not answer. */
+  /**
+   * Lists all containers, with two requests plus one for each new container. Rejects if the engine does not respond.
+   */
   async refresh(): Promise<void> {
     const before = new Map(this.#eventCounts);
     const isNewest = (id: string): boolean => before.get(id) === this.#eventCounts.get(id);
@@ -107,7 +111,7 @@ export class ContainerObserver {
     this.#eventCounts.delete(id);
   }
 
-  /** Applies what the event says without asking the engine; inspects the container if it is not known yet. */
+  /** Applies the content of an event without querying the engine. Inspects the container if it is not known yet. */
   async #applyUpdate(
     id: string,
     update: { readonly state?: ContainerState; readonly health?: ContainerHealth; readonly name?: string },
@@ -119,7 +123,7 @@ export class ContainerObserver {
     this.#options.onChange(id);
   }
 
-  /** The engine reports every signal sent to a container; only SIGKILL and its stop signal stop it. */
+  /** Marks the container as stopping after SIGKILL or its stop signal. The engine reports all other signals too. */
   #onKill(id: string, signal: string): void {
     const observed = this.#containers.get(id);
     if (!observed) return;
@@ -141,7 +145,7 @@ export class ContainerObserver {
     return this.#inspect(id);
   }
 
-  /** Repeats the inspection until no event arrives during it. */
+  /** Inspects a container, and repeats the inspection if an event arrives during it. */
   async #inspect(id: string): Promise<void> {
     if (this.#inspecting.has(id)) return;
     this.#inspecting.add(id);
@@ -172,7 +176,10 @@ const STATE_AFTER_ACTION: Readonly<Record<string, ContainerState>> = {
   unpause: 'running',
 };
 
-/** Accepts all forms that engines and images use: `15`, `TERM`, `SIGTERM`, `RTMIN+3`. NaN for anything else. */
+/**
+ * Returns the number of a signal in any form that engines and images use: `15`, `TERM`, `SIGTERM`, `RTMIN+3`. Returns
+ * NaN for anything else.
+ */
 function signalNumber(signal: string): number {
   if (/^\d+$/.test(signal)) return Number(signal);
   const name = signal.toUpperCase().replace(/^SIG/, '');

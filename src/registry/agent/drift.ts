@@ -9,9 +9,13 @@ import { compare } from '../../runtime/compare.js';
 
 export interface Drift {
   /**
-   * `unregistered`: the container should have a record but has none. `gone`: the container no longer runs. `unhealthy`:
-   * the container's health check has not succeeded. `duplicate`: another record of the service has the same address.
-   * `different`: the address is not the container's. `invalid`: the record has no valid address or port.
+   * The kind of difference:
+   * - `unregistered`: the container should have a record but has none.
+   * - `gone`: the container is no longer running.
+   * - `unhealthy`: the container's health check has not succeeded.
+   * - `duplicate`: another record of the service has the same address.
+   * - `different`: the address is not the container's.
+   * - `invalid`: the record has no valid address or port.
    */
   readonly kind: 'unregistered' | 'gone' | 'unhealthy' | 'duplicate' | 'different' | 'invalid';
   readonly service: string;
@@ -22,7 +26,7 @@ export interface Drift {
 
 export interface DriftResult {
   readonly drift: readonly Drift[];
-  /** Why containers that may be meant to be registered are not. */
+  /** The reasons why containers that ask to be registered cannot be. */
   readonly problems: readonly { readonly container: string; readonly problem: string }[];
   readonly denied: readonly string[];
 }
@@ -53,7 +57,7 @@ export async function readDrift(
   };
 }
 
-/** Sorted by service, then by id. */
+/** Returns the differences between the registrations and the desired records, sorted by service and then by id. */
 export function findDrift(registrations: readonly Registration[], desired: readonly DesiredRecord[]): Drift[] {
   const desiredByPath = new Map(desired.map(({ path, record }) => [path, record]));
   const known = new Set(
@@ -92,7 +96,7 @@ function classifyDrift(
   if (stale) return 'gone';
   // A node in an unknown format may belong to another program.
   if (problem !== null && format !== 'unknown') return 'invalid';
-  // If a label says to ignore the health check, the record is wanted, and this does not apply.
+  // A container whose label disables the health requirement has a desired record, so it does not count as unhealthy.
   if (!desired && (container?.health === 'unhealthy' || container?.health === 'starting')) return 'unhealthy';
   if (isDuplicate) return 'duplicate';
   const isSameContainer = desired !== undefined && desired.container.id === container?.id;

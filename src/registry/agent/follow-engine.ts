@@ -12,13 +12,13 @@ export interface FollowEngineOptions {
   readonly signal: AbortSignal;
   /** Called after each full listing of the containers. */
   readonly onRefresh: () => void;
-  /** Called once with the reason when the engine becomes unavailable, and with undefined when it answers again. */
+  /** Called once with the reason when the engine becomes unavailable, and with undefined when it is available again. */
   readonly onAvailabilityChange: (problem: string | undefined) => void;
 }
 
 /**
- * Follows the engine until the signal aborts, then resolves. The first call of `onRefresh` means that all containers are
- * known. Rejects if the first listing fails, and with any error other than an unavailable engine.
+ * Follows the engine until the signal aborts, and then resolves. The first call of `onRefresh` means that all
+ * containers are known. Rejects if the first listing fails, and with any error other than an unavailable engine.
  */
 export async function followEngine(
   engine: Engine,
@@ -52,7 +52,7 @@ async function followStream(
 ): Promise<void> {
   const controller = new AbortController();
   const signal = AbortSignal.any([parentSignal, controller.signal]);
-  // Subscribes before the first listing, so that no later change is missed.
+  // Subscribe before the first listing, so that no later change is missed.
   const events = engine.events({ labels: {}, signal });
   const refresh = async (): Promise<void> => {
     await observer.refresh();

@@ -1,6 +1,6 @@
 /**
- * The leader lease decides which of several zkd processes does work that only one may do. The first one gets it; the
- * others wait, or are told which process has it.
+ * The leader lease decides which of several zkd processes does work that only one may do. The first process gets the
+ * lease. The others wait for it, or report which process holds it.
  */
 import { hostname } from 'node:os';
 import { hasReason } from '../../errors.js';
@@ -21,11 +21,11 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 
 const PREFIX = 'turn-';
 
-/** Path below which the agents of an engine queue for the lease. */
+/** Returns the path below which the agents of an engine queue for the lease. */
 export const agentLeasePath = (engineId: string, root: string): string =>
   joinPath(joinPath('/zkd/agents', encodeName(engineId)), encodeName(root));
 
-/** Describes this process to people who wait for it. The order of the queue depends on the node names only. */
+/** Describes this process, for the messages of those that wait for it. The queue's order depends only on node names. */
 const describeSelf = (): Buffer => Buffer.from(JSON.stringify({ host: hostname(), pid: process.pid }));
 
 export interface LeaderLease {
@@ -34,9 +34,9 @@ export interface LeaderLease {
 }
 
 /**
- * Resolves when this session has the lease below `base`. Each session creates an ephemeral sequential node there: the
- * lowest number has the lease, and deleting the node releases it. If the session has to wait, `onWait` is called once
- * with a description of the process before it. Rejects with the signal's reason, when the session ends, and with
+ * Resolves when this session holds the lease below `base`. Each session creates an ephemeral sequential node there. The
+ * lowest number holds the lease, and deleting the node releases it. If the session has to wait, `onWait` is called once
+ * with a description of the process ahead of it. Rejects when the signal aborts or the session ends, and with
  * `conflict` if `base` has no sequence numbers left.
  */
 export async function acquireLease(
@@ -78,7 +78,10 @@ export async function findLeaseHolder(session: ZooKeeperSession, base: string): 
   }
 }
 
-/** Creates this session's node in the queue. Rejects with `conflict` if its number would not tell who came first. */
+/**
+ * Creates this session's node in the queue. Rejects with `conflict` if the sequence numbers are exhausted, because they
+ * no longer show who came first.
+ */
 async function enqueue(session: ZooKeeperSession, base: string): Promise<string> {
   const request = {
     path: joinPath(base, PREFIX),
@@ -87,7 +90,8 @@ async function enqueue(session: ZooKeeperSession, base: string): Promise<string>
     mode: 'ephemeral-sequential',
   } as const;
   const path = await createNode(session, request).catch((error: unknown) => {
-    // All nodes have the same prefix, so a number that is given out twice is a name that exists.
+    // All nodes have the same prefix, so a sequence number that is assigned twice results in a name that already
+    // exists.
     throw hasReason(error, 'node-exists') ? sequenceExhaustedError(base, [base]) : error;
   });
   if (!isExhaustedSequence(nodeName(path).slice(PREFIX.length))) return path;
@@ -97,7 +101,7 @@ async function enqueue(session: ZooKeeperSession, base: string): Promise<string>
 
 const compareNodes = (a: string, b: string): number => compareSequence(a.slice(PREFIX.length), b.slice(PREFIX.length));
 
-/** The node right before this one in the queue; undefined for the first. */
+/** Returns the node directly ahead of this one in the queue, or undefined if this one is first. */
 async function findPredecessor(session: ZooKeeperSession, path: string): Promise<string | undefined> {
   const base = parentPath(path) ?? '/';
   const { children } = await session.children(base);

@@ -1,4 +1,4 @@
-/** Creates, updates and removes an agent's records in ZooKeeper, so that they match the wanted ones. */
+/** Creates, updates and removes an agent's records in ZooKeeper, so that they match the desired ones. */
 import { hasReason, messageOf, ZkdError } from '../../errors.js';
 import type { NodeData, ZooKeeperSession } from '../../zookeeper/index.js';
 import { readRegistry, type Instance } from '../records/read-registry.js';
@@ -24,9 +24,9 @@ interface HeldRecord {
 }
 
 export interface ReconcilerOptions {
-  /** Ephemeral records disappear when the session ends. */
+  /** The kind of znode to create. Ephemeral records disappear when the session ends. */
   readonly mode: RecordMode;
-  /** Reports the changes of one pass without making them. */
+  /** Whether to report the changes of one pass without making them. */
   readonly dryRun?: boolean;
   readonly engineId: string;
   readonly onChange: (change: RecordChange) => void;
@@ -54,8 +54,8 @@ export class RecordReconciler {
   }
 
   /**
-   * Reconciles the records of a container with the wanted ones; writes only what differs. Returns the problems of
-   * single records. Rejects if ZooKeeper does not answer; safe to repeat.
+   * Reconciles the records of a container with the desired ones, and writes only what differs. Returns the problems of
+   * individual records. Rejects if ZooKeeper does not respond. Safe to repeat.
    */
   async reconcile(containerId: string, desired: readonly DesiredRecord[]): Promise<string[]> {
     const paths = new Set(desired.map(({ path }) => path));
@@ -143,8 +143,8 @@ export class RecordReconciler {
 
   async #register(containerId: string, path: string, record: ZkdRecord): Promise<void> {
     const data = Buffer.from(formatRecord(record));
-    // Persistent records usually exist already: reading first is cheaper than a create that fails. In a dry run,
-    // no create fails because of an existing record.
+    // Persistent records usually exist already, and reading first is cheaper than a create that fails. A dry run has to
+    // read first, because its creates never reach the server.
     const readsFirst = this.#options.mode === 'persistent' || this.#options.dryRun;
     const before = readsFirst ? await this.#read(path) : undefined;
     if (before) return this.#takeOver(containerId, path, record, before);
@@ -218,7 +218,7 @@ export class RecordReconciler {
   }
 }
 
-/** The records that agents of this engine have written, among which some may be left behind. */
+/** Returns the records that agents of this engine have written. Some of them may be leftovers of earlier agents. */
 export async function readAgentRecords(session: ZooKeeperSession, root: string, engineId: string): Promise<Instance[]> {
   const { instances } = await readRegistry(session, { root });
   return instances.filter(({ record }) => record.isAgentManaged && record.engineId === engineId);

@@ -12,12 +12,12 @@ import { desiredRecords, type RegistrationRules } from '../records/desired-recor
 import { ignoreError } from '../../runtime/ignore-error.js';
 
 export interface RegisterOnceResult {
-  /** Empty if everything was up to date. */
+  /** The changes to the records; empty if everything was up to date. */
   readonly changes: readonly RecordChange[];
   /** Number of records after the call. */
   readonly registered: number;
   readonly problems: readonly { readonly container: string; readonly problem: string }[];
-  /** Side effects of what was registered that may surprise other clients. */
+  /** Warnings about records that may cause problems for other clients. */
   readonly notes: readonly string[];
 }
 
@@ -45,7 +45,7 @@ export async function planRegisterOnce(
   };
 }
 
-/** Returns what an agent would change at its start. That is nothing if it would stand by. */
+/** Returns what an agent would change when it starts, which is nothing if it would stand by. */
 export async function previewAgent(
   rules: RegistrationRules,
   engine: Engine,

@@ -18,7 +18,9 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 export interface RegisterRequest extends Advertisement {
   readonly root: string;
   readonly service: string;
-  /** Default: the start of the container's id and the port, which is unique across all engines. */
+  /**
+   * The id of the instance. The default is the container's short id and the port, which is unique across all engines.
+   */
   readonly id?: string | undefined;
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
@@ -38,7 +40,7 @@ export interface RegisteredInstance extends ServiceAddress {
 /**
  * Plans the record of a running container. An existing record of the same container is recreated, because its node
  * would disappear with the session that wrote it. Rejects with `not-found` if the container does not exist, and with
- * `conflict` if it does not run or another instance has the id.
+ * `conflict` if it is not running or another instance has the id.
  */
 export async function planRegistration(
   session: ZooKeeperSession,
@@ -140,8 +142,8 @@ async function writeRecord(
 }
 
 /**
- * Resolves when the container no longer runs, or when the signal aborts. Waits while the engine is unavailable, and
- * calls `onOutage` with the cause when that begins.
+ * Resolves when the container is no longer running, or when the signal aborts. Waits while the engine is unavailable,
+ * and calls `onOutage` with the cause when an outage starts.
  */
 export async function waitForContainerExit(
   engine: Engine,
@@ -151,7 +153,7 @@ export async function waitForContainerExit(
 ): Promise<void> {
   const report = (error: unknown, isFirst: boolean) => (isFirst ? onOutage?.(messageOf(error)) : undefined);
   await retryUntilAborted({ signal, onOutage: report }, async (recovered) => {
-    // Subscribes before the container is inspected, so that no later change is missed.
+    // Subscribe before inspecting the container, so that no later change is missed.
     const events = engine.events({ labels: {}, signal });
     const container = await engine.findContainer(name);
     recovered();
@@ -159,7 +161,7 @@ export async function waitForContainerExit(
   });
 }
 
-/** Resolves when the container ends, or with undefined if the engine's event stream ends before. */
+/** Resolves with the container's exit code when it exits, or with undefined if the event stream ends first. */
 export async function waitForExitCode(
   events: AsyncIterable<EngineEvent>,
   containerId: string,
@@ -170,9 +172,9 @@ export async function waitForExitCode(
 }
 
 /**
- * Plans to delete the records of a container, given by the name or id in its records, or the single record
- * `SERVICE/ID`. The result is their paths. Rejects with `not-found` if there are none, or with `denied` if it cannot
- * know.
+ * Plans to delete records, and returns their paths as the result. `target` is the name or id of a container as its
+ * records have it, or `SERVICE/ID` for a single record. Rejects with `not-found` if no record matches, or with `denied`
+ * if a matching one may be among those that cannot be read.
  */
 export async function planDeregistration(
   session: ZooKeeperSession,
@@ -214,7 +216,8 @@ async function deleteRecords(session: ZooKeeperSession, paths: string[]): Promis
       await session.transact(remaining.map((path) => ({ kind: 'delete', path })));
       break;
     } catch (error) {
-      // An agent removes the records of a container that ends, and a reply may be lost.
+      // An agent may have removed some of the records because their container exited, or the response may have been
+      // lost.
       if (!hasReason(error, 'no-node') && !mayBeDone(error)) throw error;
       const stats = await Promise.all(remaining.map((path) => session.exists(path)));
       remaining = remaining.filter((_, index) => stats[index] !== null);

@@ -1,21 +1,21 @@
 /**
- * Finds out which container has an address now. Containers get their addresses when they start, so after a restart they
- * may have each other's, while records still tell the old ones. Pure.
+ * Finds out which container currently has an address. Containers get their addresses when they start, so they may swap
+ * addresses in a restart, while their records still contain the old ones. Pure.
  */
 import type { ContainerSummary } from '../../engine/index.js';
 
 type NetworkedContainer = Pick<ContainerSummary, 'id' | 'state' | 'networks' | 'networkMode'>;
 
 export interface AddressHolders {
-  /** The id of the container with this address. */
+  /** Returns the id of the container with this address. */
   find(address: string): string | undefined;
-  /** Whether another container than this one has the address. */
+  /** Returns whether the address belongs to a container other than this one. */
   isHeldByOther(address: string, containerId: string): boolean;
 }
 
 const hasAddress = ({ state }: NetworkedContainer): boolean => state === 'running' || state === 'paused';
 
-/** `networks`: the names of those to look at. Default: all. */
+/** Indexes the containers by their addresses on the named `networks`, or on all networks by default. */
 export function addressHolders(
   containers: readonly NetworkedContainer[],
   networks?: ReadonlySet<string>,
@@ -28,7 +28,7 @@ export function addressHolders(
       if (isIncluded && address !== '') holders.set(address, container.id);
     }
   }
-  // These have the address of the container whose network they share.
+  // A container that shares the network of another one also has its address.
   const sharingIds = containers.filter(({ networkMode }) => networkMode.startsWith('container:')).map(({ id }) => id);
   return {
     find: (address) => holders.get(address),

@@ -7,14 +7,18 @@ import { isIP } from 'node:net';
 /** Host names as resolvers and container engines accept them. Excludes options, paths, URLs and line breaks. */
 const HOST_NAME = /^[a-z0-9_][a-z0-9_.-]{0,252}$/i;
 
-/** Some programs read `127.1`, `0x7f000001` and the like as IP addresses, others as host names. */
+/**
+ * Matches forms such as `127.1` and `0x7f000001`, which some programs read as IP addresses and others as host names.
+ */
 const NUMBERS_ONLY = /^(\d+|0x[\da-f]*)(\.(\d+|0x[\da-f]*))*\.?$/i;
 
 /** Whether the text is exactly an IP address or a host name. */
 export const isAddress = (text: string): boolean =>
   isIP(text) !== 0 || (HOST_NAME.test(text) && !NUMBERS_ONLY.test(text));
 
-/** Returns a valid port as a number. Accepts text too, as some programs write a port from a variable unconverted. */
+/**
+ * Returns a valid port as a number. Accepts a string too, because some programs write a variable's value unconverted.
+ */
 export function asPort(value: unknown): number | undefined {
   const port = typeof value === 'string' && /^\d{1,5}$/.test(value) ? Number(value) : value;
   return typeof port === 'number' && Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined;

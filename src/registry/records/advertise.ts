@@ -5,8 +5,10 @@ import { withProjectPrefix } from './compose.js';
 import { isLoopback } from '../../runtime/loopback.js';
 
 /**
- * `network`: the container's own address on a network; `published`: the address where the engine publishes the port;
- * `host`: the engine's host, for containers on its network.
+ * The kinds of address that can be registered:
+ * - `network`: the container's own address on a network.
+ * - `published`: the address at which the engine publishes the port.
+ * - `host`: the address of the engine's host, for containers on the host's network.
  */
 export const ADVERTISE_MODES = ['network', 'published', 'host'] as const;
 export type AdvertiseMode = (typeof ADVERTISE_MODES)[number];
@@ -20,7 +22,7 @@ export interface Advertisement {
   readonly network?: string | undefined;
   /** The address at which others reach the engine's host. */
   readonly hostAddress?: string | undefined;
-  /** See `EngineIdentity`. */
+  /** The engine's address in a swarm; see `EngineIdentity`. */
   readonly swarmAddress?: string | undefined;
 }
 

@@ -1,17 +1,20 @@
-/** What docker compose says of its containers and networks in labels. */
+/** Reads the labels that docker compose puts on its containers and networks. */
 import type { Engine, Labels } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 
 const PROJECT_LABEL = 'com.docker.compose.project';
 
-/** `compose run` gives its containers the labels of the service, but they run something else. */
+/** Returns whether `compose run` created the container. It has the labels of a service, but runs another command. */
 export const isOneOff = (labels: Labels): boolean => labels['com.docker.compose.oneoff']?.toLowerCase() === 'true';
 
-/** The name that a network has in the project of this container. */
+/** Returns the full name of a network in the compose project that these labels name. */
 export const withProjectPrefix = (network: string, labels: Labels = {}): string =>
   labels[PROJECT_LABEL] ? `${labels[PROJECT_LABEL]}_${network}` : network;
 
-/** Adds the prefix of a project if no network has this name: that of zkd's own container, or the only one possible. */
+/**
+ * Returns the full name of a network. If no network has this exact name, adds the prefix of a compose project: the only
+ * project with such a network, or else the project of the container in which zkd runs.
+ */
 export async function fullNetworkName(engine: Engine, network: string): Promise<string> {
   const networks = await engine.listNetworks({});
   if (networks.some(({ name }) => name === network)) return network;

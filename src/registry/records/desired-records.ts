@@ -12,7 +12,7 @@ export interface RegistrationRules extends LabelRules {
   readonly root: string;
   /** Name of the registry's ensemble, if it is known. Containers of other ensembles are skipped. */
   readonly cluster?: string | undefined;
-  /** For containers on several networks without a label that names one. */
+  /** The network to register for containers that are on several, unless a label names one. */
   readonly network?: string | undefined;
   /** The address at which others reach the engine's host. */
   readonly hostAddress?: string | undefined;
@@ -25,9 +25,9 @@ export interface DesiredRecord {
 
 export interface DesiredRecords {
   readonly records: readonly DesiredRecord[];
-  /** Why services that may be meant to be registered are not. */
+  /** The reasons why services of the container cannot be registered. */
   readonly problems: readonly string[];
-  /** Side effects of what is registered that may surprise other clients. */
+  /** Warnings about records that may cause problems for other clients. */
   readonly notes: readonly string[];
 }
 
@@ -70,7 +70,7 @@ export function desiredRecords(
   };
 }
 
-/** The default id of an instance, which is unique across all engines. */
+/** Returns the default id of an instance, which is unique across all engines. */
 export const defaultInstanceId = (
   containerId: string,
   { port, protocol = 'tcp' }: Pick<DesiredService, 'port'> & Partial<DesiredService>,
@@ -113,13 +113,13 @@ function recordOf(
   }
 }
 
-/** A container on the host's network can be reached at the host's address only. */
+/** Returns how to advertise a container. One on the host's network can be reached only at the host's address. */
 const effectiveAdvertiseMode = ({ networkMode }: ContainerDetails, advertise: AdvertiseMode): AdvertiseMode =>
   networkMode === 'host' ? 'host' : advertise;
 
 /**
- * Adds the declared ports. On the host's network these are published unchanged. A container that shares another one's
- * network has the addresses and published ports of that one.
+ * Adds the declared ports to a container. On the host's network, they count as published under the same numbers. A
+ * container that shares the network of another one gets that container's addresses and published ports.
  */
 function withNetwork(container: ContainerDetails, engine: EngineFacts): ContainerDetails {
   const { networkMode, declaredPorts } = container;

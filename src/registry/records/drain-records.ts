@@ -1,4 +1,6 @@
-/** Takes a container out of service, or back in. The mark lasts, and the records tell the clients. */
+/**
+ * Takes a container out of service, or puts it back. A mark stores that state, and the records pass it on to clients.
+ */
 import { hasReason, ZkdError } from '../../errors.js';
 import type { ChangePlan } from '../../runtime/change.js';
 import { rollBack, withRollback } from '../../runtime/rollback.js';
@@ -9,13 +11,16 @@ import { parseRecord, withDrained } from './records.js';
 
 interface DrainChange {
   readonly containerId: string;
-  /** Its records. */
+  /** The container's records. */
   readonly registrations: readonly Registration[];
-  /** Null puts it into service. */
+  /** The kind of mark to set. Null puts the container into service. */
   readonly mark: 'drained' | 'replaced' | null;
 }
 
-/** Plans the marks and records; the result is whether that is a change. Also clears marks of removed containers. */
+/**
+ * Plans the update of a container's marks and records. The result is whether its drain state changes. The plan also
+ * clears the marks of removed containers.
+ */
 export async function planDrainMark(
   session: ZooKeeperSession,
   { engine, containers }: EngineView,
@@ -39,7 +44,7 @@ export async function planDrainMark(
   return {
     preview: () => changed,
     async apply() {
-      // The mark comes first: otherwise an agent could write the previous state into the records again.
+      // Set the mark first. Otherwise an agent could write the previous state into the records again.
       if (newMark) await setMark(session, engine.id, newMark, 'persistent');
       await Promise.all(obsolete.map((name) => removeMark(session, engine.id, name)));
       const rewritten: string[] = [];
@@ -62,7 +67,7 @@ export async function planDrainMark(
 }
 
 interface RestartMarkChange extends Pick<DrainChange, 'containerId' | 'registrations'> {
-  /** As `restartMark` returns it. */
+  /** The name of the mark, from `restartMark`. */
   readonly mark: string;
   readonly isSet: boolean;
 }
@@ -88,7 +93,8 @@ export async function changeRestartMark(
   const others = new Set(await readMarks(session, engineId));
   others.delete(mark);
   const staysDrained = isDrained(others, containerId);
-  // The mark goes last, so that the next run finds what a killed one has left. An agent then corrects its own records.
+  // Remove the mark last, so that the next run can finish the work of a killed one. An agent corrects its own records
+  // once the mark is gone.
   await rewriteAll(staysDrained);
   await removeMark(session, engineId, mark);
   return staysDrained;
@@ -106,7 +112,7 @@ function checkDrainable(registrations: readonly Registration[]): void {
     );
 }
 
-/** An agent does the same, but not every record has one. */
+/** Writes the drain state into a record. An agent would do that too, but not every record is managed by an agent. */
 async function setDrainedFlag(session: ZooKeeperSession, path: string, shouldDrain: boolean): Promise<void> {
   try {
     const { data, stat } = await session.get(path);

@@ -12,9 +12,9 @@ import { ignoreError } from '../../runtime/ignore-error.js';
 const DEBOUNCE_MS = 5;
 
 /**
- * Yields a full view of the registrations below the root, or of one service, at once and after each change. Never ends:
- * rejects as {@link watchTree} does, and like that survives lost connections and sessions; the next view includes what
- * changed meanwhile.
+ * Yields a full view of the registrations below the root, or of one service: immediately, and after each change. Never
+ * ends. It rejects in the same cases as {@link watchTree}, and also survives lost connections and sessions. The next
+ * view then includes what has changed in the meantime.
  */
 export async function* followRegistry(
   { root, service }: RegistryQuery,
@@ -25,7 +25,7 @@ export async function* followRegistry(
   const signal = AbortSignal.any([context.signal, controller.signal]);
   const cache = new RegistryCache(root);
   const watching = cache.watch(base, { ...context, signal });
-  // Aborts a signal instead of racing `watching` with each wait: every race would add a handler to this long-lived
+  // Abort a signal instead of racing `watching` with each wait. Every race would add a handler to this long-lived
   // promise, which is a memory leak.
   watching.catch((error: unknown) => controller.abort(error));
   try {

@@ -33,7 +33,7 @@ export async function findRegistryId(session: ZooKeeperSession): Promise<string 
   });
 }
 
-/** Returns undefined if another client created the id first. */
+/** Creates the registry's id and returns it, or returns undefined if another client has created one first. */
 async function createRegistryId(session: ZooKeeperSession): Promise<string | undefined> {
   const id = randomUUID();
   try {
@@ -45,7 +45,7 @@ async function createRegistryId(session: ZooKeeperSession): Promise<string | und
   }
 }
 
-/** The other client may have written through another server: `sync` makes its write visible here. */
+/** Reads the id that another client has created. `sync` makes the write visible if it went through another server. */
 async function readAfterSync(session: ZooKeeperSession): Promise<string> {
   await session.sync(REGISTRY_ID_PATH);
   const id = await findRegistryId(session);

@@ -1,6 +1,6 @@
 /**
- * Matches registered instances with the containers of an engine, and finds records whose container no longer runs.
- * Pure.
+ * Matches registered instances with the containers of an engine, and finds records whose container is no longer
+ * running. Pure.
  */
 import type { ContainerHealth, ContainerSummary, EngineIdentity } from '../../engine/index.js';
 import { addressHolders } from './address-holders.js';
@@ -11,7 +11,7 @@ export interface RegisteredContainer {
   readonly id: string;
   readonly name: string;
   readonly image: string;
-  /** As the engine reports it; null if the container is known from its record only. */
+  /** The state as the engine reports it; null if the container is known only from its record. */
   readonly state: string | null;
   readonly health: ContainerHealth | null;
   /** Name of the engine's host. */
@@ -28,23 +28,23 @@ export interface Registration {
   readonly port: number | null;
   readonly path: string;
   readonly format: RecordFormat;
-  /** Null for a persistent record. */
+  /** The id of the session that owns the record; null for a persistent record. */
   readonly session: string | null;
-  /** ISO 8601, UTC. */
+  /** The time of the registration in ISO 8601, UTC. */
   readonly registeredAt: string;
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
   readonly weight: number;
   /**
-   * Whether a balancer may send requests to it: the record is valid, in service and has a weight above 0, and its
-   * container is not known to be stopped or unhealthy, or to have lost the address to another one.
+   * Whether a balancer may send requests to the instance. That requires a valid record that is in service and has a
+   * weight above 0. Its container must not be known to be stopped or unhealthy, or to have lost its address.
    */
   readonly usable: boolean;
-  /** By `containers drain` or a rollout. */
+  /** Whether `containers drain` or a rollout has taken the instance out of service. */
   readonly drained: boolean;
-  /** From the engine, or else from the record; null if neither knows the container. */
+  /** The container as the engine reports it, or else as the record describes it; null if neither knows it. */
   readonly container: RegisteredContainer | null;
-  /** Whether its container no longer runs. */
+  /** Whether the container is no longer running. */
   readonly stale: boolean;
   /** Why the record could not be read. */
   readonly problem: string | null;
@@ -56,7 +56,7 @@ export interface EngineView {
   readonly containers: readonly ContainerSummary[];
 }
 
-/** `view` is undefined if no engine could be asked. */
+/** Combines each instance with the state of its container. `view` is undefined if no engine could be queried. */
 export function joinContainers(instances: readonly Instance[], view: EngineView | undefined): Registration[] {
   const find = view && containerFinder(view);
   const holders = view && addressHolders(view.containers);
@@ -94,8 +94,8 @@ export function joinContainers(instances: readonly Instance[], view: EngineView 
 }
 
 /**
- * Finds a container by the id in the record. Without an id, finds a running container that has the record's address on
- * one of its networks, or publishes the port at exactly that address. The first match counts.
+ * Returns a function that finds the container of a record by its id. For a record without an id, it finds the first
+ * running container that has the address on one of its networks, or publishes the port at exactly that address.
  */
 function containerFinder({ engine, containers }: EngineView): (record: ServiceRecord) => ContainerSummary | undefined {
   const byId = new Map<string, ContainerSummary[]>();
@@ -130,7 +130,7 @@ function describeFromEngine(
   return { id, name, image, state, health, host: engine.name };
 }
 
-/** What the record itself says about a container that the engine did not report. */
+/** Describes a container that the engine did not report, from the content of its record. */
 function describeFromRecord({ container, engineName, containerId }: ServiceRecord): RegisteredContainer | null {
   if (!container || containerId === null || engineName === null) return null;
   return { id: containerId, name: container.name, image: container.image, state: null, health: null, host: engineName };

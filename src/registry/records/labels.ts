@@ -1,6 +1,7 @@
 /**
- * Reads from a container's labels and variables how to register it: those that begin with `SERVICE_`, with the same
- * meaning as in registrator (its `bridge/util.go` and `bridge.go`, v7), and zkd's own labels. Pure.
+ * Determines from a container's labels and variables how to register it. It reads zkd's own labels, and those labels
+ * and variables that start with `SERVICE_`, which mean the same as in registrator (`bridge/util.go` and `bridge.go`,
+ * v7). Pure.
  */
 import type { ContainerDetails, ExposedPort } from '../../engine/index.js';
 import type { AdvertiseMode } from './advertise.js';
@@ -13,13 +14,13 @@ export const SERVICE_LABEL = {
   service: 'zkd.service',
   /** The port that the program listens on; required if the container exposes none or several. */
   port: 'zkd.port',
-  /** Id of the instance. Default: the start of the container's id and the port. */
+  /** The id of the instance. The default is the container's short id and the port. */
   id: 'zkd.id',
   /** The network whose address is registered, if the container is on several. */
   network: 'zkd.network',
-  /** Comma-separated; `\,` is a comma within a tag. */
+  /** A comma-separated list of tags; `\,` is a comma within a tag. */
   tags: 'zkd.tags',
-  /** A number of at least 0. */
+  /** The instance's share of the load, a number of at least 0. */
   weight: 'zkd.weight',
   /** One of {@link HEALTH_POLICIES}. */
   health: 'zkd.health',
@@ -30,7 +31,9 @@ export const SERVICE_LABEL = {
 /** `zkd.metadata.<key>`: additional metadata for clients. */
 export const METADATA_LABEL = 'zkd.metadata.';
 
-/** `required`: a container with a health check is registered only while that succeeds. `ignore`: while it runs. */
+/**
+ * With `required`, a container is registered only while its health check succeeds. With `ignore`, while it is running.
+ */
 export const HEALTH_POLICIES = ['required', 'ignore'] as const;
 export type HealthPolicy = (typeof HEALTH_POLICIES)[number];
 
@@ -43,7 +46,7 @@ const MANAGED_LABEL = 'zkd.schema';
 const isExcluded = (labels: LabelledContainer['labels']): boolean =>
   labels[MANAGED_LABEL] !== undefined || isOneOff(labels);
 
-/** The service that a container names in its labels, whether it is registered yet or not. */
+/** Returns the service that a container names in its labels, whether or not it is registered yet. */
 export function labelledService(labels: LabelledContainer['labels']): string | undefined {
   if (isExcluded(labels) || labels['SERVICE_IGNORE']) return undefined;
   return labels[SERVICE_LABEL.service] || labels['SERVICE_NAME'] || undefined;
@@ -58,7 +61,7 @@ export interface LabelRules {
   readonly advertise: AdvertiseMode;
   /** Whether only containers with an explicit service name are registered. */
   readonly isExplicit: boolean;
-  /** Added to every instance. */
+  /** Tags that are added to every instance. */
   readonly tags: readonly string[];
   readonly payload: ZkdRecord['payload'];
 }
@@ -79,17 +82,17 @@ export interface DesiredServices {
   readonly services: readonly DesiredService[];
   readonly network: string | undefined;
   readonly health: HealthPolicy;
-  /** Settings that cannot be applied. */
+  /** Descriptions of the settings that cannot be applied. */
   readonly problems: readonly string[];
-  /** Side effects of the settings that may surprise other clients. */
+  /** Warnings about settings that may cause problems for other clients. */
   readonly notes: readonly string[];
 }
 
 const NO_SERVICES: DesiredServices = { services: [], network: undefined, health: 'required', problems: [], notes: [] };
 
 /**
- * Returns the services to register for a container. A published port counts; if network or host addresses are
- * registered, so does a port that is only exposed, provided the container names a service for it.
+ * Returns the services to register for a container, one for each published port. If network or host addresses are
+ * registered, a port that is only exposed also counts, provided that the container names a service for it.
  */
 export function servicesOf(container: LabelledContainer, rules: LabelRules): DesiredServices {
   const { labels } = container;
@@ -123,7 +126,7 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
   return { services, network: labels[SERVICE_LABEL.network] || undefined, health: zkdLabels.health, problems, notes };
 }
 
-/** The note shown wherever the Spring payload is requested. */
+/** Returns the warning that is shown wherever the Spring payload is requested. */
 export const springPayloadWarning = (service: string): string =>
   `Curator clients without Spring Cloud cannot read the records of "${service}", because these have the Spring payload`;
 
@@ -240,7 +243,7 @@ function portSettings({ env, labels }: LabelledContainer, port: string): PortSet
   };
 }
 
-/** Splits at commas, except `\,`. Omits empty tags. */
+/** Splits a list of tags at each comma that is not escaped as `\,`. Omits empty tags. */
 export function splitTags(text: string): string[] {
   return text
     .split(/(?<!\\),/)
@@ -248,7 +251,7 @@ export function splitTags(text: string): string[] {
     .filter((tag) => tag !== '');
 }
 
-/** The image's name without registry, path, tag and digest. */
+/** Returns the image's name without registry, path, tag and digest. */
 function imageBaseName(image: string): string {
   return (image.split('/').at(-1) ?? image).split(/[:@]/)[0] ?? image;
 }

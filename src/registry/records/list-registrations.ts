@@ -5,7 +5,7 @@ import { joinContainers, type EngineView, type Registration } from './join-conta
 import { readRegistry } from './read-registry.js';
 
 export interface Registrations {
-  /** Sorted by service, then by id. */
+  /** The registrations, sorted by service and then by id. */
   readonly registrations: readonly Registration[];
   /** Paths that this session may not read. */
   readonly denied: readonly string[];
@@ -17,15 +17,15 @@ export interface RegistryQuery {
   readonly service?: string | undefined;
 }
 
-/** Takes two requests for any number of containers. */
+/** Reads an engine's identity and containers, with two requests regardless of their number. */
 export async function viewEngine(engine: Engine): Promise<EngineView> {
   const [identity, containers] = await Promise.all([engine.identify(), engine.listContainers({})]);
   return { engine: identity, containers };
 }
 
 /**
- * `view` has the containers that an engine reports, or is undefined if no engine could be asked; then their state is
- * not known.
+ * Lists the registrations. `view` has the containers that an engine reports. It is undefined if no engine could be
+ * queried, and the state of the containers is then unknown.
  */
 export async function listRegistrations(
   session: ZooKeeperSession,

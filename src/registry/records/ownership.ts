@@ -1,4 +1,4 @@
-/** Labels that say for which ensemble and root `containers run` has created a container. Pure. */
+/** Defines the labels that record for which ensemble and root `containers run` has created a container. Pure. */
 import { parseContainerName } from '../../cluster/index.js';
 import type { ContainerDetails, Labels } from '../../engine/index.js';
 
@@ -13,7 +13,7 @@ export const RUN_LABEL = 'zkd.run';
 export const CONNECT_VARIABLE = 'ZOOKEEPER_CONNECT';
 
 export const OWNER_LABEL = {
-  /** The ensemble's name. It decides, because an ensemble that is created again has the same addresses. */
+  /** The ensemble's name. Ownership goes by name, because a recreated ensemble has a new id but the same addresses. */
   cluster: 'zkd.run.cluster',
   /** The ensemble's id. */
   ensemble: 'zkd.run.ensemble',
@@ -21,7 +21,7 @@ export const OWNER_LABEL = {
 } as const;
 
 export interface Owner {
-  /** Name and id are undefined for a connection string. */
+  /** The ensemble's name. The name and the id are undefined if it was selected by a connection string. */
   readonly cluster?: string | undefined;
   readonly ensembleId?: string | undefined;
   readonly root?: string | undefined;
@@ -42,7 +42,7 @@ export function ensembleOf({ labels, env }: Pick<ContainerDetails, 'labels' | 'e
   return labels[OWNER_LABEL.cluster] ?? parseContainerName(host)?.cluster;
 }
 
-/** Whether the labels name an ensemble that is known to be another one than `cluster`. */
+/** Returns whether the labels name an ensemble that is known to differ from `cluster`. */
 export function isOfOtherEnsemble(labels: Labels, cluster: string | undefined): boolean {
   const owner = labels[OWNER_LABEL.cluster];
   return cluster !== undefined && owner !== undefined && owner !== cluster;

@@ -1,4 +1,4 @@
-/** Reads the instances of all services or of one from their znodes. */
+/** Reads the instances of one service, or of all services, from their znodes. */
 import { hasReason } from '../../errors.js';
 import { isOneLine } from '../../runtime/text/encode-text.js';
 import { joinPath, type NodeData, type Stat, type ZooKeeperSession } from '../../zookeeper/index.js';
@@ -15,7 +15,7 @@ export interface Instance {
 }
 
 export interface RegistryView {
-  /** Sorted by service, then by id. */
+  /** The instances, sorted by service and then by id. */
   readonly instances: readonly Instance[];
   /** Paths of services and instances that this session may not read. */
   readonly denied: readonly string[];
@@ -86,7 +86,8 @@ export function viewOf(found: readonly Instance[], denied: readonly string[]): R
 }
 
 /**
- * A Curator client accepts one payload class: a single record with another class makes it fail for the whole service.
+ * Returns a warning for each service with mixed payloads. A Curator client accepts only one payload class, and a single
+ * record with another class makes it fail for the whole service.
  */
 function warningsOf(instances: readonly Instance[]): string[] {
   const formatsByService = new Map<string, Set<string>>();

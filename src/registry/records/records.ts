@@ -1,7 +1,7 @@
 /**
- * Reads and writes records of service instances. Reads the common formats: those of Curator's service discovery (zkd's
- * own format, and Spring Cloud's with its payload), registrator and nerve. Pure. An invalid record is reported as a
- * problem and never throws, because anybody may write there.
+ * Reads and writes the records of service instances. It reads the common formats: Curator's service discovery (which
+ * zkd writes, and Spring Cloud extends with a payload), registrator and nerve. An invalid record is reported as a
+ * problem and never causes an exception, because anybody may write to the registry. Pure.
  */
 import type { ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
@@ -19,7 +19,7 @@ export interface ServiceRecord {
   /** An IP address or a host name; null if the record has anything else, which `problem` then describes. */
   readonly address: string | null;
   readonly port: number | null;
-  /** ISO 8601, UTC. */
+  /** The time of the registration in ISO 8601, UTC. */
   readonly registeredAt: string | null;
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
@@ -27,11 +27,11 @@ export interface ServiceRecord {
   readonly weight: number;
   /** Whether the record says that the instance must not be used. */
   readonly isOutOfService: boolean;
-  /** zkd has taken it out of service. */
+  /** Whether zkd has taken the instance out of service. */
   readonly isDrained: boolean;
-  /** The container's full id, or the start of it. */
+  /** The container's full id, or a prefix of it. */
   readonly containerId: string | null;
-  /** Present only in zkd's own records. */
+  /** The container's name and image, which only zkd's own records contain. */
   readonly container: { readonly name: string; readonly image: string } | null;
   /** Id of the container's engine, and the name of its host. */
   readonly engineId: string | null;
@@ -77,7 +77,7 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
 const asStringList = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 
-/** Converts numbers and booleans to text; omits objects and arrays. */
+/** Converts an object's values to strings. Omits values that are objects or arrays. */
 function asStringMap(value: unknown): Record<string, string> {
   if (!isObject(value)) return {};
   return Object.fromEntries(
@@ -134,7 +134,7 @@ export function formatRecord(record: ZkdRecord): string {
   return record.isDrained ? withDrained(json, true) : json;
 }
 
-/** Curator's providers heed `enabled`, and Spring Cloud its own status. */
+/** Sets the drain state in a record's JSON: in `enabled` for Curator, and in the payload's status for Spring Cloud. */
 export function withDrained(json: string, isDrained: boolean): string {
   const record = parseStoredObject(json) ?? {};
   const { payload, zkd } = record;
@@ -149,8 +149,8 @@ export function withDrained(json: string, isDrained: boolean): string {
 }
 
 /**
- * Returns those fields of the `zkd` field that this version does not write, but a newer one may. They include the
- * format version, so that the text of an unchanged record stays the same. Undefined if there is no `zkd` field.
+ * Returns the entries of the `zkd` field that this version does not write, but a newer one may. They include the format
+ * version, so that the text of an unchanged record stays the same. Returns undefined if there is no `zkd` field.
  */
 export function unknownFields(data: Buffer): ZkdRecord['unknown'] {
   const zkdFields = parseStoredObject(data)?.['zkd'];
@@ -173,7 +173,7 @@ export function parseRecord(path: string, data: Buffer): ServiceRecord {
   return unknownRecord(node, 'has the fields of no known format');
 }
 
-/** Returns the object, or the reason why there is none. */
+/** Parses a JSON object. Returns a description of the problem if the text is not one. */
 function parseJson(json: string): Readonly<Record<string, unknown>> | string {
   if (json === '') return 'is empty';
   try {
@@ -184,7 +184,7 @@ function parseJson(json: string): Readonly<Record<string, unknown>> | string {
   }
 }
 
-/** nerve can store the whole record in the node's name: `base64_<length>_<url-safe base64>_<sequence>`. */
+/** Decodes a record that nerve has stored in the node's name: `base64_<length>_<url-safe base64>_<sequence>`. */
 function nerveJson(node: string): string | undefined {
   const match = /^base64_\d+_([A-Za-z0-9_=-]+)_(?:\d{10}|-\d{9,10})$/.exec(node);
   return match?.[1] === undefined ? undefined : Buffer.from(match[1], 'base64url').toString('utf8');
@@ -225,7 +225,7 @@ function describeInvalid(field: string, value: unknown): string {
   return `the invalid ${field} ${typeof value === 'string' ? `"${value}"` : JSON.stringify(value)}`;
 }
 
-/** A container's id, or the start of it. A start shorter than 12 characters could match several containers. */
+/** Returns a valid container id or prefix. A prefix shorter than 12 characters could match several containers. */
 const containerIdOf = (value: unknown): string | null =>
   typeof value === 'string' && /^[0-9a-f]{12,64}$/.test(value) ? value : null;
 
@@ -236,7 +236,7 @@ function parseCurator(
 ): ServiceRecord {
   const stored = isObject(record['zkd']) ? record['zkd'] : {};
   const newer = newerFormatError(`Field "zkd" of "${path}"`, { version: stored['version'], known: VERSION }, { path });
-  // The address is in Curator's own fields, so the instance stays usable.
+  // A newer `zkd` field is ignored. The address is in Curator's own fields, so the instance stays usable.
   const zkdFields = newer ? {} : stored;
   const container = isObject(zkdFields['container']) ? zkdFields['container'] : {};
   const engine = isObject(zkdFields['engine']) ? zkdFields['engine'] : {};
@@ -265,7 +265,7 @@ function parseCurator(
   };
 }
 
-/** Uses registrator's field names. Its `ContainerID` is the container's host name, by default the start of the id. */
+/** Parses a record of registrator. Its `ContainerID` is the container's host name, which by default is the short id. */
 function parseRegistrator(node: string, record: Readonly<Record<string, unknown>>): ServiceRecord {
   return {
     ...EMPTY_FIELDS,

@@ -2,15 +2,15 @@
 import type { Registration } from './join-containers.js';
 
 export interface RegistryEvent {
-  /** `changed`: the content of the record has changed, or whether the instance is usable. */
+  /** The kind of event. `changed` means that the record has changed, or that the instance became usable or unusable. */
   readonly type: 'up' | 'down' | 'changed';
   /** The current registration, or the last known one if it is gone. */
   readonly registration: Registration;
 }
 
 /**
- * Compares by path. A container's state and health alone cause no event, unless the instance becomes usable or
- * unusable.
+ * Returns the events between two views, matching records by path. A change of a container's state or health causes no
+ * event, unless the instance becomes usable or unusable.
  */
 export function registryEvents(before: readonly Registration[], after: readonly Registration[]): RegistryEvent[] {
   const known = new Map(before.map((registration) => [registration.path, registration]));

@@ -3,12 +3,12 @@ import { ZkdError } from '../../errors.js';
 import { joinPath } from '../../zookeeper/index.js';
 
 /**
- * Its children are services, and their children are instances: the layout of Curator's service discovery and of
- * registrator.
+ * The default root of the registry. Its children are services, and their children are instances. This is the layout of
+ * Curator's service discovery and of registrator.
  */
 export const DEFAULT_ROOT = '/docker';
 
-/** Characters that a znode name cannot contain, and `%`, which begins an encoded one. */
+/** Characters that a znode name cannot contain, and `%`, which starts an encoded character. */
 const UNSAFE_CHARACTERS = /[%/\p{Cc}\p{Co}\p{Cs}\uFFF0-\uFFFF\u{10000}-\u{10FFFF}]/gu;
 
 /**
@@ -25,7 +25,7 @@ export function encodeName(name: string): string {
   );
 }
 
-/** The inverse of {@link encodeName}; returns other names unchanged. */
+/** Reverses {@link encodeName}. Returns a name that is not validly encoded unchanged. */
 export function decodeName(node: string): string {
   try {
     return decodeURIComponent(node);
@@ -34,7 +34,7 @@ export function decodeName(node: string): string {
   }
 }
 
-/** Throws `usage` for a name that is reserved for ZooKeeper's or zkd's own nodes. */
+/** Returns the path of a service. Throws `usage` for a name that is reserved for ZooKeeper's or zkd's own nodes. */
 export function servicePath(root: string, service: string): string {
   const node = encodeName(service);
   if (isServiceNode(root, node)) return joinPath(root, node);

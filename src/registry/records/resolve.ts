@@ -20,7 +20,7 @@ export interface Choice {
   readonly key?: string | undefined;
 }
 
-/** The usable instances, in the given order. */
+/** Returns the usable instances, in their original order. */
 export function selectUsable(registrations: readonly Registration[]): AddressedRegistration[] {
   return registrations.filter(
     (instance): instance is AddressedRegistration =>
@@ -29,8 +29,8 @@ export function selectUsable(registrations: readonly Registration[]): AddressedR
 }
 
 /**
- * Chooses a usable instance by weight: twice the weight means twice as many choices, or with `hash` twice as many keys.
- * Rejects with `not-found` if there is no usable instance.
+ * Chooses a usable instance by weight. An instance with twice the weight is chosen twice as often, or gets twice as
+ * many keys with `hash`. Rejects with `not-found` if there is no usable instance.
  */
 export async function chooseInstance(
   service: string,
@@ -55,8 +55,8 @@ export async function chooseInstance(
 }
 
 /**
- * An instance has as many positions as its weight, at least one. They are counted and not stored in an array, because
- * anybody may write a weight of any size.
+ * Returns the instance at a round-robin position. Each instance has as many positions as its weight, and at least one.
+ * The positions are counted instead of stored in an array, because anybody may write a weight of any size.
  */
 function pickByPosition(usable: readonly AddressedRegistration[], position: number): AddressedRegistration {
   const weights = usable.map(({ weight }) => Math.max(1, Math.round(weight)));
@@ -87,9 +87,9 @@ function pickByShare(usable: readonly AddressedRegistration[], share: number): A
 }
 
 /**
- * Rendezvous hashing: each instance gets a score for the key, and the highest score wins. An instance that disappears
- * moves only its own keys; a new one takes keys from all others evenly. Weighted by Schindelhauer and Schomaker's
- * logarithmic method.
+ * Chooses by rendezvous hashing: each instance gets a score for the key, and the highest score wins. If an instance
+ * disappears, only its own keys move; a new one takes keys from all others evenly. The weights are applied by
+ * Schindelhauer and Schomaker's logarithmic method.
  */
 function pickByHash(usable: readonly AddressedRegistration[], key: string): AddressedRegistration {
   const score = ({ id, weight }: AddressedRegistration): number => {

@@ -11,7 +11,7 @@ export interface RegistrationEvent extends RegistryEvent {
 }
 
 export interface RegistrationsContext extends WatchContext {
-  /** Returns the containers that an engine reports, or undefined if none answers; called at each change. */
+  /** Returns the containers that an engine reports, or undefined if no engine responds. Called at each change. */
   readonly view: () => Promise<EngineView | undefined>;
   /** Called with the registrations that exist at the start. */
   readonly onRegistered?: (registrations: readonly Registration[]) => void;

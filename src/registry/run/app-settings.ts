@@ -43,19 +43,19 @@ export const SETTING_FIELDS = {
 export type SettingName = keyof typeof SETTING_FIELDS;
 export const SETTING_NAMES = Object.keys(SETTING_FIELDS) as readonly SettingName[];
 
-/** The key of a setting in the label {@link RUN_LABEL}. */
+/** Returns the key of a setting in the label {@link RUN_LABEL}. */
 export const digestKey = (name: SettingName): string => (name === 'command' ? 'COMMAND' : `--${name}`);
 
 export interface Removal {
   readonly setting: SettingName;
-  /** One item of a setting that has several. Default: all. */
+  /** The item to remove from a setting that has several. By default, all are removed. */
   readonly key?: string | undefined;
 }
 
 export interface SettingChanges {
-  /** Applied first. */
+  /** The settings to remove. They are removed before `set` is applied. */
   readonly unset: readonly Removal[];
-  /** Items are added to the present ones, and replace those with the same key. */
+  /** The settings to change. Items are added to the existing ones, and replace those with the same key. */
   readonly set: { readonly [Field in keyof AppSettings]?: AppSettings[Field] | undefined };
 }
 
@@ -90,7 +90,7 @@ function changeValue(name: SettingName, present: unknown, { set, unset }: Settin
   if (!LIST_SETTINGS.includes(name)) return value;
   const added = (value ?? []) as readonly Item[];
   const kept = (present as readonly Item[]).filter((item) => isKept(keyOf(item)));
-  // The order of tags counts, so one that is given again keeps its position.
+  // The order of tags matters, so a tag that is passed again keeps its position.
   if (name === 'tag') return [...kept, ...added.filter((item) => !kept.includes(item))];
   return [...kept.filter((item) => !added.map(keyOf).includes(keyOf(item))), ...added];
 }
@@ -98,10 +98,13 @@ function changeValue(name: SettingName, present: unknown, { set, unset }: Settin
 export const readDigests = (labels: Labels = {}): Readonly<Record<string, unknown>> =>
   parseStoredObject(labels[RUN_LABEL] ?? '') ?? {};
 
-/** Limits the search below. */
+/** The maximum number of variables whose subsets {@link findConnectNames} tries. */
 const MAX_CANDIDATES = 12;
 
-/** Another variable may have the connection string as its value, too. The digest shows which are of --connect-env. */
+/**
+ * Returns the variables that `--connect-env` has added. Another variable may also have the connection string as its
+ * value, so this searches for the subset that matches the stored digest.
+ */
 function findConnectNames({ env = {}, labels }: ContainerSpec): string[] {
   const expected = readDigests(labels)['--connect-env'];
   if (expected === undefined) return [];
@@ -113,7 +116,7 @@ function findConnectNames({ env = {}, labels }: ContainerSpec): string[] {
   return match ?? candidates.filter((name) => name !== CONNECT_VARIABLE);
 }
 
-/** Returns the mounts as the flag yields them, so that they have the same digest. */
+/** Returns the mounts in the form that `--volume` produces, so that they have the same digest. */
 function normalizeMounts(mounts: readonly VolumeMount[] = []): VolumeMount[] {
   return mounts.flatMap(({ volume, hostPath, target, readOnly }): VolumeMount[] => {
     const rest = { target, ...(readOnly && { readOnly }) };
@@ -125,7 +128,9 @@ function normalizeMounts(mounts: readonly VolumeMount[] = []): VolumeMount[] {
 const filterKeys = <Value>(pairs: Readonly<Record<string, Value>>, isKept: (key: string) => boolean) =>
   Object.fromEntries(Object.entries(pairs).filter(([key]) => isKept(key)));
 
-/** `spec` is a result of `describeSuccessor`, so it has nothing from the image. */
+/**
+ * Reads the settings from a specification. `spec` comes from `describeSuccessor`, so it has no values from the image.
+ */
 export function readSettings(spec: ContainerSpec): AppSettings {
   const { env = {}, labels = {} } = spec;
   const connectNames = findConnectNames(spec);
@@ -186,7 +191,8 @@ export function changeSettings(spec: ContainerSpec, changes: SettingChanges, rep
   checkRun(request);
   if (names.length === 0) return spec;
   const changed = appContainer(request, spec.name);
-  // The other digests stay: a limit from `docker update` must not make a later `containers run` a conflict.
+  // Keep the other digests. Otherwise a limit set by `docker update` would make a later `containers run` report a
+  // conflict.
   const fresh = settingDigests(request);
   const updated = Object.fromEntries(names.map(digestKey).map((key) => [key, fresh[key]]));
   const labels = {

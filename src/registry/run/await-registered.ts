@@ -1,4 +1,4 @@
-/** Waits until containers are registered and usable; on failure, reports what each of them lacks. */
+/** Waits until containers are registered and usable. If that fails, reports the cause for each container. */
 import { ZkdError } from '../../errors.js';
 import type { ContainerDetails, Engine } from '../../engine/index.js';
 import { formatDurationMs } from '../../runtime/text/quantities.js';
@@ -22,7 +22,7 @@ export interface AwaitRequest {
   readonly containers: readonly string[];
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  /** Gives up as soon as a container exits, even if the engine restarts it. */
+  /** Whether to give up as soon as a container exits, even if the engine restarts it. */
   readonly isRestartFatal?: boolean;
   /** Called at each check with the number of containers that are not registered yet. */
   readonly onWait?: (missing: number) => void;
@@ -44,7 +44,7 @@ interface UnregisteredContainer {
 
 /**
  * Resolves when each of the containers has a usable record of the service. Rejects with `timeout` if that takes too
- * long, or at once if a container has ended and nothing restarts it.
+ * long, or immediately if a container has exited and will not be restarted.
  */
 export async function awaitRegistered(session: ZooKeeperSession, engine: Engine, request: AwaitRequest): Promise<void> {
   const { containers, timeoutMs, signal } = request;

@@ -6,8 +6,8 @@ import type { ContainerSpec, Labels } from '../../engine/index.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 
 /**
- * A JSON object with a list of names for each flag. It never contains values, which may be secrets. The names cannot be
- * part of `zkd.run`, because earlier releases reject unknown keys there.
+ * The label that has a JSON object with a list of names for each flag. It never contains values, which may be secrets.
+ * The names cannot be part of `zkd.run`, because earlier releases reject unknown keys there.
  */
 export const EXPLICIT_LABEL = 'zkd.run.explicit';
 
@@ -21,7 +21,7 @@ export function listExplicitNames({
   return { '--env': Object.keys(env).sort(), '--label': Object.keys(labels).sort() };
 }
 
-/** Returns undefined if the container has no names for this flag, like all containers of releases before 0.3.0. */
+/** Returns the stored names for a flag, or undefined if there are none, as in containers of releases before 0.3.0. */
 export function readExplicitNames(labels: Labels, flag: ExplicitFlag): string[] | undefined {
   const names = parseStoredObject(labels[EXPLICIT_LABEL] ?? '')?.[flag];
   return Array.isArray(names) ? names.map(String) : undefined;

@@ -1,4 +1,4 @@
-/** Suggests the rollout that gives existing containers the settings of a `containers run`. */
+/** Suggests the rollout that would give existing containers the settings of a `containers run` command. */
 import type { ContainerSummary, Engine, HealthCheck } from '../../engine/index.js';
 import { advice, cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { SERVICE_LABEL } from '../records/labels.js';
@@ -10,10 +10,13 @@ import { describeSuccessor } from './successor.js';
 
 const CHANGEABLE_KEYS = new Set(['IMAGE', ...SETTING_NAMES.map(digestKey)]);
 
-/** Stands for a value that may contain a secret. */
+/** The placeholder for a command, which is not shown because it may contain a secret. */
 const PLACEHOLDER = 'COMMAND';
 
-/** Suggests nothing for containers of another ensemble, and their removal if no rollout can change them. */
+/**
+ * Returns the suggestions for conflicting containers: a rollout, or their removal if no rollout can change them.
+ * Suggests nothing for containers of another ensemble.
+ */
 export async function adviseOnConflicts(
   request: RunRequest,
   conflicts: readonly Conflict[],
@@ -60,14 +63,16 @@ function rolloutAdvice(
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Returns only names, because the values may be secrets. */
+/**
+ * Returns the variables that have changed or were removed. It returns only names, because the values may be secrets.
+ */
 function compareVariables(desired: Variables, present: readonly Variables[]): { changed: string[]; removed: string[] } {
   const changed = Object.keys(desired).filter((name) => present.some((env) => env[name] !== desired[name]));
   const removed = [...new Set(present.flatMap(Object.keys))].filter((name) => !(name in desired));
   return changed.length + removed.length > 0 ? { changed, removed } : { changed: Object.keys(desired), removed };
 }
 
-/** Keeps the rollout away from containers of the service with other names, and adds missing replicas. */
+/** Returns the flags that exclude the service's containers with other names, and that add missing replicas. */
 function selectContainers(request: RunRequest, existing: readonly ContainerSummary[]): string[] {
   const { service, name = service, replicas } = request;
   const names = containerNames(request);

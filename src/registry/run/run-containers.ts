@@ -46,7 +46,7 @@ export interface RunResult {
 export interface RunPreview {
   readonly service: string;
   readonly changed: boolean;
-  /** What would be done. */
+  /** The steps that would be performed. */
   readonly plan: readonly string[];
 }
 
@@ -64,9 +64,9 @@ interface FailedStep {
 }
 
 /**
- * Plans to create missing containers and to start those that do not run; safe to repeat. No container is ever replaced:
- * if another one has one of the names, this rejects with `conflict`. Rejects with `engine-unavailable` if the image is
- * missing, and with `not-found` if the network is.
+ * Plans to create missing containers and to start stopped ones. Safe to repeat. No container is ever replaced: if a
+ * container with other settings has one of the names, this rejects with `conflict`. Rejects with `engine-unavailable`
+ * if the image is missing, and with `not-found` if the network is missing.
  */
 export async function planContainers(
   request: RunRequest,
@@ -108,8 +108,8 @@ function describeStep({ name, action }: RunStep, { files }: RunRequest): string[
 }
 
 /**
- * Applies the plan. A new container that cannot be started is removed again. If a container fails, rejects with the
- * cause if none runs, and with `partial` if some do.
+ * Applies the plan. A new container that cannot be started is removed again. If all containers fail, rejects with the
+ * cause. If only some fail, rejects with `partial`.
  */
 async function applyRun(request: RunRequest, plan: RunPlan, context: RunContext): Promise<RunResult> {
   const { engine, signal } = context;
@@ -199,8 +199,8 @@ interface NameTakenContext {
 }
 
 /**
- * The name was free a moment ago: another zkd may be running the same command. Uses its container if the settings
- * match.
+ * Uses the container that has just taken the name, if its settings match. Another zkd process may be running the same
+ * command.
  */
 async function adoptContainer(
   name: string,

@@ -23,15 +23,15 @@ export type ContainerSettings = Pick<
   | 'labels'
 >;
 
-/** The wanted containers, independent of network and ensemble. */
+/** The desired containers, independent of network and ensemble. */
 export interface DesiredApp {
   readonly service: string;
   /** The port that the program in the container listens on. */
   readonly port: number;
   readonly replicas: number;
-  /** Name of the containers. Default: the service's name and a number. */
+  /** The name of the containers. The default is the service's name and a number. */
   readonly name?: string | undefined;
-  /** Further variables for the connection string, besides {@link CONNECT_VARIABLE}. */
+  /** Additional variables for the connection string, besides {@link CONNECT_VARIABLE}. */
   readonly connectNames: readonly string[];
   /** Id of the instance in the registry. */
   readonly id?: string | undefined;
@@ -50,7 +50,7 @@ export interface RunRequest extends DesiredApp {
   /** How the caller identified the ensemble: the value of `--cluster` or `--connect`. */
   readonly ensemble: string;
   readonly owner?: Owner | undefined;
-  /** Written into each container before it starts, and into those that run. */
+  /** Files that are written into each container before it starts, and into those that are already running. */
   readonly files?: readonly FileEntry[] | undefined;
 }
 
@@ -96,7 +96,7 @@ export function checkRun({ service, name, replicas, id, connectNames, tags, cont
   }
 }
 
-/** The containers' names in order. */
+/** Returns the containers' names in order. */
 export function containerNames({
   service,
   name,
@@ -106,7 +106,7 @@ export function containerNames({
   return Array.from({ length: replicas }, (_, index) => `${name ?? service}-${index + 1}`);
 }
 
-/** The specification of the container with this name. */
+/** Returns the specification of the container with this name. */
 export function appContainer(request: RunRequest, name: string): ContainerSpec {
   const { connect, connectNames, container, network } = request;
   const connection = [CONNECT_VARIABLE, ...connectNames].map((variable) => [variable, connect] as const);
@@ -125,7 +125,7 @@ export function appContainer(request: RunRequest, name: string): ContainerSpec {
   };
 }
 
-/** The labels that the agent reads. */
+/** Returns the labels that the agent reads. */
 function registryLabels({
   service,
   port,
@@ -153,12 +153,12 @@ function registryLabels({
 }
 
 /**
- * Key of the connection string's digest. A different one is no conflict: members come and go, and those that stay still
- * answer.
+ * The key of the connection string's digest. A different connection string is not a conflict, because members come and
+ * go, and the remaining ones still respond.
  */
 export const CONNECTION_KEY = 'connection';
 
-/** The settings by the names of their flags; undefined for those not given. */
+/** Returns the settings by the names of their flags. Those that were not passed are undefined. */
 export function settingsOf(request: RunRequest): Readonly<Record<string, unknown>> {
   const {
     service,
@@ -203,7 +203,7 @@ export function settingsOf(request: RunRequest): Readonly<Record<string, unknown
   };
 }
 
-/** A digest of each setting that was given. */
+/** Returns a digest of each setting that was passed. */
 export function settingDigests(request: RunRequest): Record<string, string> {
   const settings = Object.entries(settingsOf(request)).filter(([, value]) => value !== undefined);
   return Object.fromEntries(settings.map(([name, value]) => [name, digest(value)]));
@@ -212,7 +212,9 @@ export function settingDigests(request: RunRequest): Record<string, string> {
 export const digest = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 
-/** Sorts the items, since their order does not matter. Undefined if there are none. */
+/**
+ * Returns the items as sorted JSON, so that their order does not affect a digest. Returns undefined if there are none.
+ */
 export function sortedItems(items: readonly unknown[] | undefined): unknown {
   return items === undefined || items.length === 0 ? undefined : items.map((item) => JSON.stringify(item)).sort();
 }

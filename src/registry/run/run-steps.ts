@@ -1,4 +1,6 @@
-/** Compares the containers of a `containers run` with those that exist, for its steps and conflicts. Pure. */
+/**
+ * Compares the desired containers of `containers run` with the existing ones, and finds the steps and conflicts. Pure.
+ */
 import { isUp, type ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { newerFormatError, parseStoredObject } from '../../runtime/stored-format.js';
@@ -11,20 +13,20 @@ export type RunAction = 'created' | 'started' | 'kept';
 /** The step for the container with this name. */
 export interface RunStep {
   readonly name: string;
-  /** Undefined if the container does not exist yet. */
+  /** The id of the container; undefined if it does not exist yet. */
   readonly id: string | undefined;
   readonly action: RunAction;
 }
 
 export interface RunPlan {
   readonly steps: readonly RunStep[];
-  /** Names of containers of the same series with a number above the replicas; they are left as they are. */
+  /** Names of the containers whose replica number is above the requested count. They are left unchanged. */
   readonly surplus: readonly string[];
   /** Names of containers with an old connection string. A container's environment cannot be changed. */
   readonly outdated: readonly string[];
 }
 
-/** Returns the containers that have one of the names, and other settings. */
+/** Returns the existing containers that have one of the desired names, but other settings. */
 export function findConflicts(request: RunRequest, existing: readonly ContainerSummary[]): Conflict[] {
   return containerNames(request)
     .flatMap((name) => existing.filter((container) => container.name === name))
@@ -42,7 +44,7 @@ export function findSurplus(request: RunRequest, existing: readonly ContainerSum
     .sort();
 }
 
-/** Plans to create missing containers and to start those that do not run. There must be no conflicts. */
+/** Plans to create missing containers and to start stopped ones. The caller must have ruled out conflicts. */
 export function planRun(request: RunRequest, existing: readonly ContainerSummary[]): RunPlan {
   const found = containerNames(request).map((name) => ({
     name,
@@ -62,7 +64,7 @@ export function planRun(request: RunRequest, existing: readonly ContainerSummary
 }
 
 /**
- * The action for a container with the wanted settings. A paused container is left alone, because somebody paused it.
+ * Returns the action for a container with the desired settings. A paused one is left alone, because that is deliberate.
  */
 export const actionFor = (container: Pick<ContainerSummary, 'state'>): RunAction =>
   isUp(container) ? 'kept' : 'started';
@@ -74,8 +76,8 @@ export interface Conflict {
 }
 
 /**
- * Returns no conflict if the container has the wanted settings. Throws `refused` if it has settings that this version
- * does not know, because they cannot be compared.
+ * Returns the conflict of a container, or an empty list if it has the desired settings. Throws `refused` if it has
+ * settings that this version does not know, because they cannot be compared.
  */
 export function conflictOf(
   request: RunRequest,
@@ -98,7 +100,7 @@ export function conflictOf(
   return differs.length > 0 ? [{ container: name, differs }] : [];
 }
 
-/** The error for conflicting containers, which are never removed or replaced automatically. */
+/** Returns the error for conflicting containers, which are never removed or replaced automatically. */
 export function nameConflictError(conflicts: readonly Conflict[], suggestions: readonly Suggestion[] = []): ZkdError {
   const lines = conflicts.map(({ container, differs }) =>
     differs === null

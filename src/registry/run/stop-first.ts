@@ -3,13 +3,15 @@ import { isUp, type ContainerSummary } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import type { RunPlan } from './run-steps.js';
 
-/** The order of the replacement that has created a container. Absent means `start-first`. */
+/**
+ * The label with the order of the replacement that created a container. If it is absent, the order was `start-first`.
+ */
 export const ORDER_LABEL = 'zkd.order';
 
-/** The name of a new container until the one that it replaces is gone. */
+/** Returns the name that a new container has until the one that it replaces is gone. */
 export const nextName = (name: string): string => `${name}.next`;
 
-/** Throws `conflict` if the plan would run a container beside a replacement that must run alone. */
+/** Throws `conflict` if the plan would start a container while its stop-first replacement is running. */
 export function checkNoneReplaced({ steps }: RunPlan, existing: readonly ContainerSummary[]): void {
   const stopFirstReplacements = existing.filter(
     (container) => isUp(container) && container.labels[ORDER_LABEL] === 'stop-first',

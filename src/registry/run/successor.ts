@@ -15,7 +15,10 @@ import { digest, sortedPairs } from './run-plan.js';
 /** Limits the search in {@link guessExplicitPairs}. */
 const MAX_GUESSES = 20_000;
 
-/** Rejects with `refused` if a newer zkd has created the container. */
+/**
+ * Returns the specification of a container like `old` with `image`. Rejects with `refused` if a newer zkd created
+ * `old`.
+ */
 export async function describeSuccessor(engine: Engine, old: ContainerSummary, image: string): Promise<ContainerSpec> {
   const digests = parseStoredObject(old.labels[RUN_LABEL] ?? '') ?? {};
   const newer = newerFormatError(
@@ -60,9 +63,9 @@ type Pairs = readonly (readonly [string, string])[];
 
 /** What a container has stored about `--env` or `--label`. */
 interface StoredFlag {
-  /** Undefined for a container of a release before 0.3.0. */
+  /** The names that were passed with the flag; undefined for a container of a release before 0.3.0. */
   readonly names: readonly string[] | undefined;
-  /** Undefined if the flag was not used. */
+  /** The digest of the flag's values; undefined if the flag was not used. */
   readonly digest: unknown;
   readonly isAddedByZkd: (name: string) => boolean;
 }
