@@ -25,7 +25,7 @@ export async function runAgentWithBalancers(
     connection: () => undefined,
   };
   const onOutage = (error: unknown): void =>
-    report('warning', `load balancers are not updated yet: ${messageOf(error)}`);
+    report('warning', `Cannot update the load balancers yet: ${messageOf(error)}`);
   let balancing: Promise<unknown> | undefined;
   // Once the reconciliation has started, it survives lost sessions, as the agent does. If it fails to start, it is
   // tried again the next time that the agent becomes the leader.

@@ -79,7 +79,7 @@ export function imageRequest(
     pull,
     signal,
     observer,
-    suggestions: ['The same command with --image REFERENCE'],
+    suggestions: ['Run the same command with --image REFERENCE'],
   };
 }
 
@@ -134,9 +134,9 @@ async function startBalancer(engine: Engine, id: string, publish: Publication | 
       });
     }
     if (!hasReason(error, 'port-taken') || !publish) throw error;
-    throw new ZkdError('conflict', `Port ${formatPublication(publish)} is taken`, {
+    throw new ZkdError('conflict', `Port ${formatPublication(publish)} is already in use`, {
       cause: error,
-      suggestions: ['Run the same command with another --publish'],
+      suggestions: ['Run the same command with a different --publish'],
       details: { reason: 'port-taken', address: publish.address, port: publish.port },
     });
   }

@@ -117,7 +117,7 @@ async function queryHaproxy(engine: Engine, { container }: Balancer): Promise<Ha
   if (container.state !== 'running') return unknown(`the container is ${container.state}`);
   try {
     const { running, memory, failedChecks } = await readStateAfterChecks(engine, container.id);
-    if (!running) return unknown('HAProxy does not answer');
+    if (!running) return unknown('HAProxy is not responding');
     const heldKeys = new Set(parseMemory(memory).flatMap(({ key, isHeld }) => (isHeld ? [key] : [])));
     const used = slotsInUse(running.slots);
     const held = used.filter((slot) => heldKeys.has(serverKey(slot))).length;

@@ -165,7 +165,9 @@ class Reconciler {
       if (!view || container.state !== 'running') return Infinity;
       const instances = findServiceInstances(view, creation.registry.root, creation.service);
       if (!instances)
-        throw new Error(`no permission to read the instances of "${creation.service}": the servers stay as they are`);
+        throw new Error(
+          `no permission to read the instances of "${creation.service}", so the servers are left unchanged`,
+        );
       const ended = this.#listStoppedServers();
       const synced = await syncBalancer(engine, {
         name,

@@ -18,7 +18,7 @@ export async function getBalancer(engine: Engine, nameOrService: string): Promis
   const names = [first, ...others].map(({ name }) => name);
   throw new ZkdError(
     'usage',
-    `Service "${nameOrService}" has several balancers, name one of them: ${names.join(', ')}`,
+    `Service "${nameOrService}" has several balancers; specify one of them: ${names.join(', ')}`,
     {
       details: { balancers: names },
     },
@@ -29,7 +29,7 @@ export async function getBalancer(engine: Engine, nameOrService: string): Promis
 export async function balancerNotFoundError(engine: Engine, name: string): Promise<ZkdError> {
   const container = await engine.findContainer(name);
   const newer = container && newerBalancerError(container);
-  const message = `There is no balancer "${name}" on this engine`;
+  const message = `Balancer "${name}" does not exist on this engine`;
   return newer ?? new ZkdError('not-found', message, { suggestions: [cmd`zkd lb ls`], details: { balancer: name } });
 }
 
@@ -48,7 +48,7 @@ export async function planRemoval(
 ): Promise<ChangePlan<void>> {
   const { name, container, creation } = balancer;
   if (isUp(container) && !options.force) {
-    throw new ZkdError('refused', `Balancer "${name}" still runs`, {
+    throw new ZkdError('refused', `Balancer "${name}" is still running`, {
       suggestions: [cmd`zkd lb rm ${name} --force`],
       details: { balancer: name, override: '--force' },
     });

@@ -46,7 +46,7 @@ function otherRegistryError({ name, creation }: Balancer): ZkdError {
     'not-found',
     `Balancer "${name}" follows another registry: ${describeRegistry(creation.registry)}`,
     {
-      suggestions: ['Select that one with --cluster or --connect'],
+      suggestions: ['Select that registry with --cluster or --connect'],
       details: { balancer: name },
     },
   );

@@ -74,7 +74,9 @@ export async function syncBalancer(engine: Engine, request: SyncRequest): Promis
     if (await applyWithHealthChecks(engine, request, decision, settings)) return synced;
   }
   const { name } = request;
-  throw new ZkdError('conflict', `Other processes keep changing balancer "${name}"`, { details: { balancer: name } });
+  throw new ZkdError('conflict', `Cannot update balancer "${name}": other processes keep changing it`, {
+    details: { balancer: name },
+  });
 }
 
 /** Returns what `syncBalancer` would change, without changing anything. */
@@ -210,7 +212,7 @@ async function apply(
 }
 
 function noResponseError(name: string): ZkdError {
-  return new ZkdError('failure', `HAProxy of balancer "${name}" does not answer`, {
+  return new ZkdError('failure', `HAProxy of balancer "${name}" is not responding`, {
     suggestions: [cmd`docker logs ${name}`],
     details: { balancer: name, reason: 'no-answer' },
   });

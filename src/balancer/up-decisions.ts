@@ -20,7 +20,7 @@ export function requireMatchingBalancer(container: ContainerSummary, { service, 
       details: { reason: 'name-taken', container: name },
     });
   const balancer = asBalancer(container);
-  if (!balancer) throw newerBalancerError(container) ?? conflict('not a balancer of zkd', ['--name NAME']);
+  if (!balancer) throw newerBalancerError(container) ?? conflict('not a zkd balancer', ['--name NAME']);
   const { creation } = balancer;
   const remedies = [cmd`zkd lb rm ${name} --force`, '--name NAME'];
   if (creation.service !== service) throw conflict(`the balancer of service "${creation.service}"`, remedies);
@@ -38,7 +38,7 @@ export function resolveCreationSettings(
   const old = existing?.creation;
   const desiredNetwork = explicit.network ?? old?.network ?? network;
   if (desiredNetwork === undefined) {
-    throw new ZkdError('usage', 'With --connect you also have to give the network of the servers: --network', {
+    throw new ZkdError('usage', '--connect requires --network, to name the network of the servers', {
       suggestions: ['--network NAME'],
     });
   }

@@ -35,7 +35,7 @@ export async function waitForHaproxy(
       if (!hasReason(error, 'not-running', 'no-answer')) throw error;
       if (!(await hasExited(engine, id))) return false;
       const lines = await readLogTail(engine, id);
-      const message = `HAProxy of balancer "${name}" stops right after its start: ${selectErrorLine(lines)}`;
+      const message = `HAProxy of balancer "${name}" exited right after starting: ${selectErrorLine(lines)}`;
       throw (
         findCustomLineError(lines.join('\n'), configuration) ??
         new ZkdError('failure', message, { cause: error, details: { balancer: name } })
@@ -44,7 +44,7 @@ export async function waitForHaproxy(
   };
   if (await waitUntil(isResponding, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal })) return;
   const errorLine = selectErrorLine(await readLogTail(engine, id));
-  const message = `HAProxy of balancer "${name}" does not answer within ${timeoutMs / 1000} s: ${errorLine}`;
+  const message = `HAProxy of balancer "${name}" did not respond within ${timeoutMs / 1000} s: ${errorLine}`;
   throw new ZkdError('timeout', message, { suggestions: [cmd`docker logs ${name}`], details: { balancer: name } });
 }
 
@@ -64,4 +64,4 @@ async function readLogTail(engine: Engine, id: string): Promise<string[]> {
 }
 
 const selectErrorLine = (lines: readonly string[]): string =>
-  lines.find((line) => line.includes('ALERT')) ?? lines.at(-1) ?? 'it has logged nothing';
+  lines.find((line) => line.includes('ALERT')) ?? lines.at(-1) ?? 'its log is empty';

@@ -54,7 +54,7 @@ export async function awaitServing(
     const problems = await runChecks(checks);
     const current = await engine.findContainer(id);
     if (current?.state !== 'running' || current.restarts > restarts) {
-      cause = current?.exitCode ? `it has ended with exit code ${current.exitCode}` : 'it has ended';
+      cause = current?.exitCode ? `it exited with code ${current.exitCode}` : 'it has exited';
       return 'exited';
     }
     const isHealthIgnored = current.labels[SERVICE_LABEL.health] === 'ignore';
@@ -84,7 +84,9 @@ async function selectChecks(
   const isUnchecked = mustAccept !== undefined && container.health === null && (await queryBalancers()).length === 0;
   const needsPort = isUnchecked && (await mustAccept());
   if (isUnchecked && !needsPort)
-    context.observer.warn(`${name} has no health check and no balancer here: zkd only sees that it runs`);
+    context.observer.warn(
+      `${name} has no health check and no balancer on this engine, so zkd can only check that it keeps running`,
+    );
   const stabilityMs = isUnchecked ? Math.min(STABILITY_PERIOD_MS, context.timeoutMs) : 0;
   return { instance, queryBalancers, needsPort, stableAt: performance.now() + stabilityMs };
 }
@@ -95,7 +97,7 @@ async function runChecks({ instance, queryBalancers, needsPort }: ReadinessCheck
   const problems = states.flatMap(({ state, balancer }) =>
     state === 'up' ? [] : `it ${BALANCER_PROBLEMS[state]} balancer "${balancer}"`,
   );
-  if (needsPort && !(await acceptsConnections(instance))) problems.push('it accepts no connection on its port');
+  if (needsPort && !(await acceptsConnections(instance))) problems.push('it does not accept connections on its port');
   return problems;
 }
 

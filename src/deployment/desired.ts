@@ -71,10 +71,14 @@ export const isSameRevision = (a: Revision, b: Revision): boolean =>
 export async function pinImage(engine: Engine, { spec, imageId }: Revision): Promise<ContainerSpec> {
   if (imageId === undefined || (await engine.findImage(spec.image))?.id === imageId) return spec;
   if (await engine.findImage(imageId)) return { ...spec, image: imageId };
-  throw new ZkdError('engine-unavailable', `The image that "${spec.name}" had as "${spec.image}" has been removed`, {
-    suggestions: [cmd`docker pull ${spec.image}`],
-    details: { reason: 'image-unavailable', image: spec.image, imageId },
-  });
+  throw new ZkdError(
+    'engine-unavailable',
+    `The version of image "${spec.image}" that "${spec.name}" used has been removed`,
+    {
+      suggestions: [cmd`docker pull ${spec.image}`],
+      details: { reason: 'image-unavailable', image: spec.image, imageId },
+    },
+  );
 }
 
 /**

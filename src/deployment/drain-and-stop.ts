@@ -27,7 +27,7 @@ export async function drainAndStop(
   const drain = await planDrain(id, context, 'replaced');
   await executeChange(drain, WITHIN_ROLLOUT).catch((error: unknown) => {
     if (!hasCode(error, 'timeout')) throw error;
-    observer.warn(`${messageOf(error)}; it is stopped now`);
+    observer.warn(`${messageOf(error)}; stopping it anyway`);
   });
   await stopWithTimeout(id, stopTimeoutMs, engine);
   for (const { path } of fixedRecords) await awaitRemoval(path, context);

@@ -84,10 +84,12 @@ async function readUsage(
 ): Promise<{ readonly isIdle: boolean; readonly description: string }> {
   const { container } = instance;
   const outdated = states.find(({ state }) => state !== 'absent');
-  if (outdated) return { isIdle: false, description: `balancer "${outdated.balancer}" has not let it go` };
+  if (outdated) return { isIdle: false, description: `balancer "${outdated.balancer}" has not removed it yet` };
   const connections = await readConnections(engine, container.id);
   if (!connections && states.length === 0)
-    observer.warn(`the connections of ${container.name} cannot be counted: it has no "cat", and no balancer here`);
+    observer.warn(
+      `The connections of ${container.name} cannot be counted: it has no "cat" command, and no balancer on this engine`,
+    );
   checkIdentified(instance, states);
   const ports = listServicePorts(instance);
   const countInContainer = connections?.filter(({ localPort }) => ports.includes(localPort)).length ?? 0;

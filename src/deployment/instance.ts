@@ -45,7 +45,7 @@ export async function findInstance(name: string, context: DeploymentContext): Pr
     session.sync('/'),
   ]);
   if (!container)
-    throw new ZkdError('not-found', `There is no container "${name}" on this engine`, {
+    throw new ZkdError('not-found', `Container "${name}" does not exist on this engine`, {
       suggestions: [cmd`zkd containers ls`],
       details: { container: name },
     });
@@ -57,7 +57,7 @@ export async function findInstance(name: string, context: DeploymentContext): Pr
   const services = listServices(container, registrations);
   const [path] = found.denied;
   if (registrations.length === 0 && path !== undefined)
-    throw new ZkdError('denied', `Cannot find the records of "${name}": access control denies reading "${path}"`, {
+    throw new ZkdError('denied', `Cannot find the records of "${name}": no permission to read "${path}"`, {
       details: { path },
     });
   if (registrations.length === 0) rejectOtherOwner(container, context);

@@ -64,9 +64,13 @@ export async function checkOrder(
   const id = old.labels[SERVICE_LABEL.id];
   const hasSameId = id !== undefined && id === spec.labels?.[SERVICE_LABEL.id];
   if (!port && !hasSameId) return;
-  const obstacle = port ? `port ${port.hostPort} of the host` : 'a fixed --id';
-  throw new ZkdError('refused', `Container "${old.name}" has ${obstacle}, so no new one can run beside it`, {
-    suggestions: ['--order stop-first, which interrupts the service until the new container is ready'],
-    details: { container: old.name },
-  });
+  const obstacle = port ? `host port ${port.hostPort}` : 'a fixed --id';
+  throw new ZkdError(
+    'refused',
+    `Container "${old.name}" uses ${obstacle}, so its replacement cannot run at the same time`,
+    {
+      suggestions: ['--order stop-first, which interrupts the service until the new container is ready'],
+      details: { container: old.name },
+    },
+  );
 }

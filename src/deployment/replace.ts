@@ -127,7 +127,9 @@ async function rollBackReplacement(
     if (order === 'start-first') return;
     const next = await engine.findContainer(id);
     if (next?.state === 'running')
-      observer.warn(`${old.name} is stopped, and ${name} runs unchecked: run the command again to finish`);
+      observer.warn(
+        `${old.name} is stopped, and ${name} is running but was not checked: run the command again to finish`,
+      );
     else await revertStopFirst(replacement, id, { ...context, signal: new AbortController().signal });
   };
   const description = order === 'stop-first' ? `put ${old.name} back into service` : `remove container ${name}`;

@@ -53,7 +53,7 @@ export class Replacements {
       text: order === 'stop-first' ? `replace ${old.name} (stop it first${reason})` : `replace ${old.name}`,
       run: async () => {
         if (order === 'stop-first' && isUp(old))
-          observer.warn(`${old.name} is unavailable until its replacement is ready: it stops first${reason}`);
+          observer.warn(`${old.name} is unavailable until its replacement is ready: it is stopped first${reason}`);
         const verify = (next: ContainerDetails | undefined): Promise<void> => this.verify(next);
         const replacement = { old, spec, runningNextId, order, stopTimeoutMs, verify };
         const { id, restarts } = await replaceContainer(replacement, this.#context);

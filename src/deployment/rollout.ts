@@ -54,7 +54,7 @@ export async function planRollout(
     preview: () => report(planned),
     async apply() {
       const leasePath = `/zkd/rollouts/${encodeName(engineId)}/${encodeName(service)}`;
-      const onWait = (holder: string): void => observer.warn(`waiting for another rollout: ${holder}`);
+      const onWait = (holder: string): void => observer.warn(`Waiting for another rollout: ${holder}`);
       await acquireLease(session, leasePath, signal, onWait);
       const chosenImage = image === undefined ? undefined : await chooseImage(engine, imageRequest);
       // Plan again: the pull, or the rollout that held the lease, may have changed which containers are up to date.
@@ -97,11 +97,15 @@ async function runSteps(steps: readonly Step[], signal: AbortSignal): Promise<vo
     await run().catch((error: unknown) => {
       if (!(error instanceof ZkdError) || signal.aborted) throw error;
       const { code, message, suggestions, details } = error;
-      throw new ZkdError(code, `${message}\nThe rollout has stopped. Not done: ${plan.slice(index).join('; ')}`, {
-        cause: error,
-        suggestions,
-        details,
-      });
+      throw new ZkdError(
+        code,
+        `${message}\nThe rollout has stopped. Remaining steps: ${plan.slice(index).join('; ')}`,
+        {
+          cause: error,
+          suggestions,
+          details,
+        },
+      );
     });
   }
 }

@@ -82,7 +82,7 @@ export async function findServiceContainers(service: string, context: ScopeConte
     .map((container) => explainSkip(container, context));
   if (own.length > 0) return { own, skipped };
   const scopeDescription = all.length > 0 ? 'for this ensemble and root' : 'on this engine';
-  const message = `Service "${service}" has no container of "zkd containers run" ${scopeDescription}`;
+  const message = `Service "${service}" has no container created by "zkd containers run" ${scopeDescription}`;
   throw new ZkdError('not-found', [message, ...skipped.map((line) => `  ${line}`)].join('\n'), {
     suggestions: [cmd`zkd containers ls`],
     details: { service },
@@ -113,7 +113,7 @@ async function selectRegistered(
   const connections = [...new Set(registered.map(({ env }) => env[CONNECT_VARIABLE]))];
   if (connections.length <= 1) return candidates.filter(({ env }) => connections.includes(env[CONNECT_VARIABLE]));
   throw new ZkdError('refused', `The containers of service "${service}" may belong to different ensembles`, {
-    suggestions: ['Use --connect with one of the addresses that "containers run" was given for them'],
+    suggestions: ['Use --connect with one of the addresses that were passed to "containers run"'],
     details: { service, connections },
   });
 }

@@ -126,7 +126,7 @@ function scriptError(container: string, { exitCode, stdout, stderr }: ExecResult
   if (/perl.*(not found|no such file)/i.test(text)) {
     return new ZkdError(
       'failure',
-      `The image of container "${container}" has no perl, which zkd needs to control HAProxy`,
+      `The image of container "${container}" does not contain Perl, which zkd needs to control HAProxy`,
       {
         suggestions: [
           'Use a Debian-based image with --image, such as haproxy:2.6 or zkd/haproxy:2.6 (not an Alpine image)',
@@ -136,7 +136,7 @@ function scriptError(container: string, { exitCode, stdout, stderr }: ExecResult
     );
   }
   const lastLine = text.split('\n').at(-1) ?? '';
-  const cause = lastLine === '' ? `exit ${exitCode}` : lastLine;
+  const cause = lastLine === '' ? `the script exited with code ${exitCode}` : lastLine;
   // The reason lets callers try again, because the container may just be stopping.
   return new ZkdError('failure', `zkd cannot control HAProxy in container "${container}": ${cause}`, {
     details: { ...details, reason: 'no-answer' },

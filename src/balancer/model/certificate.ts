@@ -35,9 +35,9 @@ export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certif
   if (chain.length === 0) {
     throw new ZkdError(
       'usage',
-      `There is no certificate in ${file.path}: a PEM file has "-----BEGIN CERTIFICATE-----"`,
+      `No certificate was found in ${file.path}: expected a PEM file with "-----BEGIN CERTIFICATE-----"`,
       {
-        suggestions: [`openssl x509 -inform der -in ${file.path} -out FILE, if it is in the binary form`],
+        suggestions: [`Convert a DER file with: openssl x509 -inform der -in ${file.path} -out FILE`],
       },
     );
   }
@@ -45,10 +45,7 @@ export function parseCertificate(file: PemFile, keyFile: PemFile = file): Certif
   // HAProxy expects the server's certificate first, followed by the CA certificates.
   const leaf = chain.find((certificate) => certificate.checkPrivateKey(key));
   if (!leaf)
-    throw new ZkdError(
-      'usage',
-      `The private key in ${keyFile.path} does not belong to the certificate in ${file.path}`,
-    );
+    throw new ZkdError('usage', `The private key in ${keyFile.path} does not match the certificate in ${file.path}`);
   const certificates = [leaf, ...chain.filter((other) => other !== leaf)].map(String).join('');
   const digest = createHash('sha256').update(certificates).digest('hex').slice(0, 16);
   return {
@@ -77,16 +74,20 @@ function parsePrivateKey(file: PemFile): KeyObject {
   if (pem === undefined) {
     throw new ZkdError(
       'usage',
-      `There is no private key in ${file.path}: a PEM file has "-----BEGIN PRIVATE KEY-----"`,
+      `No private key was found in ${file.path}: expected a PEM file with "-----BEGIN PRIVATE KEY-----"`,
       {
         suggestions: ['--certificate-key FILE'],
       },
     );
   }
   if (pem.includes('ENCRYPTED')) {
-    throw new ZkdError('usage', `The private key in ${file.path} needs a password, which HAProxy cannot ask for`, {
-      suggestions: [`openssl pkey -in ${file.path} -out FILE`],
-    });
+    throw new ZkdError(
+      'usage',
+      `The private key in ${file.path} is encrypted, and HAProxy cannot prompt for its password`,
+      {
+        suggestions: [`openssl pkey -in ${file.path} -out FILE`],
+      },
+    );
   }
   try {
     return createPrivateKey(pem);

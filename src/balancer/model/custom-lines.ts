@@ -35,16 +35,15 @@ export function parseCustomLines(file: string): CustomLine[] {
     const [keyword = '', argument = '#'] = text.split(/\s+/);
     const sectionStart = SECTIONS.find((name) => name === keyword);
     if (sectionStart) {
-      if (!argument.startsWith('#')) throw lineError(`write "${keyword}" without a name: a balancer has only one`);
+      if (!argument.startsWith('#'))
+        throw lineError(`write "${keyword}" without a name, because a balancer has only one such section`);
       section = sectionStart;
     } else if (section === undefined || OTHER_SECTIONS.test(keyword)) {
-      throw lineError(
-        'only lines for "global", "defaults", "frontend" and "backend" can be added, each below that word',
-      );
+      throw lineError('lines can be added only below the section names "global", "defaults", "frontend" and "backend"');
     } else if (section === 'global' && PROCESS_DIRECTIVES.test(`${keyword} ${argument}`)) {
-      throw lineError(`remove "${keyword}": zkd itself sets how HAProxy runs in its container`);
+      throw lineError(`remove "${keyword}", because zkd controls how HAProxy runs in its container`);
     } else if (/^server(-template)?$/.test(keyword) && /^s\d*$/.test(argument)) {
-      throw lineError(`zkd itself has servers with the name "${argument}"`);
+      throw lineError(`the server name "${argument}" is reserved for zkd`);
     } else {
       lines.push({ section, number: index + 1, text });
     }
@@ -52,7 +51,7 @@ export function parseCustomLines(file: string): CustomLine[] {
   return lines;
 }
 
-const describeLine = (line: number): string => `Line ${line} of the file for --haproxy-config`;
+const describeLine = (line: number): string => `Line ${line} of the --haproxy-config file`;
 
 /** Formats the custom lines of a section. Each one is preceded by a comment with its number in the user's file. */
 export const formatCustomLines = (lines: readonly CustomLine[], section: Section): string[] =>

@@ -1,7 +1,7 @@
 /** Defines all names, labels and paths that belong to a balancer. Pure. */
 import { createHash } from 'node:crypto';
-import { ZkdError } from '../../errors.js';
 import { joinPath } from '../../zookeeper/index.js';
+import { invalidValue } from '../../errors.js';
 
 /** Version of the label and file formats. zkd does not touch balancers with another version. */
 export const SCHEMA = '1';
@@ -59,10 +59,7 @@ export function containerNameOf(service: string): string {
 
 export function parseContainerName(input: string): string {
   if (CONTAINER_NAME.test(input)) return input;
-  throw new ZkdError(
-    'usage',
-    `Invalid container name ${JSON.stringify(input)}: give at least two characters, only letters, digits, "_", "." and "-"`,
-  );
+  throw invalidValue('Container name', input, 'at least two characters, and only letters, digits, "_", "." and "-"');
 }
 
 /** Returns the path of the lease in the registry that serializes concurrent `lb up` commands for one balancer. */

@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import type { ContainerSummary, Labels } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 import { parseStoredObject } from '../../runtime/stored-format.js';
 import { isCertificateSummary, type CertificateSummary } from './certificate.js';
 import { isCustomLineList, type CustomLine } from './custom-lines.js';
@@ -94,7 +94,7 @@ export function parsePublication(input: string): Publication {
   const port = Number(digits);
   const isValidAddress = bracketed === undefined ? isIP(address) === 4 : isIP(address) === 6;
   if (digits === '' || !isValidAddress || port < 1 || port > 65_535) {
-    throw new ZkdError('usage', `Cannot publish ${JSON.stringify(input)}: give PORT (on 127.0.0.1) or ADDRESS:PORT`);
+    throw new ZkdError('usage', `Cannot publish ${JSON.stringify(input)}: use PORT (on 127.0.0.1) or ADDRESS:PORT`);
   }
   return { address, port };
 }
@@ -108,21 +108,18 @@ export const formatPublication = ({ address, port }: Publication): string =>
  */
 export function parseNetwork(input: string): string {
   if (input !== 'host' && input !== 'none' && !input.startsWith('container:')) return input;
-  throw new ZkdError('usage', `A balancer cannot use network "${input}": give the network of the servers`);
+  throw new ZkdError('usage', `A balancer cannot use network "${input}": use the network of the servers`);
 }
 
 /** Validates the path of the health check. Accepts only paths that need no escaping in HAProxy's configuration. */
 export function parseCheckPath(input: string): string {
   if (/^\/[\w\-./~%!$&*+,;=:@?]*$/.test(input) && input.length <= 1024) return input;
-  throw new ZkdError(
-    'usage',
-    `Invalid path ${JSON.stringify(input)}: give a path such as /health, encoded as in a URL`,
-  );
+  throw invalidValue('Path', input, 'a URL-encoded path such as /health');
 }
 
 export function parseCheckHost(input: string): string {
   if (/^[\w.-]{1,253}(:\d{1,5})?$/.test(input)) return input;
-  throw new ZkdError('usage', `Invalid host name ${JSON.stringify(input)}: give a name such as shop.example`);
+  throw invalidValue('Host name', input, 'a name such as shop.example');
 }
 
 const STATUS = '[1-5]\\d\\d(?:-[1-5]\\d\\d)?';
@@ -134,10 +131,7 @@ export function parseCheckStatus(input: string): string {
     return low <= high;
   };
   if (STATUS_LIST.test(input) && input.split(',').every(isOrdered)) return input;
-  throw new ZkdError(
-    'usage',
-    `Invalid status codes ${JSON.stringify(input)}: give codes and ranges such as 200-299,401`,
-  );
+  throw invalidValue('Status list', input, 'codes and ranges such as 200-299,401');
 }
 
 export function balancerLabels(settings: CreationSettings): Labels {
@@ -173,7 +167,7 @@ const SETTINGS_PREFIX = '# zkd ';
 
 /** Formats the comment line of HAProxy's configuration that stores the settings. */
 export function liveSettingsLine(settings: LiveSettings): string {
-  // Lines of the section "global" are stored separately: earlier releases would drop all custom lines if they found one.
+  // "global" lines are stored separately, because earlier releases would drop all custom lines if they found one.
   const globalLines = settings.furtherLines.filter(({ section }) => section === 'global');
   const otherLines = settings.furtherLines.filter(({ section }) => section !== 'global');
   const stored = { ...settings, furtherLines: otherLines, ...(globalLines.length > 0 && { globalLines }) };

@@ -32,7 +32,7 @@ A "containers register" that keeps one of these records ends with exit code 3. A
 
   async run(): Promise<DeregisterResult> {
     const { args, flags } = await this.parse(ContainersDeregister);
-    if (args.instance === '') throw new ZkdError('usage', 'The name is empty: give a container, or SERVICE/ID');
+    if (args.instance === '') throw new ZkdError('usage', 'The name is empty: pass a container or SERVICE/ID');
     const removed = await this.inSession(flags, async (session) =>
       this.execute(await planDeregistration(session, flags.root, args.instance)),
     );

@@ -9,11 +9,11 @@ interface DiffResult {
 }
 
 const DESCRIPTIONS: Readonly<Record<Drift['kind'], string>> = {
-  unregistered: 'runs, but is not registered',
-  gone: 'is registered, but its container does not run any more',
+  unregistered: 'is running, but is not registered',
+  gone: 'is registered, but its container is no longer running',
   unhealthy: 'is registered, but not healthy',
   duplicate: 'is registered more than once',
-  different: 'is registered with a wrong address or port',
+  different: 'is registered with the wrong address or port',
   invalid: 'has a record that cannot be used',
 };
 
@@ -54,7 +54,7 @@ Records of other engines are compared only with each other.`;
     const rules = { advertise, isExplicit, network, root, cluster, hostAddress, tags: [], payload: 'none' } as const;
     const { drift, problems, denied } = await this.inSession(flags, (session) => readDrift(session, engine, rules));
     for (const { container, problem } of problems) this.printWarning(`${container}: ${problem}`);
-    for (const path of denied) this.printWarning(`"${path}" is not compared: access control denies reading it`);
+    for (const path of denied) this.printWarning(`"${path}" was not compared: no permission to read it`);
     if (denied.length > 0) this.setExitCode('partial');
     if (drift.length > 0) this.setExitCode('negative');
     this.printReport(drift.length === 0 ? ['no drift'] : drift.map((difference) => this.#formatLine(difference)));

@@ -25,7 +25,7 @@ function parseInstance(input: string): readonly [InstanceName, ...InstanceName[]
     id: input.slice(index + 1),
   }));
   if (first) return [first, ...others];
-  throw new ZkdError('usage', `${JSON.stringify(input)} is not an instance: use SERVICE/ID`, {
+  throw new ZkdError('usage', `${JSON.stringify(input)} is not an instance name: use SERVICE/ID`, {
     suggestions: [cmd`zkd containers ls -o name`],
   });
 }

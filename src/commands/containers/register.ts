@@ -110,7 +110,10 @@ An existing record of the same container is replaced. If the record belongs to a
   ): Promise<void> {
     const held = holdNode(session, path, (isConnected) => {
       if (isConnected) this.printInfo('Connected again');
-      else this.printWarning('the connection is lost; the record is removed unless the connection returns in time');
+      else
+        this.printWarning(
+          'The connection was lost; the record will be removed unless the connection is restored in time',
+        );
     });
     const controller = new AbortController();
     const stop = (): void => controller.abort();
@@ -123,6 +126,6 @@ An existing record of the same container is replaced. If the record belongs to a
       void markHandled(held);
     }
     signal.throwIfAborted();
-    this.printInfo(`Container "${container}" has ended; its record is removed`);
+    this.printInfo(`Container "${container}" has exited, so its record is removed`);
   }
 }

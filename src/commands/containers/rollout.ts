@@ -65,7 +65,7 @@ After an interruption, run the command again. A second rollout of the service wa
     const changes = await settingChanges(flags, this.hasChildSeparator ? this.childArgv : undefined, this.context.env);
     const isUpdate = image !== undefined || replicas !== undefined || changedSettings(changes).length > 0;
     if (undo && (isUpdate || name !== undefined))
-      throw new ZkdError('usage', '--undo cannot be combined with --image, --name or a setting');
+      throw new ZkdError('usage', '--undo cannot be used with --image, --name or a setting');
     if (!undo && !isUpdate)
       throw new ZkdError(
         'usage',

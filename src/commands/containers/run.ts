@@ -32,6 +32,7 @@ import { cmd } from '../../runtime/text/suggestion.js';
 import { formatConnectString, type ZooKeeperSession } from '../../zookeeper/index.js';
 import { isLoopback } from '../../runtime/loopback.js';
 import { step } from '../../runtime/step-observer.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 type AppFlags = AppFlagValues & {
   readonly service: string;
@@ -165,8 +166,8 @@ With --connect, you have to give --network, too.`;
   ): Promise<void> {
     const observer = await this.observer();
     const signal = this.interruption();
-    const stepName = `wait for ${containers.length} registrations of ${service}`;
-    const onWait = (missing: number): void => observer.update(stepName, `${missing} to come`);
+    const stepName = `wait for ${formatCount(containers.length, 'registration')} of ${service}`;
+    const onWait = (missing: number): void => observer.update(stepName, `${missing} remaining`);
     const request = { root, service, containers: containers.map(({ id }) => id), timeoutMs, signal, onWait };
     await step({ observer, signal }, stepName, () => unlessAborted(awaitRegistered(session, engine, request), signal));
   }
@@ -193,12 +194,12 @@ With --connect, you have to give --network, too.`;
     if (cluster === undefined) {
       const connect = flags.connect ? formatConnectString(flags.connect) : '';
       if (explicitNetwork === undefined) {
-        throw new ZkdError('usage', 'With a connection string, give the network, too: --network', {
+        throw new ZkdError('usage', '--connect requires --network', {
           suggestions: ['--network NAME'],
         });
       }
       if (flags.connect?.servers.some(({ host }) => isLoopback(host)))
-        this.printWarning(`inside a container, ${connect} is that container itself`);
+        this.printWarning(`Inside a container, ${connect} refers to that container itself, not to this machine`);
       this.setTargetName(connect);
       return { network: explicitNetwork, connect, ensemble: connect, owner: { root: flags.root } };
     }

@@ -35,8 +35,8 @@ After a lost connection, the command reports how the registry differs from befor
         view: () => this.engineView(flags),
         onRegistered: ({ length }) => this.printInfo(`Watching: ${length} registered`),
         onConnection: (isConnected) =>
-          this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; waiting for it to return'),
-        onDenied: (denied) => this.printWarning(`"${denied}" is not watched: access control denies reading it`),
+          this.printInfo(isConnected ? 'Connected again' : 'The connection was lost; trying to reconnect'),
+        onDenied: (denied) => this.printWarning(`"${denied}" is not watched: no permission to read it`),
       },
     );
     await this.stream(async () => {

@@ -24,7 +24,7 @@ export default class LbLs extends ZkdCommand<LsResult> {
     const style = this.style.stdout;
     await this.printList(balancers, { balancers }, balancerList(style), flags.output);
     this.explainIfEmpty(balancers, {
-      explanation: 'This engine has no load balancer of zkd',
+      explanation: 'This engine has no zkd load balancers',
       next: cmd`zkd lb up SERVICE --publish 127.0.0.1:8080`,
     });
     return { balancers };

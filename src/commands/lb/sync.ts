@@ -116,7 +116,7 @@ With --dry-run the command shows the changes of one pass and ends, also with --w
       failed: (name, error) => this.printWarning(`${name}: ${messageOf(error)}`),
       recovered: (name) => this.printInfo(`${name}: recovered`),
       connection: (isConnected) =>
-        this.printInfo(isConnected ? 'Connected again' : 'The connection is lost; the servers stay as they are'),
+        this.printInfo(isConnected ? 'Connected again' : 'The connection was lost; the servers are left unchanged'),
     };
   }
 }

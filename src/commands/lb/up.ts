@@ -155,7 +155,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     const { networksToJoin, ...result } = outcome;
     const { balancer } = result;
     if (flags.slots !== undefined && flags.slots < balancer.slots)
-      this.printWarning(`the balancer keeps its ${balancer.slots} slots: their number can only grow`);
+      this.printWarning(`The balancer keeps its ${balancer.slots} slots, because their number can only grow`);
     this.#warnAboutIneffectiveFlags(explicitFlags, balancer);
     if (certificate === undefined) this.#warnAboutExpiry(balancer.certificate);
     for (const other of networksToJoin) this.#warnAboutNetwork(other);
@@ -170,13 +170,13 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
 
   #warnAboutNetwork(network: string): void {
     this.printWarning(
-      `the servers are on network "${network}", and the balancer is not: repeat this with --network ${network}`,
+      `The servers are on network "${network}", but the balancer is not: run the command again with --network ${network}`,
     );
   }
 
   #warnAboutExpiry(certificate: UpResult['balancer']['certificate'] | undefined): void {
     const warning = certificate && expiryWarning(certificate);
-    if (warning) this.printWarning(warning);
+    if (warning) this.printWarning(warning.charAt(0).toUpperCase() + warning.slice(1));
   }
 
   /** Warns about explicit flags that have no effect with the balancer's other settings. */
@@ -199,7 +199,7 @@ A dry run starts nothing, so it does not detect a port that is in use, or a line
     for (const address of servers.leftOut)
       this.printWarning(`"${address}" is registered, but the balancer cannot use this address`);
     if (failedChecks.length > 0) this.printWarning(renderFailedChecks(failedChecks));
-    if (total === 0) this.printWarning(`service "${service}" has no available instance yet`);
+    if (total === 0) this.printWarning(`Service "${service}" has no available instance yet`);
     if (servers.how === 'reload') this.print(renderSynced(name, servers, style));
     const changes = changed ? plan.join(', ') : 'nothing to do';
     this.summarize(`${style.strong(name)}: ${changes}`);

@@ -32,7 +32,7 @@ export class AgentLog {
   }
 
   reportStandby(engineName: string, leader: string): void {
-    const message = `Another agent registers the containers of ${engineName}: ${leader}; standing by`;
+    const message = `Another agent (${leader}) is registering the containers of ${engineName}; standing by`;
     this.#write({ level: 'info', event: 'standing-by', message });
   }
 
@@ -72,13 +72,13 @@ export class AgentLog {
 
   /** Reports that the retried requests have succeeded. */
   reportRecovery(): void {
-    this.#write({ level: 'info', event: 'connection', message: 'ZooKeeper answers again' });
+    this.#write({ level: 'info', event: 'connection', message: 'ZooKeeper is responding again' });
   }
 
   reportConnection(isConnected: boolean): void {
     const message = isConnected
       ? 'Connected again'
-      : 'The connection to ZooKeeper is lost; the records are removed unless it returns in time';
+      : 'The connection to ZooKeeper was lost; the records will be removed unless it is restored in time';
     this.#write({ level: isConnected ? 'info' : 'warning', event: 'connection', message });
   }
 
@@ -86,8 +86,8 @@ export class AgentLog {
   reportEngine(problem: string | undefined): void {
     const message =
       problem === undefined
-        ? 'The engine answers again'
-        : `${problem}; the records stay as they are until it answers again`;
+        ? 'The engine is responding again'
+        : `${problem}; the records are left unchanged until it responds again`;
     this.#write({ level: problem === undefined ? 'info' : 'warning', event: 'engine', message });
   }
 

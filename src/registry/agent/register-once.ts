@@ -56,7 +56,7 @@ export async function previewAgent(
   if (holder === undefined)
     return reconcileOnce(rules, { engine, session, identity }, { mode: 'ephemeral', dryRun: true });
   const records = await readAgentRecords(session, rules.root, identity.id);
-  const note = `another agent registers the containers of ${identity.name}: ${holder}; this one would stand by`;
+  const note = `Another agent (${holder}) is registering the containers of ${identity.name}; this one would stand by`;
   return { changes: [], registered: records.length, problems: [], notes: [note] };
 }
 
@@ -100,7 +100,7 @@ async function reconcileOnce(
 }
 
 function agentConflictError({ id, name }: EngineIdentity, agent: string): ZkdError {
-  return new ZkdError('conflict', `An agent registers the containers of ${name} already: ${agent}`, {
+  return new ZkdError('conflict', `An agent (${agent}) is already registering the containers of ${name}`, {
     details: { engine: id, agent },
   });
 }

@@ -82,14 +82,14 @@ export async function planRegistration(
 async function findRunning(engine: Engine, name: string): Promise<ContainerDetails> {
   const container = await engine.findContainer(name);
   if (!container)
-    throw new ZkdError('not-found', `There is no container "${name}"`, {
+    throw new ZkdError('not-found', `Container "${name}" does not exist`, {
       suggestions: [cmd`docker ps --all`],
       details: { container: name },
     });
   if (container.state === 'running') return container;
   throw new ZkdError(
     'conflict',
-    `Container "${container.name}" is ${container.state}: only one that runs can be registered`,
+    `Container "${container.name}" is ${container.state}: only a running container can be registered`,
     {
       suggestions: [cmd`docker start ${container.name}`],
       details: { container: container.name, state: container.state },
@@ -190,14 +190,10 @@ export async function planDeregistration(
   const paths = instances.filter(isSelected).map(({ path }) => path);
   const [deniedPath] = denied;
   if (paths.length === 0 && deniedPath !== undefined) {
-    throw new ZkdError(
-      'denied',
-      `Cannot find the records of "${target}": access control denies reading "${deniedPath}"`,
-      {
-        suggestions: ['Give credentials with --auth-file or ZKD_AUTH'],
-        details: { path: deniedPath },
-      },
-    );
+    throw new ZkdError('denied', `Cannot find the records of "${target}": no permission to read "${deniedPath}"`, {
+      suggestions: ['Pass credentials with --auth-file or ZKD_AUTH'],
+      details: { path: deniedPath },
+    });
   }
   if (paths.length === 0) {
     throw new ZkdError('not-found', `Nothing is registered for "${target}"`, {

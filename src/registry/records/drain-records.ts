@@ -107,7 +107,7 @@ function checkDrainable(registrations: readonly Registration[]): void {
   if (undrainable)
     throw new ZkdError(
       'refused',
-      `Record "${undrainable.path}" has the format of ${undrainable.format}, which cannot say "out of service"`,
+      `Record "${undrainable.path}" cannot be drained: its format (${undrainable.format}) has no "out of service" state`,
       { details: { path: undrainable.path } },
     );
 }

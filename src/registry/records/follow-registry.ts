@@ -81,7 +81,7 @@ class RegistryCache {
       else this.#instances.delete(event.path);
       this.#markChanged();
     }
-    throw new Error('watching a tree has no end');
+    throw new Error('The watch of the registry ended unexpectedly');
   }
 
   /** Resolves when something has changed since the last view. */

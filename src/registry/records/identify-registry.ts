@@ -27,7 +27,7 @@ export async function findRegistryId(session: ZooKeeperSession): Promise<string 
     if (hasReason(error, 'no-node')) return undefined;
     throw error;
   }
-  throw new ZkdError('conflict', `"${REGISTRY_ID_PATH}" does not hold the id of a registry`, {
+  throw new ZkdError('conflict', `"${REGISTRY_ID_PATH}" does not contain a valid registry id`, {
     suggestions: [cmd`zkd znode get ${REGISTRY_ID_PATH}`],
     details: { path: REGISTRY_ID_PATH },
   });
@@ -50,7 +50,7 @@ async function readAfterSync(session: ZooKeeperSession): Promise<string> {
   await session.sync(REGISTRY_ID_PATH);
   const id = await findRegistryId(session);
   if (id !== undefined) return id;
-  throw new ZkdError('conflict', `"${REGISTRY_ID_PATH}" is created and removed again and again`, {
+  throw new ZkdError('conflict', `"${REGISTRY_ID_PATH}" was removed by another client right after it was created`, {
     details: { path: REGISTRY_ID_PATH },
   });
 }

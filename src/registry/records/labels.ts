@@ -128,7 +128,7 @@ export function servicesOf(container: LabelledContainer, rules: LabelRules): Des
 
 /** Returns the warning that is shown wherever the Spring payload is requested. */
 export const springPayloadWarning = (service: string): string =>
-  `Curator clients without Spring Cloud cannot read the records of "${service}", because these have the Spring payload`;
+  `Curator clients without Spring Cloud cannot read the records of "${service}", because they have the Spring payload`;
 
 interface ZkdLabels {
   readonly service: string | undefined;

@@ -170,7 +170,7 @@ export function parseRecord(path: string, data: Buffer): ServiceRecord {
   if ('registrationTimeUTC' in parsed || 'serviceType' in parsed) return parseCurator(path, parsed, 'curator');
   if ('IP' in parsed && 'PublicPort' in parsed) return parseRegistrator(node, parsed);
   if ('host' in parsed && 'port' in parsed) return parseNerve(node, parsed);
-  return unknownRecord(node, 'has the fields of no known format');
+  return unknownRecord(node, 'does not match any known format');
 }
 
 /** Parses a JSON object. Returns a description of the problem if the text is not one. */

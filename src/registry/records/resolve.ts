@@ -69,7 +69,7 @@ function pickByPosition(usable: readonly AddressedRegistration[], position: numb
 }
 
 function noUsableInstanceError(service: string, count: number): ZkdError {
-  const reason = count === 0 ? 'nothing is registered' : `none of ${count} registered is healthy`;
+  const reason = count === 0 ? 'nothing is registered' : `none of the registered instances (${count}) is healthy`;
   return new ZkdError('not-found', `Service "${service}" has no usable instance: ${reason}`, {
     details: { service, registered: count },
     suggestions: [cmd`zkd containers ls`],

@@ -34,7 +34,7 @@ interface Cause {
   readonly text: string;
 }
 
-const WAITING_FOR_FILE: Cause = { kind: 'configuration', text: 'waits for its file from "zkd config sync"' };
+const WAITING_FOR_FILE: Cause = { kind: 'configuration', text: 'is waiting for its file from "zkd config sync"' };
 
 interface UnregisteredContainer {
   readonly container: string;
@@ -104,7 +104,7 @@ async function notRegisteredError(
   );
   const reason = hasExited
     ? 'cannot all be registered'
-    : `are not all registered within ${formatDurationMs(timeoutMs)}`;
+    : `were not all registered within ${formatDurationMs(timeoutMs)}`;
   return new ZkdError('timeout', [`The containers of service "${service}" ${reason}`, ...lines].join('\n'), {
     suggestions: [...(hasNoRecord ? [cmd`zkd containers agent`] : []), cmd`zkd containers ls ${service}`],
     details: { service, lacking: unregistered },
@@ -117,13 +117,13 @@ function causeOf(
   path: string,
   takenIds: ReadonlySet<string>,
 ): Cause {
-  if (!container) return { kind: 'container', text: 'is gone' };
+  if (!container) return { kind: 'container', text: 'has been removed' };
   const problem = findContainerProblem(container);
   if (problem !== undefined) return { kind: 'container', text: problem };
   const id = container.labels[SERVICE_LABEL.id];
   if (!record && id !== undefined && takenIds.has(id))
     return { kind: 'record', text: `another instance is registered as ${path}/${encodeName(id)}` };
-  if (!record) return { kind: 'no-record', text: `no record of it below ${path}: is an agent running?` };
+  if (!record) return { kind: 'no-record', text: `has no record below ${path}: is an agent running?` };
   if (record.drained) return { kind: 'record', text: 'is drained' };
   const reason = record.problem ?? 'it is marked as out of service, or another container has its address';
   return { kind: 'record', text: `its record ${record.path} cannot be used: ${reason}` };

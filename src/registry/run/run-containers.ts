@@ -81,11 +81,11 @@ export async function planContainers(
   checkNoneReplaced(plan, existing);
   if (plan.surplus.length > 0)
     context.observer.warn(
-      `more containers exist than asked for (${request.replicas}); not changed: ${plan.surplus.join(', ')}`,
+      `More containers exist than the ${request.replicas} requested; left unchanged: ${plan.surplus.join(', ')}`,
     );
   if (plan.outdated.length > 0) {
     context.observer.warn(
-      `old connection string in ${plan.outdated.join(', ')}; the ensemble is at ${request.connect} now`,
+      `The connection string in ${plan.outdated.join(', ')} is out of date; the ensemble is now at ${request.connect}`,
     );
   }
   await checkNetwork(request, plan, engine);
@@ -136,7 +136,7 @@ async function applyRun(request: RunRequest, plan: RunPlan, context: RunContext)
 async function checkNetwork({ network }: RunRequest, { steps }: RunPlan, engine: Engine): Promise<void> {
   if (steps.every(({ action }) => action === 'kept')) return;
   if ((await engine.listNetworks({ name: network })).length > 0) return;
-  throw new ZkdError('not-found', `There is no network "${network}"`, {
+  throw new ZkdError('not-found', `Network "${network}" does not exist`, {
     suggestions: [cmd`zkd cluster ls`, cmd`docker network create ${network}`],
     details: { reason: 'no-such-network', network },
   });
@@ -264,7 +264,7 @@ function incompleteRunError(
   const names = done.map(({ name }) => name).join(', ');
   return new ZkdError(
     'partial',
-    [`Only some of the ${replicas} containers of service "${service}" run: ${names}`, ...lines].join('\n'),
+    [`Only some of the ${replicas} containers of service "${service}" are running: ${names}`, ...lines].join('\n'),
     {
       cause: first?.error,
       suggestions,

@@ -61,13 +61,13 @@ export function checkRun({ service, name, replicas, id, connectNames, tags, cont
   const { ports = [], env = {}, labels = {} } = container;
   const invalidName = connectNames.find((variable) => !/^[^=\s]+$/.test(variable));
   if (invalidName !== undefined)
-    throw new ZkdError('usage', `${JSON.stringify(invalidName)} is not a valid name of a variable`);
+    throw new ZkdError('usage', `${JSON.stringify(invalidName)} is not a valid variable name`);
   const reservedVariable = [CONNECT_VARIABLE, ...connectNames].find((variable) => variable in env);
   if (reservedVariable !== undefined)
     throw new ZkdError('usage', `Variable "${reservedVariable}" cannot be set: zkd puts the connection string there`);
   const reservedLabel = Object.keys(labels).find((label) => label.startsWith('zkd.'));
   if (reservedLabel !== undefined)
-    throw new ZkdError('usage', `Label "${reservedLabel}" cannot be set: labels that begin with "zkd." are reserved`);
+    throw new ZkdError('usage', `Label "${reservedLabel}" cannot be set: labels that start with "zkd." are reserved`);
   // Tags are joined by commas in the label, where a trailing backslash would escape the comma.
   const invalidTag = tags.find((tag) => tag === '' || tag.endsWith('\\'));
   if (invalidTag !== undefined)
@@ -79,19 +79,19 @@ export function checkRun({ service, name, replicas, id, connectNames, tags, cont
   if (!CONTAINER_NAME.test(containerName)) {
     throw new ZkdError(
       'usage',
-      `${JSON.stringify(containerName)} is not a valid container name: give a valid one with --name`,
+      `${JSON.stringify(containerName)} is not a valid container name: pass a valid one with --name`,
       {
-        suggestions: ['--name NAME, of letters, digits, dots, dashes and underscores'],
+        suggestions: ['--name NAME, using only letters, digits, dots, dashes and underscores'],
       },
     );
   }
   if (replicas === 1) return;
   if (id !== undefined)
-    throw new ZkdError('usage', '--id names a single instance: it cannot be given with several replicas');
+    throw new ZkdError('usage', '--id cannot be used with several replicas, because it names a single instance');
   const fixedPort = ports.find(({ hostPort }) => hostPort !== 0);
   if (fixedPort) {
-    throw new ZkdError('usage', `Only one of ${replicas} replicas can have port ${fixedPort.hostPort} of the host`, {
-      suggestions: [`--publish ${fixedPort.containerPort}, where the engine chooses the host's port`],
+    throw new ZkdError('usage', `Only one of ${replicas} replicas can use host port ${fixedPort.hostPort}`, {
+      suggestions: [`--publish ${fixedPort.containerPort}, which lets the engine choose the host port`],
     });
   }
 }

@@ -105,7 +105,7 @@ export function nameConflictError(conflicts: readonly Conflict[], suggestions: r
   const lines = conflicts.map(({ container, differs }) =>
     differs === null
       ? `Container "${container}" was not created by zkd containers run`
-      : `Container "${container}" was created with other settings: ${differs.join(', ')}`,
+      : `Container "${container}" was created with different settings: ${differs.join(', ')}`,
   );
   return new ZkdError('conflict', lines.join('\n'), {
     suggestions: ['--name ANOTHER', ...suggestions],

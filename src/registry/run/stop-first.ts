@@ -22,8 +22,12 @@ export function checkNoneReplaced({ steps }: RunPlan, existing: readonly Contain
   );
   if (!step) return;
   const { name } = step;
-  throw new ZkdError('conflict', `Container "${name}" must not run beside its replacement "${nextName(name)}"`, {
-    suggestions: ['Wait for the rollout, or run its command again if it was interrupted'],
-    details: { container: name },
-  });
+  throw new ZkdError(
+    'conflict',
+    `Container "${name}" must not run at the same time as its replacement "${nextName(name)}"`,
+    {
+      suggestions: ['Wait for the rollout, or run its command again if it was interrupted'],
+      details: { container: name },
+    },
+  );
 }
