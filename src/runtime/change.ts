@@ -5,11 +5,11 @@
 import { requireConsent, type Consent, type Question } from './consent.js';
 
 export interface ChangePlan<Result> {
-  /** What will be done, one line each. A dry run shows these lines, and so does a question. */
+  /** What will be done, one line for each step. The lines are shown in a dry run, and before a confirmation prompt. */
   readonly steps?: readonly string[];
-  /** Shows the steps instead, if they may be too many for memory. */
+  /** Shows the steps in place of `steps`, for plans that may be too large for memory. */
   showSteps?(): Promise<void>;
-  /** Questions that the user has to confirm. All of them come before the first change. */
+  /** The questions that the user has to confirm. All of them are asked before the first change. */
   readonly questions?: readonly Question[];
   /** Returns the result of a dry run. It may read, but changes nothing. */
   preview(): Result | Promise<Result>;
@@ -24,6 +24,7 @@ export interface ChangeOptions extends Consent {
   readonly show?: ((steps: readonly string[]) => void) | undefined;
 }
 
+/** Shows, confirms, applies and verifies a plan. In a dry run, only shows the plan and returns its preview. */
 export async function executeChange<Result>(plan: ChangePlan<Result>, options: ChangeOptions): Promise<Result> {
   const { steps = [], questions = [] } = plan;
   if (options.dryRun || questions.length > 0) {

@@ -1,22 +1,22 @@
-/** The one way to get the user's consent. */
+/** Gets the user's confirmation for a change. */
 import { ZkdError } from '../errors.js';
 
 export interface Consent {
-  /** `--yes` was given. */
+  /** Whether `--yes` was passed. */
   readonly yes: boolean;
-  /** Asks at the terminal; undefined without one. */
+  /** Prompts the user at the terminal. Undefined if there is no terminal. */
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
 }
 
 export interface Question {
   readonly text: string;
-  /** The error if there is no terminal. Default: `usage`. */
+  /** The error to throw if there is no terminal. The default is a `usage` error. */
   readonly noTerminalError?: ZkdError;
-  /** The error if the user says no. Default: `refused`. */
+  /** The error to throw if the user says no. The default is a `refused` error. */
   readonly declinedError?: ZkdError;
 }
 
-/** Rejects unless `--yes` was given or the user says yes. */
+/** Rejects unless `--yes` was passed or the user says yes. */
 export async function requireConsent(
   { yes, confirm }: Consent,
   { text, noTerminalError, declinedError }: Question,

@@ -1,10 +1,10 @@
 /** Logs requests on stderr if `ZKD_DEBUG` names their channel. Callers pass neither secrets nor data. */
 import { escapeLine } from './text/encode-text.js';
 
-/** Begins the line of a request. The returned function writes it, with the outcome and the duration. */
+/** Starts to time a request. The returned function logs the request with its outcome and duration. */
 export type DebugLog = (request: string) => (outcome: string) => void;
 
-/** Undefined if the channel is off. */
+/** Returns the logger of a channel, or undefined if the channel is off. */
 export function debugLog(channel: 'engine' | 'zookeeper'): DebugLog | undefined {
   if (!process.env['ZKD_DEBUG']?.split(/[,\s]/).includes(channel)) return undefined;
   return (request) => {
@@ -16,7 +16,7 @@ export function debugLog(channel: 'engine' | 'zookeeper'): DebugLog | undefined 
   };
 }
 
-/** Logs work that has no outcome but its success. */
+/** Logs whether `work` succeeds or fails, and returns it. This is for requests without a status to log. */
 export function withDebugLog<T>(channel: 'engine' | 'zookeeper', request: string, work: Promise<T>): Promise<T> {
   const end = debugLog(channel)?.(request);
   if (end)

@@ -1,4 +1,4 @@
-/** Ignores errors that a command can do without, and logs them on stderr if `ZKD_DEBUG` is set. */
+/** Ignores errors that do not prevent a command from continuing, and logs them on stderr if `ZKD_DEBUG` is set. */
 import { ZkdError } from '../errors.js';
 import { escapeLine } from './text/encode-text.js';
 
@@ -43,7 +43,10 @@ export function markHandled<T>(promise: Promise<T>): Promise<T> {
   return promise;
 }
 
-/** Parsers quote their input, which can be a secret. Only messages of zkd and of system calls are safe to show. */
+/**
+ * Describes an error without revealing data. Parsers quote their input, which can be a secret, so only the messages of
+ * zkd and of system calls are shown.
+ */
 function describeWithoutData(error: unknown): string {
   if (!(error instanceof Error)) return typeof error;
   if (error instanceof ZkdError || 'syscall' in error) return error.message;

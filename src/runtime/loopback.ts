@@ -1,4 +1,4 @@
-/** Recognises the names and addresses by which a machine reaches only itself. */
+/** Recognises loopback host names and addresses. */
 
 /** Java writes IPv6 addresses without `::`, and both Java and Node can map an IPv4 address to IPv6. */
 const LOOPBACK = /^(localhost|(::ffff:)?127(\.\d{1,3}){3}|::1|(0:){7}1)$/i;

@@ -1,19 +1,20 @@
-/** The one way to write a file of the user's. */
+/** Replaces a user's file atomically. */
 import { access, constants, open, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 export interface ReplaceOptions {
-  /** The path of the unfinished file, in the folder of `target`. */
+  /** Returns the path of the temporary file, in the folder of `target`. */
   readonly temporaryPathOf: (target: string) => string;
-  /** Makes the error for a failure of the file system. */
+  /** Converts a failure of the file system into the error to throw. */
   readonly toWriteError: (error: unknown, step: 'open' | 'write') => Error;
-  /** Called when the new file is complete. If it rejects, the old one stays. */
+  /** Called when the new file is complete. If it rejects, the old file is kept. */
   readonly beforeRename?: (temporaryPath: string) => Promise<void>;
 }
 
 /**
- * Writes a file that has its name only when it is complete and on the disk. Only its owner can read it, unless `fill`
- * changes that. A symbolic link is kept, and its target replaced. Devices and named pipes are written directly.
+ * Writes a temporary file, and renames it to `path` once it is complete and synced to disk. Only its owner can read it,
+ * unless `fill` changes that. A symbolic link is kept, and its target is replaced. Devices and named pipes are written
+ * directly.
  */
 export async function replaceFile<T>(
   path: string,
@@ -43,7 +44,7 @@ export async function replaceFile<T>(
   }
 }
 
-/** Rejects where {@link replaceFile} could not open the file, and changes nothing. For dry runs. */
+/** Rejects if {@link replaceFile} could not open the file. It changes nothing, so dry runs can use it. */
 export async function checkReplaceable(
   path: string,
   { toWriteError }: Pick<ReplaceOptions, 'toWriteError'>,

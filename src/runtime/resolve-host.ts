@@ -1,10 +1,13 @@
 /** Finds the IP addresses of a host. */
 import { lookup } from 'node:dns/promises';
 
-/** A name server that is silent takes up one of Node's few threads for each question, so nothing is asked twice. */
+/**
+ * The lookups in progress, by host. They are shared, because each lookup at an unresponsive name server blocks one of
+ * Node's few threads.
+ */
 const pendingLookups = new Map<string, Promise<string[]>>();
 
-/** Returns the IP addresses of a host; empty if it does not resolve. Never rejects. */
+/** Returns the IP addresses of a host, or an empty list if it does not resolve. Never rejects. */
 export function resolveHost(host: string): Promise<string[]> {
   const addresses =
     pendingLookups.get(host) ??

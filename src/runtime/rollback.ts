@@ -3,9 +3,9 @@ import { hasReason, messageOf, ZkdError } from '../errors.js';
 import { uniqueSuggestions, type Suggestion } from './text/suggestion.js';
 
 export interface Rollback {
-  /** Starts with a verb in the imperative, such as `start member 2 again`. */
+  /** What the rollback does, starting with an imperative verb, such as `start member 2 again`. */
   readonly description: string;
-  /** What the user can do if it fails. */
+  /** What the user can do if the rollback fails. */
   readonly suggestions?: readonly Suggestion[];
   run(): Promise<void>;
 }
@@ -24,7 +24,7 @@ export function failedRollbacksOf(error: unknown): readonly FailedRollback[] {
   return (failures as readonly FailedRollback[] | undefined) ?? [];
 }
 
-/** Runs the rollbacks in order, even after one has failed. Returns the error, extended by those that have failed. */
+/** Runs the rollbacks in order, even after one has failed. Returns `error`, with the failed rollbacks added. */
 export async function rollBack(error: unknown, rollbacks: readonly Rollback[]): Promise<unknown> {
   const failures: FailedRollback[] = [];
   const suggestions: Suggestion[] = [];
@@ -57,7 +57,7 @@ export async function withRollback<T>(work: () => Promise<T>, rollbacks: readonl
   }
 }
 
-/** Runs `work`, and then `cleanup` in any case. A failure of the cleanup never hides one of the work. */
+/** Runs `work`, and then `cleanup` in any case. An error of the cleanup never hides an error of the work. */
 export async function runThenCleanUp<T>(work: () => Promise<T>, cleanup: Rollback): Promise<T> {
   const result = await withRollback(work, [cleanup]);
   try {

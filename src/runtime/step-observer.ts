@@ -1,7 +1,7 @@
 /** Reports the steps of long operations. */
 import type { Suggestion } from './text/suggestion.js';
 
-/** How a step appears in a log that shows only a summary of the progress. Both texts start like a step. */
+/** How a step appears in a log that shows only a summary of the progress. Both texts start with an imperative verb. */
 export interface StepSummary {
   /** A shorter form of the step. */
   readonly title?: string;
@@ -11,9 +11,9 @@ export interface StepSummary {
 
 /** Receives the progress of long operations: modules report it, and commands display it. */
 export interface StepObserver {
-  /** `step` starts with a verb in the imperative, such as `create network zkd-zk`. */
+  /** Reports the start of a step. Its name starts with an imperative verb, such as `create network zkd-zk`. */
   start(step: string, summary?: StepSummary): void;
-  /** `note` describes the outcome, for example the cause of a failure. */
+  /** Reports the end of a step. `note` describes the outcome, for example the cause of a failure. */
   end(step: string, outcome: 'done' | 'failed', note?: string): void;
   /** Reports what a running step is waiting for. */
   update(step: string, note: string): void;

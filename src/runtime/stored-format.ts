@@ -1,12 +1,12 @@
 /**
  * Versions of stored formats. What zkd stores on engines and in ZooKeeper outlives the zkd version that wrote it, and
  * several versions may use it at the same time. Each format has a version number, which is raised when older versions
- * of zkd would misread the new format. Data without a number is version 1. All formats: docs/compatibility.md.
+ * of zkd would misread the new format. Data without a number is version 1. docs/compatibility.md lists the formats.
  */
 import { ZkdError } from '../errors.js';
 
 export interface FormatVersions {
-  /** As it was read, so it may be anything. */
+  /** The version as it was read from the stored data. It has not been validated. */
   readonly version: unknown;
   /** The latest version that this zkd can read. */
   readonly known: number | string;
@@ -43,14 +43,14 @@ export function parseStoredObject(data: Uint8Array | string): Readonly<Record<st
 }
 
 /**
- * Labels of images that `bin/setup` has built. A container inherits them from its image, so they must not be copied to
- * a successor, which may use another image.
+ * The labels that `bin/setup` sets on the images it builds. A container inherits them from its image, so they must not
+ * be copied to its replacement, which may use another image.
  */
 const IMAGE_LABEL = /^zkd\.(build|[^.]+\.version)$/;
 
 /**
  * Returns zkd's own labels that this version does not know. A newer zkd has set them on a container, and they have to
- * be copied to the container that replaces it. `known`: labels that the caller sets itself.
+ * be copied to the container that replaces it. `known` lists the labels that the caller sets itself.
  */
 export function unknownLabels(
   labels: Readonly<Record<string, string>>,

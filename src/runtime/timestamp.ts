@@ -18,7 +18,7 @@ export const currentTimestamp = (): Timestamp => ({
   wallMs: Date.now(),
 });
 
-/** The time since then: the larger difference of the two clocks. Pure. */
+/** Returns the elapsed time, as the larger of the differences on the two clocks. Pure. */
 export const elapsedMs = (since: Timestamp, now: Timestamp): number =>
   Math.max(now.monotonicMs - since.monotonicMs, now.wallMs - since.wallMs);
 
@@ -28,7 +28,7 @@ export const addMs = ({ monotonicMs, wallMs }: Timestamp, ms: number): Timestamp
   wallMs: wallMs + ms,
 });
 
-/** Takes the earlier time on each of the two clocks. Pure. */
+/** Returns the earlier time on each of the two clocks. Pure. */
 export const earlierOf = (a: Timestamp, b: Timestamp): Timestamp => ({
   monotonicMs: Math.min(a.monotonicMs, b.monotonicMs),
   wallMs: Math.min(a.wallMs, b.wallMs),

@@ -1,4 +1,4 @@
-/** Finds the servers of the selected ensemble, and the keys that open them. */
+/** Finds the servers of the selected ensemble, and the keys to access them. */
 import { withRenewedKeys, type Access } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd } from '../../runtime/text/suggestion.js';
@@ -8,7 +8,10 @@ import { hasTls, readTls } from '../flags/tls.js';
 import { SelectingCommand, type Flags, type TargetSelection } from './selecting-command.js';
 
 export abstract class AccessingCommand<Result extends object> extends SelectingCommand<Result> {
-  /** `needsTls`: an attempt without TLS has failed. `--super-user` is only for the first side. */
+  /**
+   * Returns the servers and keys of one side. `needsTls` is true if an attempt without TLS has failed. `--super-user`
+   * applies only to the first side.
+   */
   protected async resolveAccess(flags: Flags, selection: TargetSelection, needsTls: boolean): Promise<Access> {
     const name = await this.selectTarget(flags, selection);
     if (flags['super-user'] && selection.names[0] === 'connect') return this.#superUserAccess(flags, name);
@@ -17,7 +20,7 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     const explicit: Access = { servers, ...(chroot !== null && { chroot }) };
     const tls = await this.#readTls(flags, selection);
     if (tls) return { ...explicit, tls };
-    // `cluster env` sets both variables. The ensemble's keys are only for its own addresses.
+    // `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER. The ensemble's keys are used only for its own addresses.
     if (selection.cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === selection.cluster)) {
       const ensembleAccess = await this.#ensembleAccess(flags, selection, selection.cluster).catch(() => undefined);
       if (ensembleAccess && sharesServer(ensembleAccess.servers, servers)) return { ...ensembleAccess, ...explicit };
@@ -33,7 +36,10 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     return others.length === 0 ? owner?.name : undefined;
   }
 
-  /** A connection string only selects the ensemble and the chroot. The addresses always come from the engine. */
+  /**
+   * Returns the super user's access. A connection string only selects the ensemble and the chroot; the addresses always
+   * come from the engine.
+   */
   async #superUserAccess(flags: Flags, selected: string | undefined): Promise<Access> {
     const name = selected ?? (await this.findClusterForSuperUser(flags));
     if (name === undefined) {
@@ -55,7 +61,10 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     return hasOwnKeys ? withRenewedKeys(access, () => readAccess(engine, name)) : access;
   }
 
-  /** The first side's files also serve a second one that is given by its addresses, unless it has flags of its own. */
+  /**
+   * Reads the TLS files of one side. A second side that is selected by its addresses uses the first side's files,
+   * unless it has TLS flags of its own.
+   */
   async #readTls(
     flags: Flags & OtherSideFlagValues,
     { names, connect }: TargetSelection,

@@ -22,7 +22,7 @@ interface ClusterInput {
 export abstract class ClusterCommand<Result extends object> extends ZkdCommand<Result> {
   static override baseFlags = { ...ZkdCommand.baseFlags, ...clusterFlag, ...engineFlags };
 
-  /** The ensemble from the argument, the flag or the variable, or else the only one that exists. */
+  /** Returns the ensemble that the argument, the flag or the variable names, or else the only one that exists. */
   protected async clusterName(
     { args, flags }: ClusterInput,
     options: { readonly requiresExplicitName?: boolean } = {},
@@ -38,7 +38,9 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     return name;
   }
 
-  /** For commands that do harm: the ensemble is never guessed. */
+  /**
+   * Returns the ensemble that the user has named. Disruptive commands use this, so that they never guess their target.
+   */
   protected requireClusterName({ args, flags }: ClusterInput): string {
     const name = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit: this.isExplicit('cluster') });
     if (name === undefined) {
@@ -50,7 +52,10 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     return name;
   }
 
-  /** Warns if the name of an ensemble is that of a member's container. Other names need no request to the engine. */
+  /**
+   * Warns if the name of an ensemble is also the name of a member's container. The engine is queried only if the name
+   * has that form.
+   */
   protected async warnIfContainerName(name: string, flags: EngineFlagValues): Promise<void> {
     if (!parseContainerName(name)) return;
     const member = await findMemberByContainer(await this.engine(flags), name);
@@ -62,13 +67,13 @@ export abstract class ClusterCommand<Result extends object> extends ZkdCommand<R
     );
   }
 
-  /** The command after `--`. A zkd that it runs uses the same engine as this one. */
+  /** Returns the command after `--`, if there is one. If that command runs zkd, it uses the same engine as this one. */
   protected childCommand(flags: EngineFlagValues): Pick<ChildOptions, 'command' | 'env'> | undefined {
     if (!this.hasChildSeparator) return undefined;
     const [file, ...rest] = this.childArgv;
     if (!file) throw new ZkdError('usage', 'No command given: put it after "--"');
     rejectOnWindows(this.context.platform, `"zkd ${this.commandName}" with a command after "--"`, 'process-tree');
-    // A list that is drawn again would erase the command's output.
+    // Redrawing the progress list would erase the command's output.
     this.terminal = { ...this.terminal, animated: false };
     const { dockerHost, context } = engineChoice(flags, this.argv);
     return {

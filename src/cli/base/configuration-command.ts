@@ -1,6 +1,5 @@
 /**
- * The base class of commands for configuration: reads keys and reports unreadable ones, changes keys, and hides
- * secrets.
+ * The base class of the `config` commands. It reads keys and reports unreadable ones, changes keys, and hides secrets.
  */
 import {
   appsOfInterpretations,
@@ -42,7 +41,7 @@ export interface ChangeDocument {
 interface KeysPlan extends Pick<ChangePlan<ChangeDocument>, 'steps' | 'questions'> {
   readonly root: string;
   readonly changes: readonly KeyChange[];
-  /** Whether a flag other than `--yes` has answered the questions. */
+  /** Whether a flag other than `--yes` has confirmed the questions. */
   readonly isConfirmed?: boolean;
 }
 
@@ -52,11 +51,11 @@ interface DifferenceOptions {
   readonly isBrief?: boolean;
 }
 
-/** More warnings about one file would only hide the first ones. */
+/** The number of warnings to print about one file. More would only hide the first ones. */
 const MAX_WARNINGS = 20;
 
 export abstract class ConfigurationCommand<Result extends object> extends SessionCommand<Result> {
-  /** Reads the keys below a prefix. Reports unreadable keys, and ends the command with `partial` if there are any. */
+  /** Reads the keys below a prefix. If some are unreadable, warns about them and sets the exit code `partial`. */
   protected async read(session: ZooKeeperSession, { root, prefix }: KeyRange): Promise<Configuration> {
     const configuration = await readConfiguration(session, { root, prefix, signal: this.interruption() });
     this.reportDenied(configuration.denied);
@@ -68,7 +67,9 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     if (denied.length > 0) this.setExitCode('partial');
   }
 
-  /** Shows, confirms and applies all changes or none. With `--dry-run` it returns what would change. */
+  /**
+   * Shows, confirms and applies the changes, either all of them or none. With `--dry-run`, returns what would change.
+   */
   protected async change(
     session: ZooKeeperSession,
     { root, changes, steps = [], questions = [], isConfirmed = false }: KeysPlan,
@@ -78,19 +79,22 @@ export abstract class ConfigurationCommand<Result extends object> extends Sessio
     const by = declareSelf(this.context.env).toString();
     const preview = (): Promise<ChangeResult> => previewKeys(session, { root, changes });
     const apply = (): Promise<ChangeResult> => changeKeys(session, { root, changes, by });
-    // Do not ask for a change that will be rejected. Without a question, `changeKeys` validates it soon enough.
+    // Do not prompt for a change that will be rejected. Without a prompt, `changeKeys` validates it early enough.
     if (questions.length > 0 && !yes && !dryRun) await preview();
     const { changed, revision } = await executeChange({ steps, questions, preview, apply }, options);
     return { changed, version: revision, dryRun };
   }
 
-  /** Reads the given file, or stdin for `-`. With `app` all its keys belong to this application. */
+  /** Reads and parses a file, or stdin for `-`. With the option `app`, all its keys belong to that application. */
   protected async readFile(file: string, options: FileOptions): Promise<Interpretations> {
     const bytes = await readInput(file, this.context.stdin, { label: 'The file', maxKilobytes: 16 * 1024 });
     return parseFile(bytes, file === '-' ? 'standard input' : file, options);
   }
 
-  /** Compares a file with the stored configuration of the applications that it names, and warns of its pitfalls. */
+  /**
+   * Compares a file with the stored configuration of the applications that it names, and warns about likely mistakes in
+   * the file.
+   */
   protected async compare(
     session: ZooKeeperSession,
     root: string,

@@ -1,4 +1,4 @@
-/** The base class of commands that take containers out of service and into it. */
+/** The base class of commands that take containers out of service and put them back into service. */
 import type { DeploymentContext } from '../../deployment/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { warnOnce } from '../../runtime/step-observer.js';
@@ -33,7 +33,7 @@ export abstract class DeploymentCommand<Result extends object> extends SessionCo
     ]);
     const cluster = await this.identifyCluster(flags);
     const connect = (await this.selectedCluster(flags)) === undefined ? flags.connect : undefined;
-    // A change is planned before it gets the lease and again after that, with the same warnings.
+    // A change is planned twice, before and after it acquires the lease, so each warning would appear twice.
     return {
       engine,
       session,

@@ -17,7 +17,7 @@ export interface ExecResult extends ChildResult {
   readonly tookMs: number;
 }
 
-/** The command to run, and how. */
+/** The command to run, with its options. */
 export interface ExecRequest {
   readonly cluster: string;
   readonly command: readonly string[];
@@ -29,7 +29,7 @@ export interface ExecRequest {
 export abstract class ExecCommand extends ClusterCommand<ExecResult> {
   static override baseFlags = { ...ClusterCommand.baseFlags, ...childFlags };
 
-  /** Runs the command to its end, and ends with its exit code. */
+  /** Runs a command in a member, waits until it exits, and adopts its exit code. */
   protected async runInMember(
     target: ExecTarget,
     { cluster, command, user, tty, input }: ExecRequest,

@@ -1,5 +1,6 @@
 /**
- * The base class of commands that queue in ZooKeeper, run a command while they hold a lock, and end with its exit code.
+ * The base class of commands that queue for a lock, run a command while they hold it, and exit with that command's
+ * code.
  */
 import { ZkdError } from '../../errors.js';
 import {
@@ -21,7 +22,7 @@ import type { SessionFlagValues } from '../flags/session.js';
 import { rejectOnWindows } from '../native-windows.js';
 import { SessionCommand } from './session-command.js';
 
-/** The document of `--result`. */
+/** The document that `--result` writes. */
 export interface HoldResult extends ChildResult {
   readonly path: string;
   readonly node: string;
@@ -58,13 +59,16 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
     };
   }
 
-  /** Names the target in the first message. It gets no message of its own, because cron mails any output. */
+  /**
+   * Prints a progress message, and adds the target to the first one. The target gets no message of its own, because
+   * cron mails any output.
+   */
   #reportProgress(text: string): void {
     this.printInfo(this.#hasNamedTarget ? text : this.withTarget(text));
     this.#hasNamedTarget = true;
   }
 
-  /** Throws `refused` if zkd could not stop the processes of its work after a lost lock. */
+  /** Throws `refused` if zkd would be unable to stop the command's processes after losing the lock. */
   protected checkCanStopWork(feature: string, { runsCommand }: { readonly runsCommand: boolean }): void {
     rejectOnWindows(this.context.platform, feature, 'process-tree');
     const error = runsCommand ? findProcessTableError() : null;
@@ -84,7 +88,7 @@ export abstract class HoldCommand<Result extends object> extends SessionCommand<
     return takeLock(this.holder(flags), { path, contender, waitMs: waitMsOf(flags), graceMs: flags.grace });
   }
 
-  /** Ends with the exit code of the work. Rejects with `lost` if the work was ended because the lock was lost. */
+  /** Adopts the exit code of the work. Rejects with `lost` if the work was stopped because the lock was lost. */
   protected async finishRun(topic: 'lock' | 'leader', { acquired }: LockGrant, end: RunOutcome): Promise<HoldResult> {
     // Without a token, no work was started.
     if (end.loss !== null) throw lockLostError(topic, acquired, end.loss, end.token === null ? undefined : end);

@@ -1,6 +1,7 @@
 /**
  * Implements the output contract: stdout carries the result (text, or exactly one JSON document with `--json`), and
- * stderr everything else. It also handles the signals, which end a wait for the reader.
+ * stderr everything else. It also handles signals, because they have to interrupt a write that is waiting for a slow
+ * reader.
  */
 import { setImmediate } from 'node:timers/promises';
 import { Command } from '@oclif/core/command';
@@ -34,7 +35,9 @@ export abstract class OutputCommand extends Command {
    * printed, and a failure is also one line.
    */
   protected isStream = false;
-  /** Whether a signal is the normal way to end the command. Then it prints no error, but keeps its exit code. */
+  /**
+   * Whether a signal is the normal way to stop the command. If so, it prints no error but keeps the signal's exit code.
+   */
   protected runsUntilInterrupted = false;
 
   #quiet = false;
@@ -43,7 +46,7 @@ export abstract class OutputCommand extends Command {
   #interruption: Interruption | undefined;
   #progress: Progress | undefined;
 
-  /** Examines the terminal and loads the colours. It has to run before any output. */
+  /** Examines the terminal and loads the colours. Call this before any output. */
   protected async openOutput(): Promise<void> {
     const { env, stdin, stdout, stderr } = this.context;
     this.#quiet =
@@ -67,7 +70,7 @@ export abstract class OutputCommand extends Command {
     return isExplicit(this.argv, name, letter);
   }
 
-  /** Runs work until the reader of stdout has gone, or until a signal, which rejects with its reason. */
+  /** Runs `work` until stdout is closed by its reader. If a signal arrives first, rejects with the signal's reason. */
   protected async stream(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
     this.runsUntilInterrupted = true;
     const interruption = this.interruption();
@@ -88,8 +91,8 @@ export abstract class OutputCommand extends Command {
   }
 
   /**
-   * With `--json`, writes the result before `run()` returns it, as fast as the reader takes it. This is for lists that
-   * may be too long for memory: fields that are asynchronous iterables become arrays.
+   * With `--json`, writes the result before `run()` returns it, at the speed of the reader. This is for lists that may
+   * be too long for memory: fields that are asynchronous iterables become arrays.
    */
   protected async writeLongResult(result: object): Promise<void> {
     if (!this.jsonEnabled()) return;
@@ -100,8 +103,8 @@ export abstract class OutputCommand extends Command {
   }
 
   /**
-   * Writes the result for people on stdout, after ending the progress display. Writes nothing with `--json`. Each text
-   * becomes exactly one line, whatever it contains: pass several lines as several texts.
+   * Closes the progress display, and writes the human-readable result to stdout. Writes nothing with `--json`. Each
+   * string becomes exactly one line, whatever it contains, so pass several lines as an array.
    */
   protected print(lines: string | readonly string[]): void {
     if (this.jsonEnabled() || lines.length === 0) return;
@@ -109,7 +112,9 @@ export abstract class OutputCommand extends Command {
     this.context.stdout.write(`${(typeof lines === 'string' ? [lines] : lines).map(asLine).join('\n')}\n`);
   }
 
-  /** Prints like {@link print}, and wraps the lines on a terminal. Not for data, because wrapping adds spaces. */
+  /**
+   * Prints like {@link print}, and wraps the lines on a terminal. Do not use it for data, because wrapping adds spaces.
+   */
   protected printReport(lines: readonly string[]): void {
     this.print(lines.map((line) => this.wrap(line)));
   }
@@ -125,8 +130,8 @@ export abstract class OutputCommand extends Command {
   }
 
   /**
-   * Writes a list in the requested format, as fast as the reader takes it. Writes nothing with `--json`. `document` is
-   * the form for programs.
+   * Writes a list in the requested format, at the speed of the reader. Writes nothing with `--json`. `document` is
+   * printed for the formats `json` and `yaml`.
    */
   protected async printList<Row>(
     rows: readonly Row[],
@@ -153,8 +158,8 @@ export abstract class OutputCommand extends Command {
   }
 
   /**
-   * Writes one part of a continuous result: its JSON document with `--json`, else a line. Returns false once the reader
-   * has gone.
+   * Writes one part of a streamed result: its JSON document with `--json`, otherwise a line. Returns false once the
+   * reader has closed stdout.
    */
   protected writePart(document: object, line: () => string): Promise<boolean> {
     return this.writeParts([document], line);
@@ -169,23 +174,21 @@ export abstract class OutputCommand extends Command {
     );
   }
 
-  /**
-   * Writes lines of a continuous result, no faster than the reader takes them. Returns false once the reader has gone.
-   */
+  /** Writes lines of a streamed result, at the speed of the reader. Returns false once the reader has closed stdout. */
   protected async writeLines(...lines: readonly string[]): Promise<boolean> {
     return lines.length === 0 || this.#write(`${lines.map(asLine).join('\n')}\n`);
   }
 
   /**
-   * Writes a file on stdout: byte for byte, except on a terminal, where control characters are escaped. Returns false
-   * once the reader has gone.
+   * Writes a file to stdout byte for byte, except that control characters are escaped on a terminal. Returns false once
+   * the reader has closed stdout.
    */
   protected writeFile(content: string | Uint8Array): Promise<boolean> {
     if (this.context.stdout.isTTY !== true) return this.#write(content);
     return this.#write(Buffer.from(content).toString().split(/\r?\n/).map(asLine).join('\n'));
   }
 
-  /** If the reader has stopped reading, a signal ends the wait: this rejects with the signal's reason. */
+  /** Writes to stdout and waits for the reader. If a signal arrives meanwhile, rejects with the signal's reason. */
   async #write(data: string | Uint8Array): Promise<boolean> {
     const pendingWrite = writeAndWait(this.context.stdout, data);
     const wasWritten = await (this.#interruption
@@ -195,7 +198,7 @@ export abstract class OutputCommand extends Command {
     return wasWritten;
   }
 
-  /** Writes a message on stderr, unless `--quiet` is given. */
+  /** Writes a message to stderr, unless `--quiet` is set. */
   protected printInfo(text: string): void {
     if (this.#quiet) return;
     const message = wrapMessage(text, widthOf(this.context.stderr));
@@ -203,19 +206,19 @@ export abstract class OutputCommand extends Command {
     else this.context.stderr.write(`${asMessage(message)}\n`);
   }
 
-  /** Writes an error message on stderr, even with `--quiet`. */
+  /** Writes an error message to stderr, even with `--quiet`. */
   protected printError(text: string): void {
     const message = wrapMessage(`Error: ${text}`, widthOf(this.context.stderr));
     this.context.stderr.write(`${asMessage(message)}\n`);
   }
 
-  /** Aborts at the first SIGINT, SIGTERM or SIGHUP. A second one ends the process at once. */
+  /** Returns a signal that aborts at the first SIGINT, SIGTERM or SIGHUP. A second one exits the process at once. */
   protected interruption(): AbortSignal {
     this.#interruption ??= listenForInterruption();
     return this.#interruption.signal;
   }
 
-  /** Leaves SIGINT to a program in the foreground of the terminal while `work` runs. */
+  /** Ignores SIGINT while `work` runs a program in the foreground of the terminal, which handles that signal itself. */
   protected withForegroundProgram<T>(work: () => Promise<T>): Promise<T> {
     this.#interruption ??= listenForInterruption();
     return this.#interruption.ignoreTerminalSignals(work);
@@ -243,7 +246,7 @@ export abstract class OutputCommand extends Command {
     this.#progress = undefined;
   }
 
-  /** Whether the error is the signal that normally ends this command. */
+  /** Whether the error comes from the signal that normally stops this command. */
   protected isNormalInterruption(error: unknown): boolean {
     return this.runsUntilInterrupted && error === this.#interruption?.signal.reason;
   }
@@ -252,7 +255,7 @@ export abstract class OutputCommand extends Command {
     this.#interruption?.release();
   }
 
-  /** After a signal, ends the process soon if a reader has stopped reading. */
+  /** After a signal, exits the process soon even if the reader has not read the remaining output. */
   protected abandonUnreadOutput(): void {
     const isUnread = (this.context.stdout.writableLength ?? 0) > 0;
     if (this.#interruption?.signal.aborted && isUnread)

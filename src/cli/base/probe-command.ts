@@ -5,7 +5,7 @@ import type { Flags } from './selecting-command.js';
 import { SessionCommand } from './session-command.js';
 
 export abstract class ProbeCommand<Result extends object> extends SessionCommand<Result> {
-  /** Returns the flags with the NAME argument in the place of `--cluster`. Like that flag, it overrides variables. */
+  /** Returns the flags with the NAME argument as the value of `--cluster`. Like that flag, NAME overrides variables. */
   protected async withNameArgument<Values extends Flags>(flags: Values, argument: string | undefined): Promise<Values> {
     if (argument === undefined) return flags;
     if (this.isExplicit('connect'))
@@ -15,7 +15,7 @@ export abstract class ProbeCommand<Result extends object> extends SessionCommand
     return { ...flags, cluster, connect: undefined };
   }
 
-  /** Finds the servers that the flags select. Each call finds them again. */
+  /** Finds the servers that the flags select. The result is not cached. */
   protected async findEnsemble(flags: Flags): Promise<Ensemble> {
     const name = this.isExplicit('connect') ? undefined : await this.findOwnCluster(flags);
     if (name === undefined) return { connection: await this.connection(flags), own: undefined };

@@ -1,6 +1,6 @@
 /**
- * The base class of commands for registered containers. It combines the registry with the state of an engine, if one
- * answers.
+ * The base class of commands for registered containers. It combines the registry with the state of the engine, if that
+ * is available.
  */
 import type { EngineView, Registrations, RegistryQuery } from '../../registry/index.js';
 import { listRegistrations, viewEngine } from '../../registry/index.js';
@@ -10,8 +10,8 @@ import { SessionCommand } from './session-command.js';
 
 export abstract class RegistryCommand<Result extends object> extends SessionCommand<Result> {
   /**
-   * Reads the registry and the engine in parallel. If no engine answers, the registrations are returned without
-   * container states, and a warning is printed.
+   * Reads the registry and the engine in parallel. If the engine is unavailable, prints a warning and returns the
+   * registrations without container states.
    */
   protected async registrations(
     flags: EngineFlagValues,
@@ -26,7 +26,7 @@ export abstract class RegistryCommand<Result extends object> extends SessionComm
     return registrations;
   }
 
-  /** Reads the containers of the engine; undefined if no engine answers, which is reported once. */
+  /** Reads the containers of the engine. If the engine is unavailable, warns once and returns undefined. */
   protected engineView(flags: EngineFlagValues): Promise<EngineView | undefined> {
     return this.queryEngine(flags, 'the state of the containers is unknown', viewEngine);
   }

@@ -1,6 +1,6 @@
 /**
- * Selects the ensemble of a command that talks to ZooKeeper: by flags, by variables, or as the only one. It also names
- * that target, and checks that the variables agree.
+ * Selects the ensemble of a command that connects to ZooKeeper: by flags, by variables, or because it is the only one.
+ * It also sets the target's name for messages, and checks that the variables agree.
  */
 import type { AddressOwner } from '../../cluster/index.js';
 import { ZkdError } from '../../errors.js';
@@ -14,10 +14,11 @@ import { promptChoice } from '../terminal/prompt.js';
 export type Flags = SessionFlagValues &
   EngineFlagValues & { readonly 'read-only'?: boolean; readonly 'super-user'?: boolean };
 
+/** The flags that select one side of a command. Only commands between two ensembles have a second side. */
 export interface TargetSelection {
   readonly connect: ConnectTarget | undefined;
   readonly cluster: string | undefined;
-  /** Names of the two flags, without dashes. */
+  /** The names of the two flags, without dashes. */
   readonly names: readonly [connect: string, cluster: string];
 }
 
@@ -31,19 +32,19 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   static override baseFlags = { ...ZkdCommand.baseFlags, ...sessionFlags, ...engineFlags };
 
   protected hasOtherSide = false;
-  /** The results of {@link #compareVariables}, by the flag of the connection string. */
+  /** The results of {@link #compareVariables}, keyed by the name of the flag with the connection string. */
   readonly #comparisons = new Map<string, Promise<boolean>>();
-  /** Names of the selected ensembles, by the flag that selects them. */
+  /** The names of the selected ensembles, keyed by the name of the flag that selects them. */
   readonly #chosenClusters = new Map<string, string>();
 
-  /** Selects and names one side. Returns the name of its ensemble, or undefined for a connection string. */
+  /** Selects one side and sets the target's name. Returns the side's ensemble, or undefined for a connection string. */
   protected async selectTarget(flags: Flags, named: TargetSelection): Promise<string | undefined> {
     const name = await this.#clusterOf(flags, named);
     this.#nameSide(named, name === undefined ? await this.#describeServers(named) : `ensemble "${name}"`);
     return name;
   }
 
-  /** Returns the ensemble that was selected for one side by its name. */
+  /** Returns the ensemble of one side, if it was selected by name. */
   protected chosenCluster({ names }: TargetSelection): string | undefined {
     return this.#chosenClusters.get(names[1]);
   }
@@ -54,13 +55,13 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return isOwn ? `ensemble "${cluster}"` : `${servers.map(formatServer).join()}${chroot ?? ''}`;
   }
 
-  /** A command between two ensembles changes the second one. */
+  /** Sets the target's name. For a command between two ensembles, the target is the second one, which it changes. */
   #nameSide({ names }: TargetSelection, name: string): void {
     this.hasOtherSide ||= names[0] === 'to-connect';
     if (names[0] === 'to-connect' || !this.hasOtherSide) this.setTargetName(name);
   }
 
-  /** Checks that two variables agree about the ensemble. Returns whether the addresses are known to belong to it. */
+  /** Checks that two variables select the same ensemble. Returns whether the addresses are known to belong to it. */
   async #compareVariables(
     flags: Flags,
     { servers, chroot }: ConnectTarget,
@@ -81,8 +82,8 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   }
 
   /**
-   * For commands that need the network of an ensemble. `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER, but only
-   * ZKD_CLUSTER identifies the network.
+   * Returns the flags without a connection string from a variable, for commands that need the network of an ensemble.
+   * `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER, but only ZKD_CLUSTER identifies the network.
    */
   protected async preferClusterForNetwork<Values extends Flags & { readonly network?: string | undefined }>(
     flags: Values,
@@ -98,7 +99,10 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return { ...flags, connect: undefined };
   }
 
-  /** The same as {@link selectedCluster}, but also after `cluster env`, whose connection string is the ensemble's. */
+  /**
+   * Works like {@link selectedCluster}, but also returns the ensemble if the connection string points to it, as it does
+   * after `cluster env`.
+   */
   protected async findOwnCluster(flags: Flags): Promise<string | undefined> {
     const { cluster, connect } = flags;
     const selected = await this.selectedCluster(flags);
@@ -110,7 +114,7 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return access && sharesServer(access.servers, connect.servers) ? cluster : undefined;
   }
 
-  /** Returns the name of the ensemble that a name or addresses select; undefined if it is not on this engine. */
+  /** Returns the ensemble that the flags select by name or by address, or undefined if it is not on this engine. */
   protected async identifyCluster(flags: Flags): Promise<string | undefined> {
     const named = await this.selectedCluster(flags);
     if (named !== undefined || !flags.connect) return named;
@@ -119,14 +123,14 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     return owners.length === 1 ? owners[0]?.name : undefined;
   }
 
-  /** The name of the ensemble that the flags select, or undefined if they give a connection string. */
+  /** Returns the ensemble that the flags select by name, or undefined if they select a connection string. */
   protected async selectedCluster(flags: Flags): Promise<string | undefined> {
     return this.#clusterOf(flags, firstSide(flags));
   }
 
   /**
-   * A flag overrides a variable. If both variables are set, the connection string wins, because it also works without
-   * an engine: then this returns undefined.
+   * Returns the ensemble of one side, or undefined for a connection string. A flag overrides a variable. If both
+   * variables are set, the connection string wins, because it also works without an engine.
    */
   async #clusterOf(flags: Flags, named: TargetSelection): Promise<string | undefined> {
     const { connect, cluster, names } = named;

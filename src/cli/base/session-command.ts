@@ -1,6 +1,6 @@
 /**
- * The base class of commands that talk to ZooKeeper. It opens a session that is always closed at the end. With only
- * a connection string it opens no container engine, and does not load the modules for it.
+ * The base class of commands that connect to ZooKeeper. It opens a session that is always closed at the end. If it has
+ * only a connection string, it neither connects to a container engine nor loads the modules for that.
  */
 import {
   Connection,
@@ -31,13 +31,14 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   /** The latest session with the first side. */
   #firstSide: (ConnectedSession & { readonly flags: Flags }) | undefined;
   /**
-   * Leaves sessions and their ephemeral nodes to expire at the servers, and ends the process together with the command.
+   * Whether to exit the process at the end of the command without closing the sessions. They and their ephemeral nodes
+   * then remain until the servers expire them.
    */
   protected keepsSessionsOpen = false;
 
   /**
-   * Calls `work` with a session of the ensemble that the flags select. SIGINT and SIGTERM end the wait for it and close
-   * the session.
+   * Calls `work` with a session to the ensemble that the flags select. SIGINT and SIGTERM stop waiting for `work` and
+   * close the session.
    */
   protected async inSession<T>(
     flags: Flags,
@@ -53,7 +54,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return unlessAborted(connectAndWork(), signal);
   }
 
-  /** The same for a look at who is connected. What cannot be read ends the command with `partial`. */
+  /** Calls `work` with the context for looking up who is connected. Unreadable data sets the exit code `partial`. */
   protected withLookup<T>(flags: Flags, work: (lookup: LookupContext) => Promise<T>): Promise<T> {
     return this.inSession(flags, (session, _, connection) => work(this.lookupContext(flags, { session, connection })));
   }
@@ -68,7 +69,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     };
   }
 
-  /** Each of its warnings is printed once. `consequence`: see {@link queryEngine}. */
+  /** Returns options that print each warning once. For `consequence`, see {@link queryEngine}. */
   protected inspectorOptions(flags: Flags, consequence: string): InspectorOptions {
     const reported = new Set<string>();
     return {
@@ -81,7 +82,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     };
   }
 
-  /** For what only adds to a result. Undefined if no engine answers: the user then learns once what is `consequence`. */
+  /**
+   * Queries the engine for optional information. If the engine is unavailable, returns undefined and prints one warning
+   * that starts with `consequence`.
+   */
   protected async queryEngine<T>(
     flags: EngineFlagValues,
     consequence: string,
@@ -111,7 +115,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     return connected;
   }
 
-  /** The way to that ensemble, for commands that also work without a session. */
+  /** Returns the connection to the selected ensemble without opening a session. */
   protected async connection(flags: Flags): Promise<Connection> {
     return this.#connection(flags, firstSide(flags), await this.#credentials(flags), false);
   }
@@ -122,7 +126,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
       : readCredentials(file);
   }
 
-  /** Opens sessions for work that outlasts outages. Once it has begun, each new cause of a failure is named. */
+  /**
+   * Returns a function that opens sessions, for work that retries during outages. After the first session, it warns
+   * about each new cause of a failure.
+   */
   protected sessionOpener(flags: Flags): () => Promise<ZooKeeperSession> {
     let hasConnected = false;
     let reported: string | undefined;
@@ -144,7 +151,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     this.printWarning(`${cause}; trying again`);
   }
 
-  /** Opens a session with the ensemble of the second path; undefined if both paths are in the same ensemble. */
+  /** Opens a session with the ensemble of the second path. Returns undefined if both paths are in the same ensemble. */
   protected async connectOtherSide(flags: Flags & OtherSideFlagValues): Promise<ConnectedSession | undefined> {
     const { 'to-connect': connect, 'to-cluster': cluster, 'to-auth-file': authFile } = flags;
     if (connect === undefined && cluster === undefined) {
@@ -161,14 +168,14 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     }
   }
 
-  /** On an ephemeral ensemble, ZKD_EPHEMERAL was most likely set for `cluster up`. */
+  /** Rejects ZKD_EPHEMERAL if the ensemble is ephemeral, because it was then most likely set for `cluster up`. */
   async #rejectEnsembleVariable(flags: Flags): Promise<void> {
     const { servers } = await this.connection(flags);
     const ephemeral = (await this.ownersOf(flags, servers)).find(({ isEphemeral }) => isEphemeral);
     if (ephemeral) throw ambiguousEphemeralError(ephemeral.name);
   }
 
-  /** Finds the servers again each time: an ensemble may have got other members or ports. */
+  /** Creates a connection. The servers are resolved each time, because the members or ports may have changed. */
   async #connection(
     flags: Flags,
     selection: TargetSelection,
@@ -201,7 +208,7 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
       if (connected.session.isReadOnly) this.printWarning('no server has a quorum: the data may be old');
       return connected;
     } catch (error) {
-      // The ensemble may have been converted since the variables were set.
+      // The ensemble may have been converted to TLS since the variables were set.
       if (!needsTls && selection.cluster !== undefined && requiresTls(error))
         return this.#open(flags, selection, auth, true);
       const cluster = this.chosenCluster(selection);
@@ -209,7 +216,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
     }
   }
 
-  /** For a result that is incomplete because of ACLs. */
+  /**
+   * Sets the exit code `partial` for a result that ACLs have left incomplete, and suggests `--super-user` if it can
+   * help.
+   */
   protected async reportPartialAccess(): Promise<void> {
     this.setExitCode('partial');
     const first = this.#firstSide;

@@ -1,4 +1,4 @@
-/** The base of the commands that report the sessions of an ensemble. */
+/** The base class of the commands that report the sessions of an ensemble. */
 import { unlessAborted } from '../../runtime/process/interruption.js';
 import {
   mayExceedConnectionLimit,
@@ -14,7 +14,10 @@ import { SessionCommand } from './session-command.js';
 type OwnReport = SessionReport & { readonly ownId: string };
 
 export abstract class SessionListCommand<Result extends object> extends SessionCommand<Result> {
-  /** If a server may have room for only one more connection, the command opens its session after the other queries. */
+  /**
+   * Reports the sessions. If a server may accept only one more connection, the command opens its own session after the
+   * other queries.
+   */
   protected async reportSessions(flags: Flags, withWatches: boolean): Promise<OwnReport> {
     const signal = this.interruption();
     const connection = await this.connection(flags);

@@ -26,11 +26,14 @@ interface UpInput {
   readonly flags: InferredFlags<typeof UpCommand.flags & typeof UpCommand.baseFlags>;
 }
 
-/** Other commands suggest `up` or `run` with one of these flags. Here that would drop the user's other arguments. */
+/**
+ * The flags with which errors suggest running `up` or `run` again. Such a suggestion would drop the user's other
+ * arguments, so these commands suggest only the flag.
+ */
 const FLAGS_TO_ADD = ['--accept-data-loss', '--keep-on-failure'];
 
 function flagToAdd(suggestion: Suggestion): string | undefined {
-  // That is a repair of its own, and no repetition.
+  // `--rebuild` is a separate repair, not a repetition of this command.
   if (suggestsCommand(suggestion, '--rebuild')) return undefined;
   return FLAGS_TO_ADD.find((flag) => ['up', 'run'].some((verb) => suggestsCommand(suggestion, verb, flag)));
 }

@@ -13,7 +13,7 @@ interface Step {
 
 export interface WriteTreeCommandResult extends WriteTreeResult {
   readonly dryRun: boolean;
-  /** Only with `--dry-run`: the steps that would be taken. */
+  /** The steps that would be taken. Present only with `--dry-run`. */
   readonly plan?: readonly Step[];
 }
 
@@ -21,7 +21,7 @@ type WriteHooks = Required<Pick<WriteTreeOptions, 'dryRun' | 'signal' | 'onNode'
 type Write = (options: WriteHooks) => Promise<WriteTreeResult>;
 
 export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandResult> {
-  /** Writes the tree without a question, or shows what that would do. */
+  /** Writes the tree without a prompt. With `--dry-run`, shows what would be written. */
   protected writeTree(step: string, write: Write): Promise<WriteTreeCommandResult> {
     return this.execute({
       preview: () => this.#previewWrite(step, write),
@@ -37,7 +37,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     return { ...result, dryRun: false };
   }
 
-  /** Names the extra znodes that are not removed. */
+  /** Prints the extra znodes that are not removed. */
   protected reportKept({ keptEphemerals, keptParents }: WriteTreeResult): void {
     const report = (heading: string, paths: readonly string[]): void => {
       if (paths.length > 0) this.printInfo(`${heading}: ${listPaths(paths)}`);
@@ -46,7 +46,7 @@ export abstract class WriteTreeCommand extends SessionCommand<WriteTreeCommandRe
     report('Their parents are kept', keptParents);
   }
 
-  /** Names the sequence counters that were raised, and warns of those that stay too low. */
+  /** Prints the sequence counters that were raised, and warns about those that stay too low. */
   protected reportCounters(counters: CounterReport): void {
     for (const line of describeRaisedCounters(counters, this.isDryRun)) this.printInfo(line);
     for (const warning of counterWarnings(counters)) this.printWarning(warning);

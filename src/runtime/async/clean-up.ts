@@ -1,8 +1,9 @@
-/** Ends what a task has opened on its way. */
+/** Releases the resources that a task has opened, like `defer` in Go. */
 
+/** Registers a function that runs when the task has finished. */
 export type Defer = (cleanUp: () => unknown) => void;
 
-/** Calls all that `work` has passed to `defer`, the last one first, however it ends. */
+/** Runs `work`, and then the functions that it has passed to `defer` in reverse order, even if it fails. */
 export async function withCleanUp<T>(work: (defer: Defer) => Promise<T>): Promise<T> {
   const steps: (() => unknown)[] = [];
   const cleanUp = async (): Promise<void> => {

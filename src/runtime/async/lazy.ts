@@ -1,4 +1,4 @@
-/** A value that is made at its first use and then shared. A failure is not kept: the next use tries again. */
+/** A value that is created at its first use and then shared. A failure is not cached: the next use tries again. */
 export class Lazy<T> {
   #value: Promise<T> | undefined;
 
@@ -9,7 +9,7 @@ export class Lazy<T> {
     }));
   }
 
-  /** The value if there is one, after an attempt that is under way. Never rejects. */
+  /** Returns the value without creating it, but waits for a creation that is in progress. Never rejects. */
   async peek(): Promise<T | undefined> {
     return this.#value?.catch(() => undefined);
   }

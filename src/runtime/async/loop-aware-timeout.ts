@@ -1,12 +1,12 @@
-/** Timeouts for answers from outside that allow for a machine too busy to process them in time. */
+/** Timeouts for responses that do not fire early just because this machine is too busy to process the response. */
 
-/** One turn of the event loop counts as at most this long. Each turn processes the answers that have arrived. */
+/** The maximum time that one turn of the event loop counts for. Each turn processes the responses that have arrived. */
 const MAX_TURN_MS = 50;
 
 /**
- * Calls `callback` after `ms` in which the event loop was running, and after the answers that arrived by then. An event
- * loop that was blocked for seconds leaves an answer as many turns as one that was not. Returns a function that cancels
- * the timeout.
+ * Calls `callback` after the event loop has been running for `ms`, and has processed the responses that arrived by
+ * then. Time in which the event loop was blocked does not count, so a response always gets the same number of turns.
+ * Returns a function that cancels the timeout.
  */
 export function setLoopAwareTimeout(ms: number, callback: () => void): () => void {
   let remainingMs = ms;

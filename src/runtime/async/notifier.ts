@@ -1,6 +1,6 @@
 /**
- * Lets one part of a module wait for news from another. Notifications are not stored while there is no waiter, so the
- * waiter has to check for changes itself, before and after it waits.
+ * Lets one part of a module wait for a notification from another. Notifications are not stored while there is no
+ * waiter, so the waiter has to check for changes itself, before and after it waits.
  */
 export class Notifier {
   #wake: () => void = () => undefined;

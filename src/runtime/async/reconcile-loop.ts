@@ -1,20 +1,20 @@
 /**
- * The reconcile loop shared by balancers and configuration delivery: it keeps something in containers consistent with
- * ZooKeeper and an engine. A change on either side starts another pass; the loop waits while either is unavailable.
+ * The reconcile loop that balancers and configuration delivery use to keep containers consistent with ZooKeeper and an
+ * engine. A change on either side starts another pass; the loop waits while either is unavailable.
  */
 import { Notifier } from './notifier.js';
 import { pause } from './pause.js';
 
-/** Interval of full container listings, in addition to the engine's events. */
+/** The interval at which all containers are listed again, in addition to following the engine's events. */
 export const RESYNC_MS = 30_000;
-/** Delay before a failed pass is repeated. */
+/** The delay before a failed pass is repeated. */
 export const RETRY_MS = 1000;
 /** Changes within this time lead to a single pass. */
 const DEBOUNCE_MS = 5;
 
 export interface ReconcilePasses {
   pass(): Promise<void>;
-  /** When another pass is due even without a change; `Infinity` for never. */
+  /** Returns the time at which another pass is due even without a change, or `Infinity` if there is none. */
   nextPassAtMs(): number;
 }
 

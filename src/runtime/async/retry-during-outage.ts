@@ -1,13 +1,13 @@
-/** The one way to wait for ZooKeeper or an engine that does not answer. */
+/** Retries work while ZooKeeper or the engine is unavailable. */
 import { isUnavailable, messageOf } from '../../errors.js';
 import { backoffMs } from './backoff.js';
 import { systemClock } from './retry-until.js';
 
 export interface OutagePolicy {
   readonly signal: AbortSignal;
-  /** Whether waiting may help. Any other error ends the work. Default: {@link isUnavailable}. */
+  /** Returns whether waiting may help. Any other error ends the work. The default is {@link isUnavailable}. */
   readonly isOutage?: (error: unknown) => boolean;
-  /** Called when an outage begins, and when its cause changes. */
+  /** Called when an outage starts, and when its cause changes. */
   readonly onOutage?: ((error: unknown, isFirst: boolean) => void) | undefined;
 }
 
@@ -15,8 +15,9 @@ const INITIAL_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 1000;
 
 /**
- * Begins the work again after each outage, until it is done. Rejects with the reason of the signal. Work that lasts
- * calls `onRecovered` when it has got an answer: the next failure is then a new outage.
+ * Runs `work`, and restarts it after each outage until it succeeds. Rejects with the reason of the signal if that
+ * aborts. Long-running work calls `onRecovered` after a successful response, so that its next failure counts as a new
+ * outage.
  */
 export async function retryDuringOutage<T>(
   { signal, isOutage = isUnavailable, onOutage }: OutagePolicy,
@@ -37,7 +38,7 @@ export async function retryDuringOutage<T>(
   }
 }
 
-/** The same for work whose usual end is the signal: it then returns undefined. */
+/** Works like {@link retryDuringOutage}, but returns undefined instead of rejecting when the signal aborts. */
 export const retryUntilAborted = <T>(
   ...[policy, work]: Parameters<typeof retryDuringOutage<T>>
 ): Promise<T | undefined> =>

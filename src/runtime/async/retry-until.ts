@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The clock that waiting code uses. */
 export interface Clock {
-  /** Milliseconds of a monotonic clock. */
+  /** Returns the milliseconds of a monotonic clock. */
   now(): number;
-  /** Resolves after `ms`, rejects with the signal's reason as soon as it aborts. */
+  /** Resolves after `ms`, or rejects with the signal's reason as soon as it aborts. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
@@ -25,7 +25,7 @@ export const systemClock: Clock = {
 
 export interface RetryOptions {
   readonly timeoutMs: number;
-  /** Pause between two polls. A function gets the time waited so far, for pauses that grow. */
+  /** The delay between two polls. For a growing delay, pass a function of the time waited so far. */
   readonly intervalMs: number | ((waitedMs: number) => number);
   readonly clock?: Clock;
   readonly signal?: AbortSignal;
@@ -56,7 +56,7 @@ export async function waitUntil(predicate: () => boolean | Promise<boolean>, opt
   return isMet ?? false;
 }
 
-/** Repeats work that fails with an error that will pass. After `timeoutMs` it rejects with that error. */
+/** Retries `work` while it fails with a transient error. After `timeoutMs`, rejects with the last error. */
 export async function retryWhile<T>(
   isTransient: (error: unknown) => boolean,
   work: () => Promise<T>,

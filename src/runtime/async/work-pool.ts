@@ -1,4 +1,4 @@
-/** Runs many small tasks in their order, a limited number at a time. */
+/** Runs many small tasks in order, with a limit on how many run at the same time. */
 export class WorkPool {
   #running = 0;
   #waiting: (() => void)[] = [];
@@ -11,7 +11,7 @@ export class WorkPool {
     private readonly signal?: AbortSignal,
   ) {}
 
-  /** Runs a task in its turn, and returns its outcome. */
+  /** Runs a task as soon as a slot is free, and returns its result. */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#running < this.limit) this.#running += 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
@@ -23,7 +23,10 @@ export class WorkPool {
     }
   }
 
-  /** Resolves when the task has started. After the first of these tasks has failed, or after an abort, it rejects. */
+  /**
+   * Queues a task, and resolves when it has started. Rejects once any task queued this way has failed, or the signal
+   * has aborted.
+   */
   add(task: () => Promise<void>): Promise<void> {
     return new Promise((resolve, reject) => {
       this.run(() => {
@@ -53,7 +56,7 @@ export class WorkPool {
     const next = this.#waiting[this.#nextWaiting];
     if (next) this.#nextWaiting += 1;
     else this.#running -= 1;
-    // Removing the first element of a long array is slow, so this is done for many at once.
+    // Removing the first element of a long array is slow, so started tasks are removed in batches.
     if (this.#nextWaiting > 1024) {
       this.#waiting = this.#waiting.slice(this.#nextWaiting);
       this.#nextWaiting = 0;

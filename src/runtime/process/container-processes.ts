@@ -1,4 +1,4 @@
-/** Finds and kills the processes of containers on this machine, for when their engine does not answer. */
+/** Finds and kills the processes of containers on this machine. This is needed when their engine does not respond. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 /**
@@ -17,7 +17,10 @@ export function killContainerProcesses(id: string): number {
   return pids.length;
 }
 
-/** Engines name the control group after the container's full id. A shorter id could also match other containers. */
+/**
+ * Returns the ids of a container's processes on this machine. `id` must be the container's full id: engines name the
+ * control group after it, and a shorter id could also match other containers.
+ */
 export function listContainerProcesses(id: string): number[] {
   if (!/^[0-9a-f]{64}$/.test(id)) return [];
   try {

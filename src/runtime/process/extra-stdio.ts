@@ -8,7 +8,7 @@ let provideExtraStdio: () => ExtraStdio = () => [];
 
 export const getExtraStdio = (): ExtraStdio => provideExtraStdio();
 
-/** Calls `provider` at each start of a child from now on. */
+/** Sets the function that is called for the extra entries whenever a child is started. */
 export const setExtraStdioProvider = (provider: () => ExtraStdio): void => {
   provideExtraStdio = provider;
 };

@@ -1,32 +1,32 @@
-/** Passes signals on to another process instead of ending this one. */
+/** Forwards signals to another process instead of letting them terminate this one. */
 import { ZkdError } from '../../errors.js';
 import { listenToSignals, type TerminatingSignal } from './listen-to-signals.js';
 
-/** Signals that ask any program to end. The meaning of all others depends on the program. */
+/** The signals that ask any program to exit. The meaning of all others depends on the program. */
 const SHUTDOWN_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 export type ShutdownSignal = (typeof SHUTDOWN_SIGNALS)[number];
 export type ForwardedSignal = TerminatingSignal;
 
-/** Whether the signal normally asks a program to end. */
+/** Whether the signal normally asks a program to exit. */
 export const isShutdownSignal = (signal: NodeJS.Signals): signal is ShutdownSignal =>
   SHUTDOWN_SIGNALS.some((name) => name === signal);
 
 /**
- * After this many signals in quick succession, the sender means this process, too. A command may survive occasional
- * ones, such as a reload, or a Ctrl-C in a shell.
+ * After this many signals in quick succession, zkd assumes that it should exit, too. A command may survive occasional
+ * signals, such as a request to reload, or a Ctrl-C in a shell.
  */
 const MAX_REPEATED_SIGNALS = 3;
 const REPEAT_WINDOW_MS = 10_000;
 /**
- * How long a command that this process may not signal has to end after a signal: the sender may have signalled it
- * directly.
+ * How long zkd waits for a command to exit after a signal that could not be forwarded. The sender may have signalled
+ * the command directly.
  */
 const UNDELIVERED_GRACE_MS = 5000;
 
 export interface SignalForwarder {
   /**
-   * Rejects with `interrupted` or `terminated` if passing signals on does not help: at the third signal in a row, or
-   * soon after one that could not be passed on.
+   * Rejects with `interrupted` or `terminated` if forwarding does not help: at the third signal in a row, or soon after
+   * one that could not be forwarded.
    */
   readonly exhausted: Promise<never>;
   /** Restores the default action of the signals. */
@@ -34,8 +34,8 @@ export interface SignalForwarder {
 }
 
 /**
- * Calls `forward` for every signal that would end this process, until `release()`. `forward` returns false if it could not
- * pass the signal on.
+ * Calls `forward` for every signal that would terminate this process, until `release()`. `forward` returns false if it
+ * could not deliver the signal.
  */
 export function forwardSignals(forward: (signal: ForwardedSignal) => unknown): SignalForwarder {
   let count = 0;
@@ -72,7 +72,7 @@ export function forwardSignals(forward: (signal: ForwardedSignal) => unknown): S
   };
 }
 
-/** Calls `listener` whenever the terminal's size changes. Returns a function that stops that. */
+/** Calls `listener` whenever the terminal's size changes. Returns a function that removes the listener. */
 export function onResize(listener: () => void): () => void {
   process.on('SIGWINCH', listener);
   return () => process.off('SIGWINCH', listener);

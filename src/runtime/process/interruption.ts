@@ -1,7 +1,7 @@
 /**
- * Turns terminating signals into an AbortSignal. The first signal asks the work to stop and clean up; a second one ends
- * the process at once with its own exit code. A second SIGHUP does not, because the system and the shell both send one
- * when a terminal closes.
+ * Turns terminating signals into an AbortSignal. The first signal asks the work to stop and clean up; a second one
+ * terminates the process at once with that signal's exit code. A second SIGHUP is ignored, because the system and the
+ * shell both send one when a terminal closes.
  */
 import { ZkdError } from '../../errors.js';
 import { exitNumber } from '../../exit-codes.js';
@@ -41,7 +41,7 @@ export interface Interruption {
   release(): void;
 }
 
-/** Listens until `release()`. */
+/** Handles the terminating signals until `release()` is called. */
 export function listenForInterruption(): Interruption {
   const controller = new AbortController();
   let ignoresTerminal = false;

@@ -4,8 +4,9 @@ import { isIdInUse } from './process-exit.js';
 import type { ProcessIdentity } from './process-info.js';
 
 /**
- * How long after a listing its process ids may be signalled without another check. This covers a ps that fails
- * throughout the grace period. The longer it is, the likelier an id has passed to an unrelated process.
+ * How long after a listing its process ids may be signalled without another check. This is long enough to cover a ps
+ * that fails throughout the grace period. A longer time makes it more likely that an id has been reused by an unrelated
+ * process.
  */
 const MAX_LISTING_AGE_MS = 15_000;
 
@@ -40,7 +41,7 @@ export class KnownMembers {
     this.#byPid.clear();
   }
 
-  /** Removes the members whose ids are free, before the system assigns them again. This needs no listing. */
+  /** Removes the members whose ids are no longer in use, before the system reuses them. This needs no listing. */
   forgetEnded(): void {
     for (const pid of this.#byPid.keys()) {
       if (!isIdInUse(pid)) this.#byPid.delete(pid);

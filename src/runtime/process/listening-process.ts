@@ -1,6 +1,6 @@
 /**
- * Finds the local process that listens on a TCP port, from Linux's /proc or else with lsof, which macOS includes. Finds
- * none without permission.
+ * Finds the local process that listens on a TCP port, from Linux's /proc or else with lsof, which macOS includes.
+ * Processes that this user may not inspect are not found.
  */
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { hasProc } from './process-table.js';
@@ -37,7 +37,7 @@ export function findListeningProcess(port: number): Promise<ListeningProcess | u
 
 async function findWithLsof(port: number): Promise<ListeningProcess | undefined> {
   const env = { PATH: ['/usr/sbin', '/usr/bin', process.env['PATH']].filter(Boolean).join(':') };
-  // With -F, each line is one field, and its first letter says which.
+  // With -F, lsof prints one field on each line, and the first letter identifies the field.
   const command = ['lsof', '-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fpc'] as const;
   const { stdout } = await runHelper(command, { timeoutMs: LSOF_TIMEOUT_MS, env });
   const [, pid, name = ''] = /^p(\d+)\nc(.*)$/m.exec(stdout) ?? [];

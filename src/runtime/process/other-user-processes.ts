@@ -1,7 +1,7 @@
 /**
- * Finds processes of a command that run as another user: `sudo`, `su`, or a program with the set-user-ID bit. This
- * process has no permission to end or signal them, nor to read their environment. So the process tree knows them
- * only by their parent and their process group.
+ * Finds processes of a command that run as another user: `sudo`, `su`, or a program with the set-user-ID bit. zkd has
+ * no permission to signal them or to read their environment, so the process tree can identify them only by their parent
+ * and their process group.
  */
 import { isRunning } from './process-exit.js';
 import { signalCommand } from './process-group.js';
@@ -9,12 +9,13 @@ import type { ProcessIdentity, ProcessInfo } from './process-info.js';
 
 export interface OtherUserProcess extends ProcessIdentity {
   readonly name: string;
-  /** `root`, or `user 1000`. */
+  /** The user as it appears in messages: `root`, or `user 1000`. */
   readonly user: string;
 }
 
-/** Such programs change their user shortly after their start, and a script may start one much later. */
+/** The delay before the first poll. Programs like `sudo` change their user shortly after they start. */
 const FIRST_POLL_MS = 100;
+/** Polling never stops, because a script may start such a program much later. */
 const MAX_POLL_INTERVAL_MS = 30_000;
 
 /** Selects the members of a process tree that this process may not signal. */
@@ -37,7 +38,7 @@ function describeUser(uid: number | undefined): string {
   return uid === 0 ? 'root' : `user ${uid}`;
 }
 
-/** `process 12 ("sudo" as root)`. */
+/** Describes the processes for a message, such as `process 12 ("sudo" as root) and 2 more`. */
 export function describeOtherUserProcesses(processes: readonly OtherUserProcess[]): string {
   const [first, ...others] = processes;
   if (!first) return 'no process';
@@ -45,8 +46,8 @@ export function describeOtherUserProcesses(processes: readonly OtherUserProcess[
 }
 
 /**
- * Looks soon after the start and then less and less often, until it finds such processes and reports them once. Returns
- * a function that stops the search.
+ * Polls `list` at growing intervals until it returns processes, and reports them once. Returns a function that stops
+ * the polling.
  */
 export function watchForOtherUserProcesses(
   list: () => readonly OtherUserProcess[],

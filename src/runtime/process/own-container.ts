@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 /**
  * Engines mount these three files into every container from a directory of that container:
  * `/var/lib/docker/containers/<id>/hosts`; Podman has `userdata/` before the file name. A container that joins another
- * container's network has the other one's files. That is the id needed here, because it determines the networks. The
- * control group would name the container itself, and the host name can be anything, so neither is used.
+ * container's network gets that container's files. zkd needs exactly that id, because it determines the networks. The
+ * control group would name the joining container, and the host name can be anything, so neither is used.
  */
 const MOUNTED_FILE = /^\/etc\/(hosts|hostname|resolv\.conf)$/;
 const IN_CONTAINER_FOLDER = /\/([0-9a-f]{64})\/(?:userdata\/)?(hosts|hostname|resolv\.conf)$/;

@@ -12,7 +12,7 @@ export const procTable: ProcessTable = {
   find: readProcess,
 };
 
-/** Selects the ids from `first` to the newest one. Linux assigns ascending ids, and starts again after the highest. */
+/** Selects the ids from `first` to the newest one. Linux assigns ascending ids, and wraps around after the highest. */
 function startedSince(first: number, pids: readonly number[]): readonly number[] {
   const last = Number(readText('/proc/loadavg')?.split(' ')[4]);
   if (!Number.isInteger(last)) return pids;
@@ -54,7 +54,7 @@ function readMarks(pid: number): string[] {
   return variable?.slice(prefix.length).split(' ') ?? [];
 }
 
-/** Returns undefined if the process has ended or belongs to another user. */
+/** Reads a file in `/proc`. Returns undefined if the process has exited or belongs to another user. */
 function readText(path: string): string | undefined {
   try {
     return readFileSync(path, 'latin1');

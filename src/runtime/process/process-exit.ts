@@ -1,16 +1,16 @@
-/** Checks whether a process that is not a child of this one has ended. */
+/** Checks whether a process that is not a child of this one has exited. */
 import { pause } from '../async/pause.js';
 import type { ProcessInfo, ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
 
 const POLL_INTERVAL_MS = 200;
 
-/** Resolves when no process with this id runs, or when `signal` aborts. */
+/** Waits until no process with this id is running, or until `signal` aborts. */
 export async function waitForProcessExit(pid: number, signal: AbortSignal): Promise<void> {
   while (!signal.aborted && isAlive(pid)) await pause(POLL_INTERVAL_MS, signal);
 }
 
-/** Whether a process with this id runs. A zombie does not: many parents never wait for their children. */
+/** Whether a process with this id is running. Zombies do not count, because many parents never reap their children. */
 export const isAlive = (pid: number): boolean => isRunning({ pid, startedAt: null });
 
 /**
@@ -23,7 +23,7 @@ export function isRunning(
 ): boolean {
   if (!isIdInUse(pid)) return false;
   const info = tryFindProcess(pid, table);
-  // The process may also have ended a moment ago.
+  // The process may have exited since the first check.
   if (info === undefined) return isIdInUse(pid);
   return !info.hasEnded && (startedAt === null || startedAt === info.startedAt);
 }

@@ -4,7 +4,7 @@ import type { ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
 
 export interface CommandProcess {
-  /** Process id of the command itself. */
+  /** The process id of the command itself. */
   readonly pid: number;
   /**
    * Whether the command leads its own process group. Otherwise it shares the terminal's foreground group, which must
@@ -14,8 +14,9 @@ export interface CommandProcess {
 }
 
 /**
- * Sends a signal to the command, and to its own process group if it has one. Returns false if they still run but did
- * not get the signal, usually because all of them belong to another user. A process that has ended is no error.
+ * Sends a signal to the command, and to its own process group if it has one. Returns false if the processes are still
+ * running but did not get the signal, usually because all of them belong to another user. Returns true if they have
+ * already exited.
  */
 export function signalCommand(
   { pid, hasOwnGroup }: CommandProcess,

@@ -7,34 +7,40 @@ export const MARK_VARIABLE = 'ZKD_FAMILY';
 
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Distinguishes the process from a later one with the same id. It is only compared; each source has its format. */
+  /**
+   * The start time, which distinguishes the process from a later one with the same id. It is only compared for
+   * equality, and its format depends on the source.
+   */
   readonly startedAt: string;
 }
 
 export interface ProcessInfo extends ProcessIdentity {
-  /** Name of the program, for messages. */
+  /** The name of the program, for messages. */
   readonly name: string;
-  /** True for a zombie: a process that has ended while its parent has not waited for it. */
+  /** True for a zombie: a process that has exited but has not been reaped by its parent. */
   readonly hasEnded: boolean;
   readonly parent: number;
   readonly group: number;
   /** Returns the id of the effective user, or undefined if it cannot be read. */
   readUid(): number | undefined;
-  /** Returns the words of {@link MARK_VARIABLE}; none if the environment cannot be read. */
+  /** Returns the marks in {@link MARK_VARIABLE}, or an empty list if the environment cannot be read. */
   readMarks(): readonly string[];
 }
 
 export interface ListOptions {
-  /** Allows the source to leave out processes that are older than this one, which must have started seconds ago. */
+  /** The id of a process that started seconds ago. The source may leave out all older processes. */
   readonly since?: number | undefined;
   readonly timeoutMs?: number | undefined;
 }
 
-/** Both methods throw if the source fails, so that a failure is never mistaken for "nothing is running". */
+/**
+ * A source of process information. Both methods throw if the source fails, so that a failure is never mistaken for
+ * "nothing is running".
+ */
 export interface ProcessTable {
   /** Whether the environment of a process can be hidden even from its own user. */
   readonly hidesEnvironments: boolean;
   list(options?: ListOptions): ProcessInfo[];
-  /** Returns undefined if there is no such process. */
+  /** Returns the process with this id, or undefined if it does not exist. */
   find(pid: number): ProcessInfo | undefined;
 }

@@ -16,10 +16,10 @@ import { findSharedGroup, selectOrphans, type SharedGroup } from './shared-group
 /** The mark of a process that belongs to no tree, whoever its parent is. */
 export const INDEPENDENT_MARK = 'independent';
 
-/** How often to list again, because members can start processes until the signal reaches them. */
+/** The maximum number of listings while stopping a tree. Members can start processes until the signal reaches them. */
 const MAX_STOP_ROUNDS = 20;
 
-/** What zkd and its watchdog pass to each other about a tree. */
+/** The information about a tree that zkd and its watchdog send to each other. */
 export interface TreeFindings {
   readonly members: readonly KnownMember[];
   readonly uncertainty: string | null;
@@ -45,14 +45,16 @@ export class ProcessTree {
     this.#table = table;
   }
 
-  /** Why the last listing failed; null if it succeeded. After a failure, an empty list proves nothing. */
+  /**
+   * Why the last listing failed, or null if it succeeded. After a failure, an empty list does not mean "no members".
+   */
   get listError(): string | null {
     return this.#listError;
   }
 
   /**
-   * Why members may have survived {@link kill}; null if there is no such reason. A later listing does not reset it,
-   * because it cannot recognize a child whose parent has been ended meanwhile.
+   * Why members may have survived {@link kill}, or null if there is no such reason. A later listing does not reset it,
+   * because that listing cannot recognize a child whose parent has been killed meanwhile.
    */
   get uncertainty(): string | null {
     return this.#uncertainty;
@@ -62,7 +64,10 @@ export class ProcessTree {
     return { members: this.#known.all, uncertainty: this.#uncertainty };
   }
 
-  /** Whether members have to be listed regularly, because the mark cannot identify them after their parent's end. */
+  /**
+   * Whether members have to be listed regularly, because their mark is hidden and cannot identify them once their
+   * parent has exited.
+   */
   get needsPolling(): boolean {
     return this.#table.hidesEnvironments && (this.#command !== undefined || this.#known.all.length > 0);
   }
@@ -72,7 +77,7 @@ export class ProcessTree {
     return { ...env, [MARK_VARIABLE]: [env[MARK_VARIABLE], this.mark].filter(Boolean).join(' ') };
   }
 
-  /** Records who else is in this process's group. Call it before the start of a command that will share the group. */
+  /** Records the other processes in zkd's group. Call it before starting a command that will share the group. */
   recordSharedGroup(): void {
     if (!this.#table.hidesEnvironments) return;
     const listing = this.#readEssential();
@@ -84,20 +89,24 @@ export class ProcessTree {
     this.#command = command;
   }
 
-  /** Adds what another process has found. */
+  /** Adds the findings of another process, such as the watchdog. */
   remember({ members, uncertainty }: TreeFindings): void {
     this.#known.add(members);
     this.#uncertainty ??= uncertainty;
   }
 
-  /** Returns the running members, and remembers them. Returns none and sets `listError` if the table cannot be read. */
+  /**
+   * Returns the running members, and remembers them. If the table cannot be read, returns an empty list and sets
+   * `listError`.
+   */
   list(options: ListOptions = {}): ProcessInfo[] {
     return this.#read(options)?.members ?? [];
   }
 
   /**
-   * Sends one SIGTERM to each member; if the table cannot be read, to those listed recently. The members are listed
-   * first, because the command's end detaches its children; `onListed` is called in between.
+   * Sends one SIGTERM to each member, or to the recently listed ones if the table cannot be read. The members are
+   * listed first, because the command's children lose their parent when it exits. `onListed` is called between the
+   * listing and the first signal.
    */
   terminate(options: ListOptions = {}, onListed?: () => void): void {
     this.#readEssential(options);
@@ -122,7 +131,7 @@ export class ProcessTree {
     for (const pid of stopped) signalProcess(pid, 'SIGKILL');
   }
 
-  /** Returns undefined and sets `listError` if the table cannot be read. */
+  /** Lists the running processes. Returns undefined and sets `listError` if the table cannot be read. */
   #read(options: ListOptions): Listing | undefined {
     this.#forgetEnded();
     let running: ProcessInfo[];
@@ -140,14 +149,17 @@ export class ProcessTree {
     return { members: [...members], nonMembers: running.filter((info) => !members.has(info)) };
   }
 
-  /** Reads a listing that no later one can replace, so that its failure sets `uncertainty`. */
+  /**
+   * Lists the running processes at a point where a later listing could not make up for a failure, so a failure sets
+   * `uncertainty`.
+   */
   #readEssential(options: ListOptions = {}): Listing | undefined {
     const listing = this.#read(options);
     this.#uncertainty ??= this.#listError;
     return listing;
   }
 
-  /** Once a process or a group has ended, the system may assign its id to an unrelated one. */
+  /** Forgets the processes and groups that have exited, because the system may reuse their ids. */
   #forgetEnded(): void {
     this.#known.forgetEnded();
     if (this.sharedGroup && !isIdInUse(-this.sharedGroup.id)) this.sharedGroup = undefined;
@@ -160,7 +172,7 @@ export class ProcessTree {
     if (this.#command) signalCommand(this.#command, signal);
   }
 
-  /** Stops members until a listing shows no new ones, and returns their ids. */
+  /** Sends SIGSTOP to members until a listing shows no new ones, and returns their ids. */
   #stopMembers(): Set<number> {
     // Only ps can be slow or fail. With /proc, there is no reason to signal an id before it is checked.
     const unchecked = this.#table.hidesEnvironments ? this.#known.recent : [];
@@ -169,7 +181,7 @@ export class ProcessTree {
     for (let round = 0; round < MAX_STOP_ROUNDS; round += 1) {
       const listing = this.#readEssential();
       if (!listing) break;
-      // The id of a known member may have passed to an unrelated process.
+      // The id of a known member may have been reused by an unrelated process.
       for (const { pid } of listing.nonMembers) {
         if (stopped.delete(pid)) signalProcess(pid, 'SIGCONT');
       }
@@ -186,7 +198,7 @@ export class ProcessTree {
     return stopped;
   }
 
-  /** Names an orphan that may be a member, but may also come from another process in zkd's group. */
+  /** Describes an orphan that may be a member, but may also come from another process in zkd's group. */
   #describeUnassignedOrphan({ members, nonMembers }: Listing): string | null {
     if (!this.sharedGroup) return null;
     const orphan = selectOrphans(this.sharedGroup, [...members, ...nonMembers]).find((info) => !members.includes(info));

@@ -6,17 +6,26 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { basename } from 'node:path';
 import { MARK_VARIABLE, type ProcessInfo, type ProcessTable } from './process-info.js';
 
-/** All processes, with environment, at any width. After a dash, `e` would select processes instead. */
+/**
+ * The options that list all processes, with their environment and at any width. With a leading dash, `e` would select
+ * processes instead.
+ */
 const LIST_ALL_OPTIONS = 'axeww';
 /** Each column needs its own `-o`: in some versions, an empty header extends to the end of the argument. */
 const COLUMNS = ['pid', 'ppid', 'pgid', 'uid', 'stat', 'lstart', 'command'].flatMap((name) => ['-o', `${name}=`]);
-/** `lstart` has five words in the C locale: `Sat Mar  7 03:06:48 2026`. macOS prints the user `nobody` as -2. */
+/**
+ * One line of the output. `lstart` has five words in the C locale: `Sat Mar  7 03:06:48 2026`. macOS prints the user
+ * `nobody` as -2.
+ */
 const LINE = /^\s*(\d+)\s+(\d+)\s+(\d+)\s+(-?\d+)\s+(\S+)\s+((?:\S+\s+){4}\d{4})\s*(.*)$/;
-/** Only spaces separate the variables, so the words after the marks can include the name of the next variable. */
+/**
+ * The marks in an environment. Only spaces separate the variables, so a match can include the name of the next
+ * variable.
+ */
 const MARKS = new RegExp(` ${MARK_VARIABLE}=([^=]*)`, 'g');
 const TIMEOUT_MS = 5000;
 
-/** Returns the table that `program` prints. A name is searched in the system's folders first, and then in `PATH`. */
+/** Returns the table that `program` prints. The program is looked up in the system's folders, then in `PATH`. */
 export function psTable(program = 'ps'): ProcessTable {
   return {
     // Since macOS 11, the kernel hides the environment of protected programs such as /bin/sh and /bin/sleep.

@@ -1,6 +1,6 @@
 /**
- * Recognizes commands whose work does not run in their own child processes, so that ending the command does not end the
- * work. Pure.
+ * Recognizes commands whose work does not run in their own child processes, so that killing the command does not stop
+ * the work. Pure.
  */
 import { basename } from 'node:path';
 
@@ -13,12 +13,12 @@ export interface RemoteWork {
 
 const CONTAINER_CLIENTS = ['docker', 'podman', 'nerdctl', 'kubectl'];
 /**
- * Options of ssh(1) without a value, up to `t` or `N`. With a terminal (`-t`) the remote command notices the end of
- * ssh, and with `-N` there is no remote command.
+ * Matches a group of ssh(1) options that includes `t` or `N`. With a terminal (`-t`) the remote command notices that
+ * ssh has exited, and with `-N` there is no remote command.
  */
 const SAFE_SSH_OPTION = /^-[46AaCfGgKkMnqsTVvXxYy]*[tN]/;
 
-/** Returns undefined if the command does the work itself, as far as its name tells. */
+/** Returns where a command's work runs, or undefined if its name suggests that it does the work itself. */
 export function detectRemoteWork([file = '', ...args]: readonly string[]): RemoteWork | undefined {
   const program = basename(file);
   if (program === 'ssh' && !args.some((arg) => SAFE_SSH_OPTION.test(arg)))

@@ -5,7 +5,7 @@ import { getExtraStdio } from './extra-stdio.js';
 
 export interface ChildOptions {
   readonly command: readonly [string, ...string[]];
-  /** Whether the child gets a pipe as stdin. Default: it inherits this process's stdin. */
+  /** Whether the child gets a pipe as stdin. By default, it inherits this process's stdin. */
   readonly hasInput?: boolean;
   readonly env: NodeJS.ProcessEnv;
   /** Sends all output to stderr, because it is not part of the result. */
@@ -15,14 +15,14 @@ export interface ChildOptions {
 }
 
 export interface ChildRequest extends Omit<ChildOptions, 'hasInput' | 'hasOwnGroup'> {
-  /** Bytes for the child's stdin. Default: it inherits this process's stdin. */
+  /** The bytes for the child's stdin. By default, the child inherits this process's stdin. */
   readonly input?: Uint8Array;
-  /** Ends the child with SIGTERM when it aborts. */
+  /** Sends SIGTERM to the child when it aborts. */
   readonly signal?: AbortSignal;
 }
 
 export interface ChildExit {
-  /** 128+n if signal n ended the child, 127 if the command does not exist, 126 if it cannot be run. */
+  /** The exit code: 128+n if signal n killed the child, 127 if the command does not exist, 126 if it cannot be run. */
   readonly exitCode: number;
   /** Why the child could not be started; null if it was started. */
   readonly startError: string | null;
@@ -30,7 +30,7 @@ export interface ChildExit {
 
 export interface StartedChild {
   readonly process: ChildProcess;
-  /** Resolves when the child has ended; never rejects. */
+  /** Resolves when the child has exited. Never rejects. */
   readonly end: Promise<ChildExit>;
 }
 
@@ -58,12 +58,12 @@ export function startChild({
   return { process: child, end };
 }
 
-/** Runs a command to its end; it writes to this process's own output. Never rejects. */
+/** Runs a command that writes to this process's own output, and waits until it exits. Never rejects. */
 export async function runChild({ input, signal, ...start }: ChildRequest): Promise<ChildExit> {
   const { process: child, end } = startChild({ ...start, hasInput: input !== undefined });
   const terminate = (): void => void child.kill('SIGTERM');
   signal?.addEventListener('abort', terminate, { once: true });
-  // Ignore the error of a command that ends without reading its input.
+  // The command may exit without reading its input.
   child.stdin?.on('error', () => undefined);
   child.stdin?.end(input);
   const exit = await end;

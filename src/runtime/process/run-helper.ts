@@ -2,11 +2,14 @@ interface HelperOptions {
   readonly input?: string;
   readonly timeoutMs: number;
   readonly env?: NodeJS.ProcessEnv;
-  /** Ends the program, which then counts as failed. */
+  /** Terminates the program when it aborts. The outcome is then `failed`. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Runs a helper program to its end. Never rejects: an error would contain the output, which may be a secret. */
+/**
+ * Runs a helper program and waits until it exits. Never rejects, because an error would contain the output, which may
+ * be a secret.
+ */
 export async function runHelper(
   [program, ...args]: readonly [string, ...string[]],
   { input = '', timeoutMs, env = process.env, signal }: HelperOptions,

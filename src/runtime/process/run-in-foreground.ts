@@ -1,9 +1,12 @@
-/** Runs a user's command that gets the signals of this process. */
+/** Runs a user's command in the foreground. */
 import { forwardSignals } from './forward-signals.js';
 import { signalCommand } from './process-group.js';
 import { startChild, type ChildExit, type ChildOptions } from './run-child.js';
 
-/** The third signal within seconds kills it. Without a group of its own, it gets Ctrl-C from the terminal. */
+/**
+ * Runs a command and forwards signals to it. The third signal within seconds kills the command. If it has no process
+ * group of its own, it gets Ctrl-C directly from the terminal.
+ */
 export async function runInForeground(start: ChildOptions & { readonly hasOwnGroup: boolean }): Promise<ChildExit> {
   const { hasOwnGroup } = start;
   const send = (signal: NodeJS.Signals): boolean =>

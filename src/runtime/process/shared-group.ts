@@ -1,6 +1,6 @@
 /**
  * The process group that a command on a terminal shares with zkd. Where environments are hidden, this group is the only
- * trace of a process whose parent has ended before any listing, as in `(worker &)`. Pure.
+ * way to find a process whose parent has exited before any listing, as in `(worker &)`. Pure.
  */
 import type { ProcessIdentity, ProcessInfo } from './process-info.js';
 

@@ -19,7 +19,7 @@ export async function openInput(file: string, stdin: InputChunks, label = 'The f
   return readChunks(stream as AsyncIterable<Uint8Array>, throwUnreadable);
 }
 
-/** A directory can be opened, but reading it fails. */
+/** Yields the chunks of a stream, and converts its errors. For example, a directory can be opened but not read. */
 async function* readChunks(
   stream: AsyncIterable<Uint8Array>,
   throwUnreadable: (error: unknown) => never,

@@ -7,7 +7,7 @@ import { messageOf, ZkdError } from '../../errors.js';
 import { formatSize } from '../text/quantities.js';
 
 export interface InputLimit {
-  /** Name of the input for the message: `The credentials`. */
+  /** The name of the input in error messages, such as `The credentials`. */
   readonly label: string;
   readonly maxKilobytes: number;
 }

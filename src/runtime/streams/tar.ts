@@ -1,6 +1,6 @@
 /**
- * Reads and writes tar archives piece by piece, so that memory does not grow with their size. An archive is the bytes
- * of its entries one after the other, and {@link END_OF_TAR}.
+ * Reads and writes tar archives as streams, so that memory use does not grow with their size. An archive consists of
+ * the bytes of its entries, followed by {@link END_OF_TAR}.
  */
 import { Readable } from 'node:stream';
 import { extract, pack } from 'tar-stream';
@@ -10,11 +10,14 @@ export type Bytes = AsyncIterable<Uint8Array>;
 
 const BLOCK_BYTES = 512;
 export const END_OF_TAR = Buffer.alloc(2 * BLOCK_BYTES);
-/** Each chunk passes several streams, so few large ones are much faster than the many that an engine sends. */
+/**
+ * The size of the chunks to parse. Each chunk passes through several streams, so a few large chunks are much faster
+ * than the many small ones that an engine sends.
+ */
 const CHUNK_BYTES = 256 * 1024;
 
 export interface TarHeader {
-  /** At most 99 characters. Directories end with a slash. */
+  /** The path of the entry, with at most 99 characters. That of a directory ends with a slash. */
   readonly name: string;
   readonly size: number;
   readonly mode: number;
@@ -25,11 +28,11 @@ export interface TarHeader {
 export interface TarEntry extends TarHeader {
   readonly type: string;
   readonly linkname?: string | null;
-  /** Has to be read to the end, or not at all. */
+  /** The bytes of the entry. Read them either completely or not at all. */
   readonly content: Bytes;
 }
 
-/** Yields the entries. The next one comes when the content of the previous one has been read or left alone. */
+/** Yields the entries of an archive. Content that the caller has not read is skipped. */
 export async function* readTar(archive: Bytes): AsyncGenerator<TarEntry, void, undefined> {
   const source = Readable.from(joinChunks(archive, CHUNK_BYTES), { objectMode: false });
   const reader = extract();
@@ -45,7 +48,7 @@ export async function* readTar(archive: Bytes): AsyncGenerator<TarEntry, void, u
   }
 }
 
-/** Joins small chunks to larger ones, of at least this size. */
+/** Joins small chunks into chunks of at least `size` bytes. The last one may be smaller. */
 export async function* joinChunks(bytes: Bytes, size: number): AsyncGenerator<Uint8Array, void, undefined> {
   let chunks: Uint8Array[] = [];
   let length = 0;
@@ -60,7 +63,7 @@ export async function* joinChunks(bytes: Bytes, size: number): AsyncGenerator<Ui
   if (length > 0) yield Buffer.concat(chunks, length);
 }
 
-/** Yields the bytes of one entry. Rejects if the content has another size than the header says. */
+/** Yields the bytes of one entry. Rejects if the size of the content differs from the size in the header. */
 export async function* encodeTarEntry(header: TarHeader, content?: Bytes): AsyncGenerator<Uint8Array, void, undefined> {
   yield await headerBlock(header);
   let contentBytes = 0;
@@ -77,7 +80,7 @@ export async function* encodeTarEntry(header: TarHeader, content?: Bytes): Async
 async function headerBlock(header: TarHeader): Promise<Uint8Array> {
   const archive = pack();
   const entry = archive.entry({ ...header, type: header.name.endsWith('/') ? 'directory' : 'file', mtime: new Date() });
-  // It is never written to, so it ends together with the archive.
+  // This entry is never written to, so it fails when the archive is destroyed. Only its header is needed.
   entry.on('error', () => undefined);
   for await (const block of archive as Bytes) return block;
   throw new Error(`${header.name} cannot be put into an archive`);

@@ -1,15 +1,15 @@
-/** Decodes text files as people and programs save them: with byte-order marks, in UTF-16, with any line ends. */
+/** Decodes text files in the forms that editors save: with byte-order marks, in UTF-16, and with any line endings. */
 import { isUtf8 } from 'node:buffer';
 import { ZkdError } from '../../errors.js';
 
-/** The encoding by its byte-order mark, or by the zero bytes that UTF-16 has in every Latin text. */
+/** Detects UTF-16 by its byte-order mark, or by the zero bytes that it has in every Latin text. */
 export function detectUtf16([first, second]: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
   if ((first === 0xff && second === 0xfe) || (first !== undefined && first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== undefined && second !== 0)) return 'utf-16be';
   return undefined;
 }
 
-/** What to do about a file in another encoding. */
+/** The explanation for a file in another encoding. */
 export const NOT_UTF8_MESSAGE =
   'it is neither UTF-8 nor UTF-16 text; the encoding may be Windows-1252: save it as UTF-8';
 
@@ -21,8 +21,8 @@ export function decodeText(bytes: Uint8Array): string | undefined {
 }
 
 /**
- * Returns the lines of a file without their ends, which may be those of Unix, Windows or old Macs. Throws `usage` for
- * other encodings; `label` names the file in the error.
+ * Returns the lines of a file without their endings, which may be LF, CRLF or CR. Throws `usage` unless the file is
+ * UTF-8 or UTF-16; `label` names the file in the error.
  */
 export function decodeLines(bytes: Uint8Array, label: string): string[] {
   const text = decodeText(bytes);

@@ -1,6 +1,6 @@
 /**
- * Encodes text from outside for its destination, with one function for each destination. Anybody with access can write
- * names, addresses and data, so this text must not end a line, control a terminal or run a command. Pure.
+ * Encodes untrusted text, with one function for each destination. Anybody with access can write names, addresses and
+ * data, so this text must not end a line, control a terminal or run a command. Pure.
  */
 
 /** Unsafe characters beyond ASCII: control characters, line separators, and marks that change the text direction. */
@@ -9,23 +9,26 @@ const UNSAFE_BEYOND_ASCII = '\\x80-\\x9F\\u2028\\u2029\\u061C\\u200E\\u200F\\u20
 const UNSAFE = new RegExp(`[\\0-\\x08\\x0A-\\x1F\\x7F${UNSAFE_BEYOND_ASCII}]`, 'g');
 const UNSAFE_IN_JSON = new RegExp(`[\\x7F${UNSAFE_BEYOND_ASCII}]`, 'g');
 
-/** Writes a character as `\u001b`, like JSON, YAML and most languages. */
+/** Escapes a character in the form `\u001b`, as JSON, YAML and most languages do. */
 export const escapeCharacter = (character: string): string =>
   `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-/** For one line on a terminal or in a file: unsafe characters are escaped. */
+/** Escapes unsafe characters, so that the text stays one line on a terminal or in a file. */
 export const escapeLine = (text: string): string => text.replace(UNSAFE, escapeCharacter);
 
 /** Whether {@link escapeLine} leaves the text as it is. */
 export const isOneLine = (text: string): boolean => text.search(UNSAFE) === -1;
 
-/** For a table cell, or a field of tab-separated output. */
+/** Escapes unsafe characters and tabs, for a table cell or a field of tab-separated output. */
 export const escapeField = (text: string): string => escapeLine(text).replaceAll('\t', escapeCharacter);
 
-/** For a shell: the text as exactly one word, in which nothing is expanded. */
+/** Quotes the text for a shell as exactly one word, in which nothing is expanded. */
 export const inShellQuotes = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** The same on one line, without quotes that are not needed. Control characters are written as in `$'\033'`. */
+/**
+ * Returns the text as one shell word on one line, quoted only if necessary. Control characters are written in the form
+ * `$'\033'`.
+ */
 export function asShellWord(text: string): string {
   // zsh expands a word that starts with "=".
   if (/^(?!=)[\w@%+=:,./-]+$/.test(text)) return text;
@@ -37,8 +40,8 @@ const asOctalEscapes = (character: string): string =>
   Array.from(new TextEncoder().encode(character), (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
 
 /**
- * For JSON parsers: the text stays exact. Also escapes characters that `JSON.stringify` leaves alone although they
- * control some terminals or end a line for some parsers.
+ * Formats a document as JSON. Unlike `JSON.stringify`, it also escapes the characters that control some terminals or
+ * end a line for some parsers. The parsed values stay exactly the same.
  */
 export function formatJson(document: object, indent?: number): string {
   return JSON.stringify(document, null, indent).replace(UNSAFE_IN_JSON, escapeCharacter);

@@ -10,7 +10,7 @@ const BOOLEAN_WORDS: Readonly<Record<string, boolean>> = {
   off: false,
 };
 
-/** Returns the meaning of the word, ignoring case; undefined if it is neither yes nor no. */
+/** Parses a word for yes or no, ignoring case. Returns undefined for any other word. */
 export function parseBoolean(word: string): boolean | undefined {
   const lowerCase = word.toLowerCase();
   return Object.hasOwn(BOOLEAN_WORDS, lowerCase) ? BOOLEAN_WORDS[lowerCase] : undefined;

@@ -11,8 +11,8 @@ const SIZE_UNITS = { b: 1, k: KIB, m: MIB, g: GIB } as const;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Milliseconds of a duration such as `500ms`, `1m30s`, `1.5 h`; between 1 ms and about 24 days. A number needs its
- * unit: some programs count in seconds, and ZooKeeper in milliseconds.
+ * Parses a duration such as `500ms`, `1m30s` or `1.5 h` into milliseconds, from 1 ms to about 24 days. The unit is
+ * required, because some programs count in seconds and ZooKeeper counts in milliseconds.
  */
 export function parseDurationMs(input: string, label = 'Duration'): number {
   const text = input.trim();
@@ -24,7 +24,7 @@ export function parseDurationMs(input: string, label = 'Duration'): number {
   return milliseconds;
 }
 
-/** A duration that no timer waits for, such as `90d` or `10y`; of at most 30 years. */
+/** Parses a lifetime such as `90d` or `10y` into milliseconds. No timer waits for it, so it may be up to 30 years. */
 export function parseLifetimeMs(input: string, label: string): number {
   const milliseconds = sumMs(input.trim().replace(/^(\d+)y$/, (_, years: string) => `${365 * Number(years)}d`));
   if (milliseconds < 1000 || milliseconds > sumMs(`${30 * 365}d`))
@@ -32,7 +32,7 @@ export function parseLifetimeMs(input: string, label: string): number {
   return milliseconds;
 }
 
-/** Returns 0 if the text is not a duration. */
+/** Adds up the parts of a duration, in milliseconds. Returns 0 if the text is not a duration. */
 function sumMs(text: string): number {
   const parts = DURATION.test(text) ? text.matchAll(/([\d.]+)\s*([a-z]+)/g) : [];
   const amountsMs = Array.from(parts, ([, amount, unit = '']) => Number(amount) * (DURATION_UNITS_MS[unit] ?? 0));
@@ -62,7 +62,7 @@ export function parsePointInTime(input: string, label: string, now: number): str
   return withNanoseconds(time, match?.[1] ?? '');
 }
 
-/** `Date` takes February 30 for a day in March. */
+/** Whether the date exists. `Date` itself accepts February 30 as a day in March. */
 const isCalendarDay = (date: string): boolean => new Date(date).toISOString().startsWith(date);
 
 function withNanoseconds(time: number, fraction: string): string {
@@ -70,7 +70,10 @@ function withNanoseconds(time: number, fraction: string): string {
   return `${seconds}.${(fraction.slice(1) || milliseconds).padEnd(9, '0')}Z`;
 }
 
-/** Bytes of a size such as `256m`, `1 GB`, `512Ki`; units are powers of 1024, and a bare number counts bytes. */
+/**
+ * Parses a size such as `256m`, `1 GB` or `512Ki` into bytes. Units are powers of 1024, and a number without a unit
+ * counts bytes.
+ */
 export function parseBytes(input: string, label: string, minimum: number, maximum: number): number {
   const match = /^(\d+(?:\.\d+)?|\.\d+)\s*([bkmg]?)i?b?$/i.exec(input.trim());
   const unit = (match?.[2]?.toLowerCase() || 'b') as keyof typeof SIZE_UNITS;
@@ -85,7 +88,7 @@ export function parseBytes(input: string, label: string, minimum: number, maximu
   return bytes;
 }
 
-/** A size in the largest unit that divides it: `256m`, `1g`. */
+/** Formats a size in the largest unit that divides it: `256m`, `1g`. */
 export function formatBytes(bytes: number): string {
   for (const [unit, factor] of Object.entries(SIZE_UNITS).reverse()) {
     if (bytes >= factor && bytes % factor === 0) return `${bytes / factor}${unit}`;
@@ -93,7 +96,7 @@ export function formatBytes(bytes: number): string {
   return `${bytes}b`;
 }
 
-/** A whole number in a range; `01`, `1.5`, `1e1` and the like are rejected. */
+/** Parses an integer in a range. Forms such as `01`, `1.5` and `1e1` are rejected. */
 export function parseWholeNumber(input: string, label: string, minimum: number, maximum: number): number {
   const value = /^-?(0|[1-9]\d*)$/.test(input.trim()) ? Number(input) : Number.NaN;
   if (!(value >= minimum && value <= maximum))
@@ -101,7 +104,7 @@ export function parseWholeNumber(input: string, label: string, minimum: number, 
   return value;
 }
 
-/** A decimal number in a range. */
+/** Parses a decimal number in a range. */
 export function parseDecimal(input: string, label: string, minimum: number, maximum: number): number {
   const value = /^(\d+(\.\d+)?|\.\d+)$/.test(input.trim()) ? Number(input) : Number.NaN;
   if (!(value >= minimum && value <= maximum))
@@ -109,7 +112,7 @@ export function parseDecimal(input: string, label: string, minimum: number, maxi
   return value;
 }
 
-/** A duration for people: `850 ms`, `3.2 s`, `2 m 5 s`. */
+/** Formats a duration for people: `850 ms`, `3.2 s`, `2 m 5 s`. */
 export function formatDurationMs(milliseconds: number): string {
   if (milliseconds < 1000) return `${Math.round(milliseconds)} ms`;
   if (milliseconds < 60_000) return `${Number((milliseconds / 1000).toFixed(1))} s`;
@@ -117,7 +120,7 @@ export function formatDurationMs(milliseconds: number): string {
   return `${Math.floor(seconds / 60)} m ${seconds % 60} s`;
 }
 
-/** A size for people: `64 KB`, `3.2 MB`, `150 MB`. */
+/** Formats a size for people: `64 KB`, `3.2 MB`, `150 MB`. */
 export function formatSize(bytes: number): string {
   const megabytes = bytes / MIB;
   if (megabytes < 0.1) return `${Math.ceil(bytes / KIB)} KB`;

@@ -1,17 +1,17 @@
-/** "Did you mean": finds the known words most similar to a mistyped one. Pure. */
+/** Finds the known words that are most similar to a mistyped one, for "Did you mean" suggestions. Pure. */
 import { distance } from 'fastest-levenshtein';
 import { compare } from '../compare.js';
 
 /**
- * Returns at most three candidates, the nearest first. They are within an edit distance of a third of the word's
- * length, but at least two, and always less than its length.
+ * Returns at most three candidates, the most similar first. The maximum edit distance is a third of the word's length,
+ * but at least two, and always less than its length.
  */
 export function findSimilarWords(word: string, candidates: readonly string[]): string[] {
   return rankGuesses(candidates.map((candidate) => ({ word, candidate })));
 }
 
 interface Guess {
-  /** The typed text to compare with the candidate. */
+  /** The user's input to compare with the candidate. */
   readonly word: string;
   readonly candidate: string;
 }
@@ -30,15 +30,15 @@ function rankGuesses(guesses: readonly Guess[]): string[] {
 }
 
 /**
- * Returns the commands (words separated by spaces) most similar to what was typed, which may include arguments. Correct
- * words do not help to find the error. So this compares only the words after the deepest existing topic, and only as
- * many as the command has.
+ * Returns the commands (words separated by spaces) that are most similar to the input, which may include arguments.
+ * Correct words do not help to find the typo, so this compares only the words after the deepest existing topic, and
+ * only as many words as the command has.
  */
 export function findSimilarCommands(input: string, commands: readonly string[]): string[] {
   const words = input.split(' ');
   const isTopic = (prefix: string): boolean => commands.some((command) => command.startsWith(prefix));
   const depth = words.findLastIndex((_, index) => isTopic(`${words.slice(0, index + 1).join(' ')} `)) + 1;
-  // The topic may be missing. A path after the verb is that of a znode.
+  // The user may have left out the topic. A path after the verb suggests a `znode` command.
   const likelyTopic = words[1]?.startsWith('/') ? 'znode ' : 'cluster ';
   const withTopic = commands.filter((command) => depth === 0 && command.replace(/^\S+ /, '') === words[0]);
   if (withTopic.length > 0)

@@ -1,6 +1,6 @@
 /**
- * Suggestions as data. A suggested command keeps its arguments as a list, so that flags can be added to it safely. It
- * is quoted for a shell only when it is rendered. Pure.
+ * Represents suggestions as data. A suggested command keeps its arguments as a list, so that flags can be added to it
+ * safely. It is quoted for a shell only when it is rendered. Pure.
  */
 import { asShellWord } from './encode-text.js';
 
@@ -15,7 +15,7 @@ export class Advice {
     return this.parts.filter((part) => typeof part !== 'string');
   }
 
-  /** Returns the same text with other commands. */
+  /** Returns the same text with each command replaced. */
   mapCommands(replace: (command: CommandLine) => CommandLine): Advice {
     return new Advice(this.parts.map((part) => (typeof part === 'string' ? part : replace(part))));
   }
@@ -77,7 +77,7 @@ export function joinSuggestions(suggestions: readonly Suggestion[], separator: s
   return new Advice(joined.flatMap(({ parts }) => parts));
 }
 
-/** Removes repetitions, and keeps the order. */
+/** Removes duplicates, and keeps the order. */
 export function uniqueSuggestions(suggestions: readonly Suggestion[]): Suggestion[] {
   return [...new Map(suggestions.map((suggestion) => [String(suggestion), suggestion])).values()];
 }
@@ -88,7 +88,7 @@ export function rewordSuggestion(suggestion: Suggestion, reword: (text: string) 
   return new Advice(suggestion.parts.map((part) => (typeof part === 'string' ? reword(part) : part)));
 }
 
-/** Whether one of its commands has all these arguments. */
+/** Whether one of the suggestion's commands contains all of these arguments. */
 export function suggestsCommand(suggestion: Suggestion, ...words: readonly string[]): boolean {
   if (typeof suggestion === 'string') return false;
   return suggestion.commands.some((command) => words.every((word) => command.includes(word)));

@@ -6,9 +6,9 @@ import type * as Yaml from 'yaml';
 import { ZkdError } from '../../errors.js';
 
 const MAX_DEPTH = 100;
-/** For each alias the library searches all anchors, so the time grows quadratically. */
+/** The alias limit. The library searches all anchors for each alias, so its time grows quadratically. */
 const MAX_ALIASES = 10_000;
-/** More problems would only hide the first ones. */
+/** The number of problems to list. More would only hide the first ones. */
 const MAX_PROBLEMS = 20;
 
 const TOO_DEEP = `it is nested more than ${MAX_DEPTH} levels deep`;
@@ -62,7 +62,7 @@ export function checkStructure(
   return isWithinLimits;
 }
 
-/** Messages of the library that are meant for programmers, in other words. */
+/** Replacements for those messages of the library that only programmers would understand. */
 const MESSAGES: readonly (readonly [RegExp, string])[] = [
   [/^Source contains multiple documents/, 'a second document starts here, but only one is allowed'],
   [/must start at the same column/, 'it has another indentation than the lines above'],
@@ -86,7 +86,7 @@ export function findSyntaxError(
   const error = document.errors.find(({ code }) => code !== 'TAG_RESOLVE_FAILED');
   if (!error) return undefined;
   let [offset] = error.pos;
-  // The library names the end of the file.
+  // For an unclosed quote the library reports the end of the file, so find where the quoted text starts.
   if (error.message.startsWith('Missing closing'))
     visit(document, {
       Scalar(_, { type, range }) {
@@ -100,12 +100,15 @@ export function findSyntaxError(
 /** Removes the quoted text at the end of some messages, which may be a secret. */
 export const withoutQuotedText = (message: string): string => message.replace(/( at line \d+|[:"\\]).*$/s, '');
 
-/** A key without the space after its colon. `jdbc:postgresql://db` and `zk1:2181,zk2:2181` are addresses, not keys. */
+/**
+ * Matches a key without a space after its colon. `jdbc:postgresql://db` and `zk1:2181,zk2:2181` are addresses, not
+ * keys.
+ */
 export const KEY_WITHOUT_SPACE = /^\s*(?:- +)?[\p{L}\p{N}_./[\]-]+:(?!\S*(?:\/\/|,))\S/u;
 export const NO_SPACE_AFTER_COLON = 'this is text, not a key: put a space after the colon, or the text in quotes';
 export const NO_SPACE_AFTER_DASH = 'this is text, not a list: put a space after the dash, or the text in quotes';
 
-/** Mistakes that are hard to see, and that the YAML library reports in other words, if at all. */
+/** Mistakes that are hard to see, and that the YAML library describes badly or not at all. */
 const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^(<{7}|={7}|>{7})( |$)/, 'this line marks a conflict of git: choose one of the versions'],
   [/^\s*(```|~~~)/, 'this line is Markdown, not YAML: remove it'],
@@ -118,7 +121,7 @@ const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^\s*-[^\s-]/, NO_SPACE_AFTER_DASH],
 ];
 
-/** Recognises files of other formats, which YAML would take for one text. */
+/** Returns the format of a file that is not YAML. The YAML library would read such a file as a single string. */
 export function detectOtherFormat(text: string): string | undefined {
   const lines = text.split('\n').filter((line) => !/^\s*([#!;].*)?$/.test(line));
   const isTable = (line: string): boolean => /^\s*\[[\w.-]+\]\s*$/.test(line);
@@ -128,7 +131,7 @@ export function detectOtherFormat(text: string): string | undefined {
   return lines.some((line) => /^\s*[\w[\]-]+\./.test(line)) ? '.properties' : '.env or .properties';
 }
 
-/** Returns the slip that explains the first problem: it is in the same line, or in the next one. */
+/** Returns the common mistake that explains the first problem, if there is one in the same line or the next. */
 function findCommonMistake(text: string, problems: readonly string[]): string | undefined {
   const first = Math.min(...problems.map((problem) => Number(/^line (\d+)/.exec(problem)?.[1] ?? Infinity)));
   const lines = text.split('\n');
@@ -140,7 +143,10 @@ function findCommonMistake(text: string, problems: readonly string[]): string | 
     .at(0);
 }
 
-/** The error for an invalid file. With the file's `text`, a slip replaces the problems that it causes. */
+/**
+ * Returns the error for an invalid file. If `text` is passed and contains a common mistake, the error shows that
+ * mistake instead of the problems that it causes.
+ */
 export function invalidFileError(source: string, problems: readonly string[], text = ''): ZkdError {
   const mistake = findCommonMistake(text, problems);
   const omittedCount = problems.length - MAX_PROBLEMS;

@@ -1,17 +1,20 @@
-/** The deadline until which work may run. Each proof that it still may extends the deadline. Pure. */
+/**
+ * Calculates the deadline until which work under a lock may run. Each successful check of the session (a "proof")
+ * extends the deadline. Pure.
+ */
 import { elapsedMs, type Timestamp } from '../timestamp.js';
 
 export interface DeadlineRules {
-  /** The work must have ended this long after the last answered proof was requested. */
+  /** The work must have stopped this long after the last successful check was sent. */
   readonly validMs: number;
-  /** The work is asked to end this long before that. */
+  /** The work is asked to stop this long before the deadline. */
   readonly graceMs: number;
 }
 
-/** What to do now: let the work run, ask it to end, or kill it. */
+/** What to do now: let the work run, ask it to stop, or kill it. */
 export type DeadlineAction = 'run' | 'end' | 'kill';
 
-/** `proof`: when the last answered proof was requested. */
+/** Returns what to do with the work now. `proof` is the time at which the last successful check was sent. */
 export function evaluateDeadline(
   { validMs, graceMs }: DeadlineRules,
   proof: Timestamp,
@@ -22,7 +25,7 @@ export function evaluateDeadline(
   return passedMs >= validMs - graceMs ? 'end' : 'run';
 }
 
-/** Time until the action may change, on the monotonic clock; 0 after the last action. */
+/** Returns the time until the action may change, on the monotonic clock, or 0 once the action is `kill`. */
 export function msUntilNextAction({ validMs, graceMs }: DeadlineRules, proof: Timestamp, now: Timestamp): number {
   const passedMs = elapsedMs(proof, now);
   return Math.max(0, passedMs < validMs - graceMs ? validMs - graceMs - passedMs : validMs - passedMs);

@@ -1,4 +1,4 @@
-/** Starts the watchdog process of src/watchdog.ts and talks to it. */
+/** Starts the watchdog process of src/watchdog.ts and exchanges messages with it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -14,20 +14,20 @@ const PROGRAM = fileURLToPath(new URL('../../watchdog.js', import.meta.url));
 type FindingsListener = (findings: TreeFindings) => void;
 
 export interface Watchdog {
-  /** Resolves when the watchdog asks the guarded work to end. */
+  /** Resolves when the watchdog asks the guarded work to stop. */
   readonly ending: Promise<void>;
-  /** Resolves when the watchdog has ended or could not be started. Guarded work must not continue without it. */
+  /** Resolves when the watchdog has exited or could not be started. Guarded work must not continue without it. */
   readonly gone: Promise<void>;
   send(message: WatchdogMessage): void;
-  /** Sets the listener for what the watchdog finds out about the process tree. It replaces an earlier one. */
+  /** Sets the listener for the watchdog's findings about the process tree. It replaces an earlier listener. */
   onFindings(listener: FindingsListener): void;
-  /** Ends the watchdog. It first ends the work it still guards. */
+  /** Tells the watchdog to exit. The watchdog first stops any work that it still guards. */
   close(): void;
 }
 
 /**
- * Starts a process that outlives this one. It has its own session, so that it survives when the processes of a terminal
- * or job are ended. It belongs to no process tree, so that no other watchdog kills it.
+ * Starts a watchdog process that outlives this one. It has its own session, so that it survives when the processes of a
+ * terminal or job are killed. It belongs to no process tree, so that no other watchdog kills it.
  */
 export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
   const child = spawn(process.execPath, [PROGRAM], {
@@ -50,7 +50,7 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
       if (report?.kind === 'findings') onFindings?.(report.findings);
     });
   });
-  // `gone` reports the end of the watchdog.
+  // A write fails if the watchdog has exited, which `gone` already reports.
   stdin.on('error', () => undefined);
   child.unref();
   for (const pipe of [stdin, stdout]) (pipe as typeof stdin & { unref(): void }).unref();
@@ -65,7 +65,7 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
   };
 }
 
-/** Returns undefined for an incomplete line, which a killed watchdog can leave. */
+/** Parses a line from the watchdog. Returns undefined for an incomplete line, which a killed watchdog can leave. */
 function parseReport(line: string): WatchdogReport | undefined {
   try {
     return JSON.parse(line) as WatchdogReport;

@@ -14,11 +14,11 @@ interface EngineOptions {
 export type WatchedTarget =
   /** A command that is about to be started, with the mark of its process tree. */
   | { readonly kind: 'process'; readonly hasOwnGroup: boolean; readonly mark: string }
-  /** A container on the engine that these options select, with the mark of the processes that are ended with it. */
+  /** A container on the engine that these options select, with the mark of the processes that are stopped with it. */
   | { readonly kind: 'container'; readonly id: string; readonly engine: EngineOptions; readonly mark: string };
 
 export type WatchdogMessage =
-  /** `findings`: what zkd knows about processes of the target's tree that are already running. */
+  /** Starts to guard a target. `findings` describes the processes of its tree that are already running. */
   | {
       readonly kind: 'guard';
       readonly target: WatchedTarget;
@@ -28,16 +28,16 @@ export type WatchdogMessage =
     }
   /** The command has started with this process id. */
   | { readonly kind: 'started'; readonly pid: number; readonly sharedGroup?: SharedGroup | undefined }
-  /** `rules`: the deadline rules from now on; they may have changed. */
+  /** A check of the session that was sent at `proof` has succeeded. `rules` replaces the previous deadline rules. */
   | { readonly kind: 'proof'; readonly proof: Timestamp; readonly rules: DeadlineRules }
-  /** Ask the work to end now, and kill it after `graceMs`. */
+  /** Asks the work to stop now, and kills it after `graceMs`. */
   | { readonly kind: 'end'; readonly graceMs: number }
-  /** The work has ended. */
+  /** The work has finished. */
   | { readonly kind: 'over' };
 
-/** What the watchdog reports to zkd. */
+/** A message from the watchdog to zkd. */
 export type WatchdogReport =
-  /** The watchdog is about to end the work. */
+  /** The watchdog is about to stop the work. */
   | { readonly kind: 'ending' }
-  /** What is known about the process tree. zkd may not be able to find members once their parents have ended. */
+  /** The known members of the process tree. zkd may not be able to find them itself once their parents have exited. */
   | { readonly kind: 'findings'; readonly findings: TreeFindings };
