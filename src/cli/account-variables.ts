@@ -1,6 +1,7 @@
 /**
- * Without SHELL and HOME, oclif's start reads /etc/passwd, and fails for a user who has no entry there, as containers
- * often have. So they have a value until the command begins: programs that zkd starts do not see it.
+ * Temporary values for SHELL and HOME. Without these variables oclif reads /etc/passwd at startup, and fails for a user
+ * who has no entry there, which is common in containers. The values are removed when the command starts, so programs
+ * that zkd runs do not see them.
  */
 const FALLBACKS = { SHELL: '/bin/sh', HOME: '/nonexistent' };
 const originalValues = new Map<string, string | undefined>();

@@ -1,27 +1,30 @@
 /**
- * Reports how a command with a child process ended. It leaves stdout to the child and uses the child's exit code. zkd's
- * own failures can be recognized by the last line on stderr, by `--own-exit-base` and by the file of `--result`.
+ * Reports the outcome of a command that runs a child process. Such a command leaves stdout to the child and uses the
+ * child's exit code. zkd's own failures can be recognized by the last line on stderr, by `--own-exit-base` and by the
+ * `--result` file.
  */
 import { open, type FileHandle } from 'node:fs/promises';
 import { messageOf, ZkdError } from '../errors.js';
 import type { Failure } from './failure.js';
 
-/** The document of `--result`. */
+/** The document that `--result` writes. */
 export interface ChildResult {
   /** Whether the exit code is zkd's own or the child's. */
   readonly source: 'zkd' | 'child';
   readonly code: number;
 }
 
-/** Writes nothing if no file was requested. */
+/** The writer of the `--result` file. It writes nothing if no file was requested. */
 export class ChildReport {
-  /** From then on stdout belongs to the child, so zkd must not print its own document. */
+  /**
+   * Whether the child has started. From then on stdout belongs to the child, so zkd must not print its own document.
+   */
   isStarted = false;
-  /** Additional fields for the document of `--result` if the command fails. */
+  /** Additional fields for the `--result` file if the command fails. */
   failureFields: object = {};
   #file: FileHandle | undefined;
 
-  /** Must be called before any other work. Rejects with `usage` if the file is not writable. */
+  /** Opens the file. Call this before any other work. Rejects with `usage` if the file is not writable. */
   async open(path: string | undefined): Promise<void> {
     if (path === undefined) return;
     try {
@@ -31,7 +34,7 @@ export class ChildReport {
     }
   }
 
-  /** Ends with the child's exit code. */
+  /** Writes the result, and adopts the child's exit code. */
   async exitAsChild<Result extends ChildResult>(result: Result): Promise<Result> {
     await this.#write(result);
     process.exitCode = result.code;
@@ -47,7 +50,7 @@ export class ChildReport {
     }
   }
 
-  /** The command has already failed, so a write error of this file is ignored. */
+  /** Writes a failure of zkd itself to the file. Never rejects. */
   async writeFailure(error: Failure): Promise<void> {
     await this.#write({ ...this.failureFields, source: 'zkd', code: error.exitCode, error }).catch(() => undefined);
   }

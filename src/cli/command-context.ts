@@ -1,6 +1,6 @@
 /**
- * Everything through which a command reaches the outside. Tests replace parts of it in the configuration that they pass
- * to a command, and so run the command in process with fakes.
+ * A command's access to everything outside the process. Tests replace parts of it through the configuration that they
+ * pass to a command, and so run the command in process with fakes.
  */
 import type { EndpointOptions, Engine } from '../engine/index.js';
 import type { FourLetterProbe, OpenSession, ServerProbe } from '../zookeeper/index.js';
@@ -11,7 +11,7 @@ import type { TerminalInputs } from './terminal/terminal.js';
 export type Output = Pick<NodeJS.WriteStream, 'write'> &
   TerminalInputs['stdout'] & { readonly columns?: number; readonly rows?: number; readonly writableLength?: number };
 
-/** An input stream, as far as it supports reading. A terminal can be switched to raw mode. */
+/** An input stream, with only the methods for reading. A terminal can also be switched to raw mode. */
 export type Input = TerminalInputs['stdin'] &
   Pick<NodeJS.ReadStream, 'on' | 'off' | 'pause' | 'resume' | typeof Symbol.asyncIterator> &
   Partial<Pick<NodeJS.ReadStream, 'setRawMode' | 'unref'>>;
@@ -26,20 +26,20 @@ export interface CommandContext {
   readonly queryServer: ServerProbe;
   readonly openSession: OpenSession;
   startWatchdog(): Promise<Watchdog>;
-  /** Call this only if the terminal is interactive. */
+  /** Prompts the user for a confirmation. Call this only if the terminal is interactive. */
   promptConsent(request: string): Promise<boolean>;
 }
 
 const CONTEXT = Symbol.for('zkd.context');
 
-/** Puts replacements into an oclif configuration; used by tests. */
+/** Stores replacements for parts of the context in an oclif configuration. Only tests use this. */
 export function replaceContext<T extends { readonly options: object }>(config: T, context: Partial<CommandContext>): T {
-  // Stored in `options`, because that is all that oclif copies from a given configuration when it runs a command.
+  // oclif copies only `options` from the configuration that it gets when it runs a command.
   Object.assign(config.options, { [CONTEXT]: context });
   return config;
 }
 
-/** The context of a command: the real one, with the replacements from the configuration. Adapters load at first use. */
+/** Returns the context of a command, with any replacements from the configuration. Adapters load at first use. */
 export function contextOf(config: object): CommandContext {
   const replacements = (config as { options?: { [CONTEXT]?: Partial<CommandContext> } }).options?.[CONTEXT];
   return {

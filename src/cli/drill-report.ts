@@ -1,4 +1,7 @@
-/** The file of `cluster drill --junit`. From the start of the drill it is valid, and not green before the end. */
+/**
+ * Writes the report of `cluster drill --junit`. The file is valid XML from the start of the drill, and shows an error
+ * until the drill has finished.
+ */
 import { access, constants, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { DrillProgress, DrillResult, ScenarioResult } from '../cluster/index.js';
@@ -19,6 +22,7 @@ export async function checkReportFile(file: string): Promise<void> {
   await (existing ? access(file, constants.W_OK) : checkCreatable(dirname(file))).catch(throwUnwritable);
 }
 
+/** Runs a drill, and updates the report after each scenario. */
 export async function withJunitReport(
   file: string,
   { cluster, names }: { readonly cluster: string; readonly names: readonly string[] },
@@ -27,7 +31,7 @@ export async function withJunitReport(
   await mkdir(dirname(file), { recursive: true }).catch(throwUnwritable);
   const existing = await stat(file).catch(() => undefined);
   const isStream = existing?.isFile() === false;
-  // It is written in place, because a file that is mounted into a container cannot be replaced.
+  // The file is written in place, because a file that is mounted into a container cannot be replaced.
   const save = (xml: string): Promise<void> => writeFile(file, xml).catch(throwUnwritable);
   const startedAt = performance.now();
   let scenarios: readonly ScenarioResult[] = [];

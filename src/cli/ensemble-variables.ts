@@ -6,10 +6,10 @@ import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import type { ServerAddress } from '../zookeeper/index.js';
 import type { CommandContext } from './command-context.js';
 
-/** An engine that does not answer must not hold up such a command for long. */
+/** An unresponsive engine must not delay a command that does not otherwise need it. */
 const ENGINE_TIMEOUT_MS = 3000;
 
-/** Returns the ensembles that have one of these servers. Without an engine, none is known. */
+/** Returns the ensembles that have one of these servers, or an empty list if no engine is available. */
 export async function findOwners(
   servers: readonly ServerAddress[],
   choice: EndpointOptions,
@@ -26,13 +26,13 @@ export async function findOwners(
     if (error instanceof ZkdError) return [];
     throw error;
   } finally {
-    // Closing ends the requests that have no answer yet. The engine may still be opening, so this is not awaited.
+    // Closing aborts the pending requests. The engine may still be opening, so this is not awaited.
     opening.then((engine) => engine.close()).catch(() => undefined);
   }
 }
 
 interface VariableConflict {
-  /** The ensemble that the connection string leads to. */
+  /** The ensemble that the connection string points to. */
   readonly owner: string;
   readonly cluster: string;
   readonly chroot: string | null;
@@ -44,7 +44,7 @@ interface VariableConflict {
 export function variableConflictError({ owner, cluster, chroot, flags }: VariableConflict): ZkdError {
   const [connectVariable, clusterVariable] = flags.map((flag) => `ZKD_${flag.toUpperCase().replace('-', '_')}`);
   const message = `${connectVariable} leads to ensemble "${owner}", but ${clusterVariable} names "${cluster}"`;
-  // Without its chroot, the same path is another znode.
+  // Without the chroot, the same path refers to a different znode.
   const useCluster =
     chroot === null
       ? `run: unset ${connectVariable}`
@@ -55,7 +55,7 @@ export function variableConflictError({ owner, cluster, chroot, flags }: Variabl
   });
 }
 
-/** Returns the error for a `ZKD_EPHEMERAL` that can mean the ensemble or the znode. */
+/** Returns the error for a `ZKD_EPHEMERAL` that could apply to either the ensemble or the znode. */
 export function ambiguousEphemeralError(cluster: string): ZkdError {
   const message = `ZKD_EPHEMERAL is set and ensemble "${cluster}" is ephemeral, so it may not be meant for the znode`;
   return new ZkdError('usage', message, {

@@ -1,14 +1,14 @@
-/** Adds to the error of a denied request what is known about its cause, and how to get access. */
+/** Adds the known cause of a denied request to its error, and suggests how to get access. */
 import { checkPasswords, passwordsIn, type ConnectedSession, type Denial } from '../connection/index.js';
 import { ZkdError } from '../errors.js';
 import { advice, cmd, type Suggestion } from '../runtime/text/suggestion.js';
 import { parentPath, RequestError, type Permission } from '../zookeeper/index.js';
 
 export interface DeniedCommand extends ConnectedSession {
-  /** Whether the servers belong to an ensemble of zkd on the engine, so that `--super-user` can work. */
+  /** Whether the servers belong to an ensemble that zkd manages on the engine, so that `--super-user` can work. */
   readonly isOwn: boolean;
   readonly hasSuperUserFlag: boolean;
-  /** Then it is unknown which side has denied the request. */
+  /** Whether the command uses two ensembles. If so, it is unknown which one has denied the request. */
   readonly hasTwoSides: boolean;
 }
 
@@ -23,7 +23,7 @@ const PERMISSIONS: Readonly<Record<string, Permission>> = {
   'set the ACL of': 'admin',
 };
 
-/** Returns the error or one of its causes, if an ACL has denied a request. */
+/** Returns the error, or the first of its causes, that reports a request denied by an ACL. */
 export function findDenial(error: unknown): ZkdError | undefined {
   if (!(error instanceof ZkdError)) return undefined;
   const { code, details, cause } = error;
@@ -41,7 +41,7 @@ function locateDenial(denied: ZkdError): Denial | undefined {
 
 const isAboutCredentials = (suggestion: Suggestion): boolean => String(suggestion).includes('ZKD_AUTH');
 
-/** `denied` is the result of {@link findDenial}. */
+/** Returns `error` with an explanation and suggestions. `denied` is the result of {@link findDenial}. */
 export async function explainDenial(error: ZkdError, denied: ZkdError, command: DeniedCommand): Promise<ZkdError> {
   if (command.session.isSuperUser && !command.hasTwoSides) {
     const others = error.suggestions.filter((suggestion) => !isAboutCredentials(suggestion));

@@ -32,7 +32,7 @@ interface ParseError extends Error {
   };
 }
 
-/** Suggestions by the flag or argument that they replace. */
+/** Suggestions, keyed by the rejected flag or argument that they replace. */
 export type Hints = ReadonlyMap<string, Suggestion>;
 
 export const isParseError = (error: unknown): error is ParseError =>
@@ -53,7 +53,10 @@ export function unknownFlagsOf(error: unknown): string[] {
   return [...new Set(flags.map((flag) => restoreFlag(flag, words)))];
 }
 
-/** Returns the word that a rejected flag is the end of: given -s and -e, the parser rejects `-server` as `-rver`. */
+/**
+ * Returns the full word that a rejected flag came from. For example, if -s and -e exist, the parser rejects `-server`
+ * as `-rver`.
+ */
 function restoreFlag(flag: string, words: readonly string[]): string {
   if (words.includes(flag) || !/^-[a-z]{2,}$/.test(flag)) return flag;
   return words.find((word) => /^-[a-z]+$/.test(word) && word.endsWith(flag.slice(1))) ?? flag;
@@ -63,7 +66,7 @@ function restoreFlag(flag: string, words: readonly string[]): string {
 const withoutParserText = (message: string): string =>
   message.replace(/^Parsing --\S+ \n\t/, '').replace(/\nSee more help with --help$/, '');
 
-/** The message of a parse error without oclif's additions and colour codes. */
+/** Returns the message of a parse error without oclif's additions and colour codes. */
 function parseMessage(error: ParseError): string {
   const unknown = unknownFlagsOf(error);
   if (unknown.length > 0) return `Unknown flag${unknown.length === 1 ? '' : 's'}: ${unknown.join(', ')}`;
@@ -83,9 +86,9 @@ function parseMessage(error: ParseError): string {
 }
 
 /**
- * Converts anything thrown into a failure. `command` (its words, e.g. `cluster up`) and `flags` (its long flag names)
- * are used for suggestions, which start with the `hints`. An error that is not a ZkdError becomes `failure` with its
- * message only, so that no stack trace or local path is printed.
+ * Converts anything thrown into a failure. `command` (such as `cluster up`) and `flags` (its long flag names) are used
+ * for suggestions, which start with the `hints`. An error that is not a ZkdError becomes `failure` with its message
+ * only, so that no stack trace or local path is printed.
  */
 export function toFailure(
   error: unknown,
@@ -125,11 +128,11 @@ export function toFailure(
   return build('failure', messageOf(error), [], {});
 }
 
-/** The text of a cause without what engines add to their answers: the HTTP status, and ids at full length. */
+/** Removes the HTTP status from an engine's message and shortens its ids, so that messages can be compared. */
 const withoutEngineDetails = (text: string): string =>
   text.replace(/^HTTP \d+: /, '').replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1');
 
-/** The text for people: the message, the cause, and suggestions. */
+/** Formats a failure for people: the message, the cause, and the suggestions. */
 export function formatFailure(failure: Failure<Suggestion>, error: unknown, style: Style, width = Infinity): string {
   const cause = error instanceof Error && error.cause !== undefined ? messageOf(error.cause) : '';
   const lines = [`${style.bad('Error:')} ${failure.message}`];

@@ -30,12 +30,12 @@ const rows = (names: readonly ExitCodeName[]): Row[] =>
 const ALL_EXIT_CODES = Object.keys(EXIT_CODES) as ExitCodeName[];
 
 class ZkdCommandHelp extends CommandHelp {
-  /** oclif trims a list, which takes the indent from a first flag without a letter. */
+  /** Restores the indent of the first row. oclif trims the list, which misaligns a first flag without a short form. */
   override renderList(...[rows, options]: Parameters<CommandHelp['renderList']>): string {
     return `${/^ */.exec(rows[0]?.[0] ?? '')?.[0] ?? ''}${super.renderList(rows, options).trimStart()}`;
   }
 
-  /** Shows the names with a topic, because a short name also reaches the commands of other topics. */
+  /** Shows the topic-specific names of variables, because a short name also affects the commands of other topics. */
   protected override flags(flags: Command.Flag.Any[]): ReturnType<CommandHelp['flags']> {
     const [topic = ''] = this.command.id.split(/[: ]/);
     return super.flags(flags.map((flag) => (flag.env ? { ...flag, env: topicVariableOf(flag.env, topic) } : flag)));
@@ -66,8 +66,8 @@ export default class ZkdHelp extends Help {
   #lines: string[] = [];
 
   /**
-   * Returns the help of a command or a topic, or of the program if no word is given. An unknown command is a `usage`
-   * error.
+   * Returns the help of a command or a topic, or of the program if `argv` names neither. An unknown command is a
+   * `usage` error.
    */
   async text(argv: string[]): Promise<string> {
     const id = subjectOf(argv);

@@ -1,4 +1,4 @@
-/** What does not work on Windows outside of WSL2. */
+/** Handles the features that do not work on Windows outside of WSL2. */
 import { ZkdError } from '../errors.js';
 
 const REASONS = {
@@ -7,7 +7,7 @@ const REASONS = {
   signals: 'Windows has no signals',
 } as const;
 
-/** Throws `refused` on native Windows. `feature` names the command or flag, and `needs` what Windows does not have. */
+/** Throws `refused` on native Windows. `feature` names the command or flag, and `needs` is the missing capability. */
 export function rejectOnWindows(platform: NodeJS.Platform, feature: string, needs: keyof typeof REASONS): void {
   if (platform !== 'win32') return;
   throw new ZkdError('refused', `${feature} is not supported on native Windows: ${REASONS[needs]}`, {

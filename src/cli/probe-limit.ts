@@ -1,13 +1,19 @@
-/** Lets an explicit `--timeout` raise the time limit of probes, so that a busy member is not taken for a dead one. */
+/** Lets an explicit `--timeout` raise the time limit of probes, so that a busy member is not reported as dead. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasReason } from '../errors.js';
 import type { Address, FourLetterProbe, ServerProbe } from '../zookeeper/index.js';
 
-/** A `--timeout` of minutes is meant for the whole wait. A server that needs longer than this serves no client. */
+/**
+ * The highest limit for one probe. A `--timeout` of minutes applies to the whole wait, and a server that is slower than
+ * this is of no use to clients.
+ */
 export const MAX_PROBE_TIMEOUT_MS = 20_000;
-/** Callers choose a shorter limit for answers that they can do without. It is never raised. */
+/** Limits below this are never raised, because callers choose them for optional responses. */
 const MIN_RAISED_TIMEOUT_MS = 2000;
-/** A server that has used up the raised limit gets the normal one for so many times as long, or until it answers. */
+/**
+ * After a server has exceeded the raised limit, it gets only the normal limit until it responds, or until this multiple
+ * of the raised limit has passed.
+ */
 const PENALTY_FACTOR = 3;
 
 interface Limit {
@@ -20,11 +26,14 @@ interface Probe<Response> {
   readonly key: string;
   send(limit: { readonly timeoutMs: number; readonly signal: AbortSignal }): Promise<Response>;
   isTimeout(result: PromiseSettledResult<Response>): boolean;
-  /** Whether the server is working on it. It is not repeated then, which would only add load. */
+  /** Whether the server is processing the probe. If so, the probe is not repeated, because that would only add load. */
   isInProgress?(): boolean;
 }
 
-/** Returns probes that wait up to `timeoutMs`, but stall a wait only for a small part of its time. */
+/**
+ * Returns probes that wait up to `timeoutMs`. An unresponsive server is soon limited to the normal timeout again, so
+ * that it delays a long wait only briefly.
+ */
 export function withRaisedLimit(serverProbe: ServerProbe, timeoutMs: number): ServerProbe {
   const limitMs = Math.min(timeoutMs, MAX_PROBE_TIMEOUT_MS);
   const penalizedUntil = new Map<string, number>();
@@ -70,8 +79,9 @@ export function withRaisedLimit(serverProbe: ServerProbe, timeoutMs: number): Se
 const keyOf = ({ host, port }: Address, kind: string): string => `${host}:${port} ${kind}`;
 
 /**
- * Sends the probe with the raised limit, if there is one. Meanwhile it repeats it with the normal limit, because a
- * connection that was opened while the server was unreachable may never learn that it is back.
+ * Sends the probe with the raised limit, if there is one, and returns the first result. Meanwhile it repeats the probe
+ * with the normal limit, because a connection that was opened while the server was unreachable may never notice that
+ * the server is back.
  */
 async function firstResult<Response>(
   probe: Probe<Response>,

@@ -1,9 +1,12 @@
-/** Keeps the settings file of an ensemble, which `ZKD_FILE` names for `cluster up`, out of znodes and keys. */
+/**
+ * Prevents an ensemble's settings file from being written into a znode or a key, just because `ZKD_FILE` is still set
+ * for `cluster up`.
+ */
 import { stat } from 'node:fs/promises';
 import { ZkdError } from '../errors.js';
 import { topicVariableOf } from './flags/topic-variables.js';
 
-/** Rejects with `usage` if the file of `ZKD_FILE` has the settings of an ensemble. */
+/** Rejects with `usage` if the file in `ZKD_FILE` contains the settings of an ensemble. */
 export async function rejectSettingsFile(path: string, topic: string): Promise<void> {
   if (!(await isSettingsFile(path))) return;
   throw new ZkdError('usage', `ZKD_FILE names "${path}", which has the settings of an ensemble, so it is not written`, {

@@ -1,6 +1,6 @@
 /**
  * Renders suggestions, and adds the flags that let a pasted command work on the same ensemble and engine. Modules
- * suggest bare commands, and every suggestion passes through here. Pure.
+ * suggest commands without these flags, and every suggestion passes through here. Pure.
  */
 import type { CommandLine, Suggestion } from '../runtime/text/suggestion.js';
 import {
@@ -12,9 +12,9 @@ import {
   type TargetFlags,
 } from './flags/target.js';
 
-/** They take addresses in place of a name, but do not read ZKD_CONNECT. */
+/** The `cluster` commands that take addresses in place of a name, but do not read ZKD_CONNECT. */
 const VERBS_FOR_ANY_SERVERS = ['status', 'wait'];
-/** These `cluster` commands take the same flags for their target as the commands of other topics. */
+/** The `cluster` commands that select their target with the same flags as the commands of other topics. */
 const VERBS_WITH_SESSION_FLAGS = ['query', 'top'];
 const TLS_FLAGS = ACCESS_FLAGS.filter((name) => name.startsWith('tls'));
 const READ_ONLY_VERBS = [
@@ -48,8 +48,9 @@ interface ZkdCommandLine {
 }
 
 /**
- * Returns the text of a suggestion. After a command between two ensembles it is unknown which one is meant: then a
- * reading command is returned once for each, and a command that would change znodes is left out.
+ * Returns the text of a suggestion. After a command between two ensembles, it is unknown which one the suggestion
+ * refers to. A read-only command is then returned once for each ensemble, and a command that would change znodes is
+ * left out.
  */
 export function renderSuggestion(suggestion: Suggestion, target: CommandTarget): string[] {
   if (typeof suggestion === 'string') return [suggestion];
@@ -59,7 +60,7 @@ export function renderSuggestion(suggestion: Suggestion, target: CommandTarget):
   return [...new Set(texts)];
 }
 
-/** Returns undefined for commands that have no target, and for other programs. */
+/** Splits a zkd command into its parts. Returns undefined for commands without a target, and for other programs. */
 function splitCommand([program, topic = '', ...words]: CommandLine): ZkdCommandLine | undefined {
   if (program !== 'zkd') return undefined;
   const childStart = words.includes('--') ? words.indexOf('--') : words.length;
@@ -110,7 +111,10 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
   ];
 }
 
-/** A variable may have been set for one command only. So a command that changes something spells it out. */
+/**
+ * Returns the flags to add to a command. A command that changes something also gets the values of variables as flags,
+ * because a variable may have been set for one call only.
+ */
 function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   const all = withImplied(target);
   if (!isReadOnly(command)) return all;
@@ -118,7 +122,7 @@ function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
   return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
 
-/** A typed flag also overrides the variable of its alternative. */
+/** Merges the explicit and the implied flags. An explicit flag also overrides the variable of its alternative. */
 function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
   const overridden = [ENGINE_FLAGS, ENSEMBLE_FLAGS].filter((pair) => pair.some((name) => name in explicit)).flat();
   return { ...Object.fromEntries(Object.entries(implied).filter(([name]) => !overridden.includes(name))), ...explicit };
@@ -132,7 +136,7 @@ function sidesOf(flags: TargetFlags): TargetFlags[] {
   return [first, { ...first, ...Object.fromEntries(own.map((name) => [name, flags[`to-${name}`]])) }];
 }
 
-/** Returns the first flag of a group that has a value, unless the command already has one of the group. */
+/** Formats the first flag of a group that has a value, unless the command already has a flag of that group. */
 function formatFirstFlag(names: readonly string[], flags: TargetFlags, args: readonly string[]): string[] {
   if (names.some((name) => args.includes(`--${name}`))) return [];
   const name = names.find((candidate) => flags[candidate] !== undefined);
@@ -143,7 +147,7 @@ function formatFirstFlag(names: readonly string[], flags: TargetFlags, args: rea
 /** Returns the arguments that name the ensemble of a `cluster` command. */
 function nameFor({ topic, verb = '', args }: ZkdCommandLine, { cluster, connect }: TargetFlags): string[] {
   if (topic !== 'cluster' || VERBS_WITHOUT_NAME.includes(verb) || args.includes('--connect')) return [];
-  // Servers that were given by their addresses may belong to any ensemble, or to none of zkd's.
+  // Servers that were selected by address may belong to any ensemble, or to none that zkd manages.
   const name = cluster ?? (connect && 'NAME');
   if (!name || args.includes('--cluster')) return [];
   if (verb === 'backup' || verb === 'fault') return ['--cluster', name];

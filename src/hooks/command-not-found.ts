@@ -1,4 +1,4 @@
-/** Reports an unknown command and suggests the right one. It never asks, and never runs a suggestion. */
+/** Reports an unknown command and suggests the right one. It never prompts, and never runs a suggestion. */
 import type { Hook } from '@oclif/core/hooks';
 import { formatFailure, toFailure, type Failure } from '../cli/failure.js';
 import { hasJsonFlag } from '../cli/flags/output.js';
@@ -13,7 +13,8 @@ interface UnknownCommand {
 }
 
 const hook: Hook.CommandNotFound = async function ({ id, argv = [], config }) {
-  // oclif takes a word after a command without arguments for a part of its name. The command says what is wrong.
+  // oclif treats a word after a command without arguments as part of the command's name. Run the command, so that it
+  // reports the unexpected argument.
   const known = config.commands.find((command) => id.startsWith(`${command.id}:`))?.id;
   if (known) return config.runCommand(known, [...id.slice(known.length + 1).split(':'), ...argv]);
   const { env, stdin, stdout, stderr } = contextOf(config);

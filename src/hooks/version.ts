@@ -1,4 +1,4 @@
-/** Supports `zkd --version --json`. For `--version` oclif prints its own line and ignores all further arguments. */
+/** Supports `zkd --version --json`. For `--version`, oclif prints its own line and ignores all other arguments. */
 import type { Hook } from '@oclif/core/hooks';
 import { hasJsonFlag } from '../cli/flags/output.js';
 import { contextOf } from '../cli/command-context.js';
@@ -17,7 +17,7 @@ const hook: Hook.Init = async function ({ id, argv, config }) {
     platform: `${config.platform}-${config.arch}`,
   };
   await new Promise((resolve) => contextOf(config).stdout.write(`${JSON.stringify(document, null, 2)}\n`, resolve));
-  // oclif ignores a hook that ends with code 0 through oclif's own exit, so end the process directly.
+  // oclif ignores its own exit with code 0 in a hook, so exit the process directly.
   process.exit();
 };
 

@@ -1,4 +1,4 @@
-/** Determines what may be typed at the cursor of a command line, as far as this is known without an engine. Pure. */
+/** Determines the possible completions at the cursor of a command line, as far as this needs no engine. Pure. */
 import {
   findCommand,
   findFlag,
@@ -9,16 +9,16 @@ import {
   type ParsedLine,
 } from './line.js';
 
-/** A possible word, and its meaning. */
+/** A possible completion, with its description. */
 export interface Candidate {
   readonly value: string;
   readonly description: string;
 }
 
 /**
- * `words`: one of the listed words. `ensemble`, `member`: a name or an id that the engine knows. `file`, `folder`: a
- * path, which the shell completes best itself. `prefix` is the fixed part of the word (`--cluster=`), `partial` the part
- * between that and the cursor.
+ * What can complete the word at the cursor. The type `words` means one of the listed words. `ensemble` and `member`
+ * mean a name or an id that the engine knows. `file` and `folder` mean a path, which the shell completes itself.
+ * `prefix` is the fixed part of the word (`--cluster=`), and `partial` is the part between the prefix and the cursor.
  */
 export type Expectation = { readonly prefix: string; readonly partial: string; readonly line: ParsedLine } & (
   | { readonly type: 'words'; readonly words: readonly Candidate[] }
@@ -28,12 +28,12 @@ export type Expectation = { readonly prefix: string; readonly partial: string; r
 type CandidateSource = Exclude<Expectation['type'], 'words'> | readonly Candidate[];
 
 const EMPTY_LINE: ParsedLine = { args: [], flags: new Map(), pending: undefined, isChild: false };
-/** Commands whose NAME must not exist yet. */
+/** The commands whose NAME must not exist yet. */
 const COMMANDS_WITH_NEW_NAME = ['cluster:run'];
 const HELP: Candidate = { value: '--help', description: 'Show the help.' };
 const VERSION: Candidate = { value: '--version', description: 'Print the version.' };
 
-/** Returns what may be typed as the last of these words. That word contains what has been typed of it so far. */
+/** Returns what can complete the last of these words, which is the partial word at the cursor. */
 export function expectationAt(surface: Surface, words: readonly string[]): Expectation {
   const prefix = words.slice(0, -1);
   const partial = words.at(-1) ?? '';
@@ -72,7 +72,7 @@ function toExpectation(kind: CandidateSource, prefix: string, partial: string, l
 const globalFlags = (prefix: readonly string[]): readonly Candidate[] =>
   prefix.length === 0 ? [HELP, VERSION] : [HELP];
 
-/** The words that may follow on the way to a command. */
+/** Returns the topics and commands that can follow these words. */
 function nextWords(surface: Surface, prefix: readonly string[]): readonly Candidate[] {
   const topic = prefix.map((word) => `${word}:`).join('');
   const next = new Map<string, string>();
@@ -86,7 +86,7 @@ function nextWords(surface: Surface, prefix: readonly string[]): readonly Candid
   return [...next].map(([value, description]) => ({ value, description }));
 }
 
-/** The long names of the command's flags, without those that were already given and cannot be repeated. */
+/** Returns the long names of the command's flags, except those that are already used and cannot be repeated. */
 function flagsOf(command: SurfaceCommand, line: ParsedLine): readonly Candidate[] {
   const available = Object.values(command.flags).filter(
     ({ name, hidden, multiple }) => !hidden && (multiple || !line.flags.has(name)),
@@ -100,8 +100,8 @@ function flagsOf(command: SurfaceCommand, line: ParsedLine): readonly Candidate[
 }
 
 /**
- * The kind of values that a flag takes, derived from its name or its help value. Lower-case words in a help value are
- * literal values (`PORT|auto`).
+ * Returns the kind of values that a flag takes, derived from its name or its help value. Lower-case words in a help
+ * value are literal values (`PORT|auto`).
  */
 function valuesOf({ name, options, helpValue }: SurfaceFlag, line: ParsedLine): CandidateSource {
   if (name === 'cluster') return 'ensemble';

@@ -24,13 +24,13 @@ export interface SurfaceArgument {
 }
 
 export interface SurfaceCommand {
-  /** Words of the command, joined by colons. */
+  /** The words of the command, joined by colons. */
   readonly id: string;
   readonly summary?: string | undefined;
   readonly hidden?: boolean | undefined;
   readonly args: Readonly<Record<string, SurfaceArgument>>;
   readonly flags: Readonly<Record<string, SurfaceFlag>>;
-  /** Whether the command runs a child, given after `--`. */
+  /** Whether the command runs another command, which follows `--`. */
   readonly takesChild?: boolean | undefined;
 }
 
@@ -40,10 +40,10 @@ export interface Surface {
   readonly topics: readonly { readonly name: string; readonly description?: string | undefined }[];
 }
 
-/** What the words before the cursor give to a command. */
+/** The arguments and flags before the cursor. */
 export interface ParsedLine {
   readonly args: readonly string[];
-  /** Values by flag name; the list of a boolean flag is empty. */
+  /** The values of each flag, by its name. The list of a boolean flag is empty. */
   readonly flags: ReadonlyMap<string, readonly string[]>;
   /** The flag whose value is the next word. */
   readonly pending: SurfaceFlag | undefined;

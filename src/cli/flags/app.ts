@@ -69,7 +69,7 @@ type App = Omit<DesiredApp, 'service' | 'port' | 'replicas' | 'container'> & {
   readonly container: Omit<DesiredApp['container'], 'image'>;
 };
 
-/** `command` is what follows "--", if that was given. `env` is zkd's own environment. */
+/** Returns the settings that the flags describe. `command` is what follows "--", and `env` is zkd's own environment. */
 export async function appSettings(
   flags: AppFlagValues,
   command: readonly string[] | undefined,
@@ -90,7 +90,7 @@ export async function appSettings(
   };
 }
 
-/** Makes flags optional, and removes their variables and defaults: what is not given stays as it is. */
+/** Makes flags optional, and removes their variables and defaults, so that omitted settings stay unchanged. */
 function asChanges<Flags extends Record<string, { readonly summary?: string }>>(flags: Flags): Flags {
   const changed = Object.entries(flags).map(([name, flag]) => {
     const summary = flag.summary?.replace(/; ZKD_\w+ takes one per line| \[default: (?!the engine).*\]/, '');
@@ -133,7 +133,7 @@ interface ChangeFlagValues extends AppFlagValues {
   readonly unset?: readonly Removal[] | undefined;
 }
 
-/** For the parameters, see {@link appSettings}. */
+/** Returns the settings to set and to unset in a rollout. For the parameters, see {@link appSettings}. */
 export async function settingChanges(
   flags: ChangeFlagValues,
   command: readonly string[] | undefined,

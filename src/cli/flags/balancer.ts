@@ -20,7 +20,9 @@ import { durationFlag } from './duration.js';
 const readTextFile = async (label: string, path: string): Promise<string> =>
   asUtf8(await readFileAtMost(path, { label, maxKilobytes: 1024 })).toString();
 
-/** Does not repeat a private key that was given instead of its file. */
+/**
+ * Rejects PEM content that was passed instead of a path. The error does not echo it, because it may be a private key.
+ */
 async function parsePemPath(input: string): Promise<string> {
   if (!input.includes('-----BEGIN')) return input;
   throw new ZkdError(
@@ -115,7 +117,7 @@ interface BalancerFlagValues {
   readonly slots?: number | undefined;
 }
 
-/** Returns the settings that were given, without the certificate. */
+/** Returns the settings that were set explicitly, except for the certificate. */
 export function explicitBalancerSettings(flags: BalancerFlagValues): Partial<LiveSettings> {
   const settings = {
     mode: flags.mode,
@@ -132,7 +134,7 @@ export function explicitBalancerSettings(flags: BalancerFlagValues): Partial<Liv
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
 }
 
-/** Returns null for "none", and undefined if the certificate stays as it is. */
+/** Reads the certificate and its key. Returns null for "none", and undefined if the flag is not set. */
 export async function readCertificate(flags: {
   readonly certificate?: string | undefined;
   readonly 'certificate-key'?: string | undefined;

@@ -10,7 +10,7 @@ interface Flag {
 
 /**
  * Normalizes the variables of all boolean flags to `true` or `false`. Throws `usage` for any other word. This modifies
- * `env` in place, because oclif's parser reads `process.env` itself, knows fewer words, and takes every other word for
+ * `env` in place, because oclif's parser reads `process.env` itself, knows fewer words, and treats every other word as
  * false.
  */
 export function normalizeBooleanVariables(flags: Readonly<Record<string, Flag>>, env: NodeJS.ProcessEnv): void {

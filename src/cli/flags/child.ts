@@ -1,5 +1,5 @@
 /**
- * Flags of commands that run a child and end with its exit code. They make zkd's own exit codes distinguishable, and
+ * Flags of commands that run a child and exit with its exit code. They make zkd's own exit codes distinguishable, and
  * write a result file, because stdout belongs to the child.
  */
 import { custom, string } from '@oclif/core/flags';
@@ -25,7 +25,8 @@ export const childFlags = {
 };
 
 /**
- * The value of `--own-exit-base` or its variable, read before the arguments are parsed; 0 if there is no valid value.
+ * Returns the value of `--own-exit-base` or its variable, or 0 if there is no valid value. This works even if the
+ * arguments cannot be parsed.
  */
 export function ownExitBase(argv: readonly string[], env: Readonly<Record<string, string | undefined>>): number {
   const index = argv.findLastIndex((arg) => /^--own-exit-base(=|$)/.test(arg));

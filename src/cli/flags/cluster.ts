@@ -11,6 +11,6 @@ export const clusterFlag = {
 };
 
 export const clusterArgument = {
-  // Otherwise oclif would read the name from stdin if it has data.
+  // Without `ignoreStdin`, oclif would read the name from stdin.
   name: stringArg({ description: 'Name of the ensemble.', ignoreStdin: true }),
 };

@@ -13,7 +13,7 @@ import { durationFlag } from './duration.js';
 
 const GROUP = 'CONTAINER';
 const REPEATABLE = { multiple: true, multipleNonGreedy: true, helpGroup: GROUP } as const;
-/** The least memory that engines accept, and more than any machine has. */
+/** The smallest memory limit that engines accept. */
 const MIN_MEMORY_BYTES = 6 * MIB;
 const MAX_MEMORY_BYTES = 1024 * GIB;
 
@@ -132,7 +132,10 @@ export interface ContainerFlagValues {
   readonly 'health-retries'?: number | undefined;
 }
 
-/** `processEnv` is zkd's own environment. Rejects with `usage` for invalid values and unreadable files. */
+/**
+ * Returns the settings that the flags describe. `processEnv` is zkd's own environment. Rejects with `usage` for invalid
+ * values and unreadable files.
+ */
 export async function containerSettings(
   flags: ContainerFlagValues,
   processEnv: NodeJS.ProcessEnv,
@@ -153,7 +156,7 @@ export async function containerSettings(
   };
 }
 
-/** Returns typed values unchanged, and splits the text of a variable into lines. */
+/** Returns values from the command line unchanged, and splits the value of an environment variable into lines. */
 function splitVariableLines(values: readonly string[] | undefined): readonly string[] {
   return Array.isArray(values)
     ? (values as readonly string[])
@@ -161,8 +164,8 @@ function splitVariableLines(values: readonly string[] | undefined): readonly str
 }
 
 /**
- * Parses the file as docker does: each line is a variable, quotes are part of the value, and `#` begins a comment only
- * at the start of a line.
+ * Reads a file of variables as docker does: each line is a variable, quotes are part of the value, and `#` starts a
+ * comment only at the start of a line.
  */
 async function readVariables(path: string): Promise<string[]> {
   const bytes = await readFileAtMost(path, { label: 'The variables', maxKilobytes: 1024 });
@@ -190,7 +193,9 @@ function parseLabel(entry: string): [string, string] {
   return [name, value];
 }
 
-/** The error names only the key, because the value may be a secret. */
+/**
+ * Splits `KEY=VALUE` at the first equals sign. The error does not echo the entry, because the value may be a secret.
+ */
 function splitKeyValue(entry: string, subject: string, expected: string): [string, string | undefined] {
   const equalsIndex = entry.indexOf('=');
   if (equalsIndex === 0 || entry === '') throw new ZkdError('usage', `${subject} without a name: give ${expected}`);
@@ -203,7 +208,7 @@ function wrong(subject: string, input: string, expected: string): ZkdError {
 
 const PUBLISH_SYNTAX = 'PORT, HOST:PORT or ADDRESS:HOST:PORT, such as 8080:80';
 
-/** What `docker run --publish` takes and zkd does not, with what to do instead. */
+/** The port forms that `docker run --publish` accepts and zkd does not, each with what to use instead. */
 const UNSUPPORTED_PORTS: readonly (readonly [RegExp, string])[] = [
   [/\/(udp|sctp)$/i, 'a TCP port; zkd publishes no others'],
   [/\d-\d/, 'a single port, and --publish once for each port of a range'],

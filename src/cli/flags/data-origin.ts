@@ -1,4 +1,4 @@
-/** Flags that say where ZooKeeper's files are. */
+/** Flags for the location of ZooKeeper's data files. */
 import { string } from '@oclif/core/flags';
 import type { DataOrigin, NamedLocation } from '../../backup/index.js';
 import { ZkdError } from '../../errors.js';
@@ -6,7 +6,10 @@ import { repeatedValues } from './repeated.js';
 
 const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const;
 
-/** `variables`: those that a command has had since its release. */
+/**
+ * Returns the `--from-*` flags. `variables` names their environment variables, for commands that were released with
+ * them.
+ */
 export const locationFlags = (variables: { readonly dir?: string; readonly volume?: string } = {}) => ({
   'from-dir': string({
     ...REPEATABLE,
@@ -29,7 +32,7 @@ export const locationFlags = (variables: { readonly dir?: string; readonly volum
 
 export const LOCATION_FLAGS = Object.keys(locationFlags());
 
-/** For commands that read the files of their ensemble unless others are named. */
+/** The flags of commands that read their ensemble's files by default, but can read other files instead. */
 export const filesFlags = {
   backup: string({
     helpValue: 'FILE',

@@ -17,7 +17,7 @@ import { parseMode } from './out-file.js';
 import { repeatedValues } from './repeated.js';
 import { durationFlag } from './duration.js';
 
-/** Files in containers to deliver to. */
+/** The flag for files in containers to deliver to. */
 export const targetFlag = custom<NamedTarget>({
   helpValue: 'CONTAINER:PATH',
   parse: async (input) => parseTarget(input),
@@ -127,7 +127,7 @@ function afterOf({ signal, exec, restart }: DeliveryFlagValues): AfterDelivery {
   return { kind: restart ? 'restart' : 'nothing' };
 }
 
-/** The group defaults to the user's id. */
+/** Parses `UID[:GID]`. The group id defaults to the user id. */
 function parseOwner(input: string): { readonly uid: number; readonly gid: number } {
   const [, uid, gid = uid] = /^(\d{1,9})(?::(\d{1,9}))?$/.exec(input) ?? [];
   if (uid !== undefined) return { uid: Number(uid), gid: Number(gid) };

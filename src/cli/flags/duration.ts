@@ -5,9 +5,9 @@ import { parseDurationMs } from '../../runtime/text/quantities.js';
 
 interface DurationOptions {
   readonly summary: string;
-  /** What an error calls the value, such as "Session timeout". */
+  /** The name of the value in error messages, such as "Session timeout". */
   readonly label?: string;
-  /** Replaces the parser, for a flag that accepts more or less than any duration. */
+  /** Replaces the parser, for a flag with its own rules about valid durations. */
   readonly parse?: (input: string) => number;
   readonly env?: string;
   readonly helpGroup?: string;
@@ -15,7 +15,7 @@ interface DurationOptions {
   readonly exclusive?: string[];
 }
 
-/** A `default` is written as a user would write it, and is added to the summary. */
+/** Defines a duration flag. `default` is written as on the command line, and is appended to the summary. */
 export function durationFlag(options: DurationOptions & { readonly default: string }): OptionFlag<number>;
 export function durationFlag(options: DurationOptions): OptionFlag<number | undefined>;
 export function durationFlag({

@@ -1,6 +1,6 @@
 /**
- * Flags that select the container engine. Without them: DOCKER_HOST, DOCKER_CONTEXT, the current docker context, then
- * the local socket.
+ * Flags that select the container engine. Without them, zkd tries DOCKER_HOST, DOCKER_CONTEXT, the current docker
+ * context, and then the local socket.
  */
 import { string } from '@oclif/core/flags';
 import type { EndpointOptions } from '../../engine/index.js';
@@ -28,13 +28,13 @@ export const engineFlags = {
 export interface EngineFlagValues {
   readonly 'docker-host'?: string | undefined;
   readonly context?: string | undefined;
-  /** Of commands that have it. */
+  /** The value of `--timeout`, if the command has that flag. */
   readonly timeout?: number | undefined;
 }
 
 /**
- * Returns the selected engine. A typed flag overrides the variable of the other flag. Throws `usage` if both flags were
- * typed.
+ * Returns the selected engine. An explicit flag overrides the variable of the other flag. Throws `usage` if both flags
+ * are explicit.
  */
 export function engineChoice(flags: EngineFlagValues, argv: readonly string[]): EndpointOptions {
   const isHostExplicit = isExplicit(argv, 'docker-host', 'H');

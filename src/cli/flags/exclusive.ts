@@ -1,4 +1,4 @@
-/** Lets a typed flag override the environment variables of flags that it excludes. */
+/** Lets an explicit flag override the environment variables of the flags that it excludes. */
 import { isExplicit } from './explicit.js';
 
 /** The part of a flag's definition used here. */
@@ -9,8 +9,8 @@ interface Flag {
 }
 
 /**
- * Returns the flag definitions, without the variables of flags that a typed flag excludes. Otherwise oclif would reject
- * the combination. Pure.
+ * Returns the flag definitions without the variables of the flags that an explicit flag excludes. Otherwise oclif would
+ * reject the combination. Pure.
  */
 export function dropExcludedVariables<Flags extends Readonly<Record<string, Flag>>>(
   flags: Flags,

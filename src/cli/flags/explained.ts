@@ -1,11 +1,11 @@
-/** Flags whose value may mean something else than the user thinks. The base class prints what it means. */
+/** The explanation of a flag value that users could misunderstand. The base command prints it. */
 export interface Explanation {
-  /** Follows the flag's name. */
+  /** The text that is printed after the flag's name. */
   readonly text: string;
   readonly isWarning: boolean;
 }
 
-/** An option of a flag's definition. */
+/** The part of a flag's definition that explains its value. */
 export type Explainable<Value> = { readonly explain?: (value: Value) => Explanation | undefined };
 
 /** Returns the explanations of the flags that have a value. */

@@ -1,4 +1,4 @@
-/** `--connect` for commands that otherwise work on zkd's own ensembles. */
+/** The `--connect` and TLS flags of commands that otherwise work on ensembles that zkd manages. */
 import { Connection } from '../../connection/index.js';
 import { ZkdError } from '../../errors.js';
 import type { CommandContext } from '../command-context.js';
@@ -7,12 +7,18 @@ import { hasTls, readTls, tlsFlags, type TlsFlagValues } from './tls.js';
 
 const WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags };
 
-/** `cluster env` sets ZKD_CONNECT, so only the typed flag counts. The variables for TLS count only together with it. */
+/**
+ * These flags have no variables, because `cluster env` sets ZKD_CONNECT. The TLS variables apply only together with an
+ * explicit `--connect`.
+ */
 export const externalServerFlags = Object.fromEntries(
   Object.entries(WITH_VARIABLES).map(([name, flag]) => [name, { ...flag, env: undefined }]),
 ) as unknown as typeof WITH_VARIABLES;
 
-/** Undefined without `--connect`. `isNamed`: whether an ensemble was typed too. */
+/**
+ * Returns the connection that `--connect` describes, or undefined without that flag. `isNamed` is true if the command
+ * line also names an ensemble.
+ */
 export async function externalConnection(
   flags: TlsFlagValues & Pick<SessionFlagValues, 'connect'>,
   isNamed: boolean,

@@ -8,7 +8,7 @@ import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 import { sessionTimeoutFlag } from './session.js';
 import { durationFlag } from './duration.js';
 
-/** For other commands, the variable with the same name contains yes or no, so those words are accepted, too. */
+/** Parses `--wait`. It also accepts yes and no, because ZKD_WAIT is a boolean for other commands. */
 function parseWait(input: string): number {
   if (/^0+(ms|s|m|h)$/.test(input)) return 0;
   const shouldWait = parseBoolean(input);
@@ -64,7 +64,7 @@ export interface HoldFlagValues {
   readonly 'no-wait': boolean;
 }
 
-/** Returns null for no limit. */
+/** Returns how long to wait for the lock, or null for no limit. */
 export function waitMsOf({ wait, 'no-wait': noWait }: HoldFlagValues): number | null {
   if (noWait) return 0;
   return wait === undefined || wait === Infinity ? null : wait;
@@ -81,7 +81,7 @@ export function contenderOf({
   return { kind: mode ?? 'mutex' };
 }
 
-/** Accepts `USR1` and `SIGUSR1`. */
+/** Parses a signal name, with or without its prefix: `USR1` or `SIGUSR1`. */
 export function parseSignal(input: string): NodeJS.Signals {
   const name = `SIG${input.toUpperCase().replace(/^SIG/, '')}`;
   if (name in constants.signals) return name as NodeJS.Signals;

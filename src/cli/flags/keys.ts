@@ -22,7 +22,7 @@ export const fileArgument = {
   }),
 };
 
-/** For files that do not name the application, such as Spring's application.yml. */
+/** The flag that names the application, for files that do not, such as Spring's application.yml. */
 export const appFlag = {
   app: string({
     env: 'ZKD_APP',

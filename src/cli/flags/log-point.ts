@@ -5,19 +5,25 @@ import { formatPoint, parseLogPoint, type LogPoint } from '../../backup/index.js
 import type { Explainable, Explanation } from './explained.js';
 
 const COMPACT_DATE = /^(20\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?)?$/;
-/** Seconds, or fractions down to nanoseconds, from 2001 on. Decimal zxids of an ensemble start at 4294967296. */
+/**
+ * A Unix time from 2001 on, in seconds or in a finer unit down to nanoseconds. Decimal zxids of an ensemble start at
+ * 4294967296.
+ */
 const UNIX_TIME = /^([12]\d{9})(?:\d{3}){0,3}$/;
 
 const pointFlag = custom<LogPoint>({ helpValue: 'ZXID|TIME', parse: async (input) => parseLogPoint(input) });
 
-/** Such a flag has no variable, because a moment is meant for one call. */
+/** Defines a flag for a zxid or a time. It has no variable, because a point in time applies to one call only. */
 export function logPointFlag(options: {
   readonly summary: string;
 }): OptionFlag<LogPoint | undefined> & Explainable<LogPoint> {
   return { ...pointFlag(options), explain: explainLogPoint };
 }
 
-/** A bare date is UTC and a time without a zone is local, so every time is shown in UTC. */
+/**
+ * Explains how the value was read. Times are shown in UTC, because a date alone is UTC but a time without a zone is
+ * local.
+ */
 function explainLogPoint(point: LogPoint): Explanation | undefined {
   if ('timeMs' in point) return { text: `${point.text} is ${formatPoint(point)} (UTC)`, isWarning: false };
   const time = asTime(point.text);
@@ -26,7 +32,7 @@ function explainLogPoint(point: LogPoint): Explanation | undefined {
   return { text, isWarning: true };
 }
 
-/** Returns the time that a number spells, in a form that the flag reads as a time. */
+/** Returns the time that a number looks like, in a form that the flag reads as a time. */
 function asTime(number: string): string | undefined {
   const [, year, month, day, hour, minute, second = '00'] = COMPACT_DATE.exec(number) ?? [];
   const date = `${year}-${month}-${day}`;

@@ -17,7 +17,7 @@ async function parseMember(input: string, _context: unknown, flag: { readonly na
   );
 }
 
-/** Selects any number of members; all if the flag is absent. */
+/** Selects any number of members. Without the flag, all are selected. */
 export const membersFlag = {
   member: custom<number>({
     env: 'ZKD_MEMBER',
@@ -34,7 +34,7 @@ export const memberFlag = (summary: string) => ({
   member: custom<number>({ env: 'ZKD_MEMBER', parse: parseMember, helpValue: 'ID', summary })(),
 });
 
-/** It has no variable, because it takes data away. */
+/** This flag has no variable, because it discards a member's data. */
 export const rebuildFlag = {
   rebuild: custom<number>({
     multiple: true,

@@ -50,8 +50,8 @@ export interface OutFileFlagValues {
 }
 
 /**
- * `signal` ends the commands that run before and after the write. Rejects with `usage` if the owner does not exist, or
- * if a signal is given without a process to send it to.
+ * Returns how to write the output file. `context.signal` aborts the commands that run before and after the write.
+ * Rejects with `usage` if the owner does not exist, or if `--signal` has no process to go to.
  */
 export async function filePlacementOf(
   path: string,

@@ -4,7 +4,7 @@ import { option } from '@oclif/core/flags';
 export const OUTPUT_FORMATS = ['table', 'wide', 'name', 'json', 'yaml'] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
-/** Whether `--json` was typed. It counts only before `--`, and has no environment variable. */
+/** Whether `--json` is on the command line. It counts only before `--`, and has no environment variable. */
 export function hasJsonFlag(argv: readonly string[]): boolean {
   const separatorIndex = argv.indexOf('--');
   return (separatorIndex === -1 ? argv : argv.slice(0, separatorIndex)).includes('--json');

@@ -16,7 +16,7 @@ export const rootFlag = {
   })(),
 };
 
-/** For commands whose `--root` has another meaning. */
+/** The flag for the registry's path, for commands whose `--root` has another meaning. */
 export const registryFlag = {
   registry: custom({
     env: 'ZKD_REGISTRY',

@@ -9,7 +9,7 @@ import { durationFlag } from './duration.js';
 
 const GROUP = 'ZOOKEEPER';
 
-/** A `--session-timeout` in milliseconds; the default differs by command. */
+/** Defines `--session-timeout`, whose value is in milliseconds. The default differs by command. */
 export function sessionTimeoutFlag(options: { readonly default: string }) {
   return {
     'session-timeout': durationFlag({
@@ -119,7 +119,7 @@ export const adminFlag = {
 export const adminUrlsOf = (flags: SessionFlagValues): URL[] =>
   repeatedValues(flags['admin-url']).flatMap(parseAdminUrls);
 
-/** Replaces the flags in an error of the connection by those of the second ensemble. */
+/** Replaces the flags that a connection error mentions with those for the second ensemble. */
 export function rewordForOtherSide(error: ZkdError): ZkdError {
   const { code, message, cause, details, suggestions } = error;
   if (code === 'usage') return error;

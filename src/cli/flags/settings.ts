@@ -1,6 +1,6 @@
 /**
  * One flag for each setting of an ensemble. The flags have no defaults: defaults apply only when an ensemble is
- * created, and settings that are not given keep their values.
+ * created, and omitted settings keep their values.
  */
 import { boolean, custom, string } from '@oclif/core/flags';
 import {
@@ -31,7 +31,7 @@ function flagOf(key: keyof Settings): object {
   return string({ ...option, multiple: true, multipleNonGreedy: true, parse: check });
 }
 
-/** Commands read the values with {@link mergeExplicitSettings}. */
+/** Returns the flags for all settings. Commands read the values with {@link mergeExplicitSettings}. */
 export const settingFlags = (...withoutVariable: readonly (keyof Settings)[]): object =>
   Object.fromEntries(
     SETTING_KEYS.map((key) => [

@@ -1,15 +1,15 @@
 /**
- * Finds the variables that several topics read, and that have decided what a command writes. Such a variable may have
- * been set for another command, so zkd reports it. Pure.
+ * Finds the variables that several topics read, and that affect what a command writes. Such a variable may have been
+ * set for another command, so zkd reports it. Pure.
  */
 import { SHARED_VARIABLES, topicVariableOf } from './topic-variables.js';
 
-/** Several topics read these too, but they have no names with a topic. */
+/** The variables that several topics read, but that have no topic-specific form such as `ZKD_LOCK_MODE`. */
 export const SHARED_WITHOUT_TOPIC: readonly string[] = [
   ...['ZKD_CPUS', 'ZKD_MEMORY', 'ZKD_NETWORK', 'ZKD_PUBLISH', 'ZKD_RECURSIVE', 'ZKD_RESTART', 'ZKD_SERVICE'],
   ...['ZKD_USER', 'ZKD_VERSION'],
 ];
-/** These decide how long a command waits, or what it verifies. */
+/** The variables that only affect how long a command waits, or what it verifies. */
 const WITHOUT_EFFECT_ON_DATA = ['ZKD_CHECK', 'ZKD_WAIT'];
 
 export interface SharedVariable {
@@ -29,7 +29,7 @@ export function findSharedVariables(
   { args, flags, raw }: Parsed,
   env: Readonly<Record<string, string | undefined>>,
 ): SharedVariable[] {
-  // Data that is given as an argument overrides the variable of --file.
+  // Data that is passed as an argument overrides the variable of --file.
   const hasData = args['data'] !== undefined || args['value'] !== undefined;
   return Object.entries(definitions).flatMap(([flag, { env: name = '' }]) => {
     const value = env[name];

@@ -1,4 +1,4 @@
-/** The flag with which an administrator gets past the ACLs of an ensemble. */
+/** The flag that lets an administrator bypass the ACLs of an ensemble. */
 import { boolean } from '@oclif/core/flags';
 
 /** This flag has no variable, because ACLs must never be ignored by accident. */

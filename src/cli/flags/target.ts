@@ -1,20 +1,20 @@
-/** The flags that say where a command works. Commands that it suggests have to work in the same place. Pure. */
+/** The flags that select a command's target. The commands that it suggests must have the same target. Pure. */
 
 export const ENGINE_FLAGS = ['docker-host', 'context'];
 export const ENSEMBLE_FLAGS = ['connect', 'cluster'];
 export const ACCESS_FLAGS = ['auth-file', 'tls-ca', 'tls-cert', 'tls-key', 'tls-passphrase-file', 'tls-server-name'];
 export const OTHER_SIDE_FLAGS = ['to-connect', 'to-cluster', 'to-plain', ...ACCESS_FLAGS.map((name) => `to-${name}`)];
 
-/** Values as they were given, by the name of the flag. */
+/** The unparsed values of flags, keyed by the flag's name. */
 export type TargetFlags = Readonly<Record<string, string | undefined>>;
 
 export interface CommandTarget {
   /** The first word of the command. */
   readonly topic: string;
   readonly explicit: TargetFlags;
-  /** From variables, or chosen by zkd. */
+  /** The values that come from variables, or that zkd has chosen. */
   readonly implied: TargetFlags;
-  /** After a dry run has failed: the words of the command, such as `cluster down`. */
+  /** The name of the command, such as `cluster down`, if its dry run has failed. */
   readonly dryRunOf?: string;
 }
 
@@ -27,7 +27,7 @@ export function readTarget(
   const collect = (valueOf: (name: string) => string | undefined): TargetFlags =>
     Object.fromEntries(
       [...ENGINE_FLAGS, ...ENSEMBLE_FLAGS, ...ACCESS_FLAGS, ...OTHER_SIDE_FLAGS, 'root', 'super-user']
-        // An address may have a password in it.
+        // Remove the password that an address may contain.
         .map((name) => [name, valueOf(name)?.replace(/(\/\/[^/:@]*):[^/]*@/g, '$1@')] as const)
         .filter(([, value]) => value),
     );

@@ -37,7 +37,7 @@ function flagsOf<P extends Prefix>(prefix: P, summaryOf: (part: Part) => string)
 
 export const tlsFlags = flagsOf('tls', (part) => SUMMARIES[part]);
 
-/** Without them, `--tls-*` holds for both sides. */
+/** The TLS flags for the second ensemble. Without them, `--tls-*` applies to both sides. */
 export const otherSideTlsFlags = {
   ...flagsOf('to-tls', (part) => `Like --tls-${part}, for the second ZooKeeper.`),
   'to-plain': boolean({
@@ -55,7 +55,7 @@ export const hasTls = (flags: TlsFlagValues, prefix: Prefix): boolean =>
 
 const SYSTEM_CAS = process.platform === 'darwin' ? '/etc/ssl/cert.pem' : '/etc/ssl/certs/ca-certificates.crt';
 
-/** Returns undefined for a connection without TLS. */
+/** Reads the files that the TLS flags name. Returns undefined for a connection without TLS. */
 export async function readTls(
   flags: TlsFlagValues,
   env: NodeJS.ProcessEnv,

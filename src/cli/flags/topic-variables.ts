@@ -1,7 +1,7 @@
 /**
- * Some variables mean something else to each topic: `ZKD_MODE` can be `read`, `tcp` or `0640`, and `ZKD_EPHEMERAL`,
- * meant for an ensemble, would let `znode create` wait until Ctrl-C. So each topic has a variable of its own, such as
- * `ZKD_LOCK_MODE`, which overrides the short one.
+ * Some variables have a different meaning in each topic: `ZKD_MODE` can be `read`, `tcp` or `0640`, and a
+ * `ZKD_EPHEMERAL` that was set for an ensemble would make `znode create` wait until Ctrl-C. So each topic has a
+ * variable of its own, such as `ZKD_LOCK_MODE`, which overrides the short one.
  */
 import { parseBoolean } from '../../runtime/text/parse-boolean.js';
 
@@ -17,14 +17,14 @@ export const SHARED_VARIABLES: readonly string[] = [
   ...['ZKD_OWNER', 'ZKD_ROOT', 'ZKD_WAIT'],
 ];
 
-/** The modes of all commands: of files, balancers, locks and imports. Any other word is a mistake, and refused. */
+/** The named modes of all commands: of balancers, locks and imports. Any other word is rejected as a mistake. */
 const MODES = ['http', 'tcp', 'read', 'write', 'create', 'overwrite', 'mirror'];
 const isFileMode = (text: string): boolean => /^[0-7]{3,4}$/.test(text);
 const isDuration = (text: string): boolean => /^\d[\d.]*\s*[a-z]/.test(text);
 /** The formats of all commands. */
 const FORMATS = ['shell', 'dotenv', 'json', 'github', 'yaml', 'properties'];
 
-/** Whether the value is one for another command's flag of the same name. */
+/** Whether the value fits another command's flag of the same name, rather than this flag. */
 function isForOtherCommand({ type, env, options }: Flag, topic: string, value: string): boolean {
   const isYesOrNo = parseBoolean(value) !== undefined;
   switch (env) {
@@ -36,13 +36,13 @@ function isForOtherCommand({ type, env, options }: Flag, topic: string, value: s
       return options !== undefined && !options.includes(value) && FORMATS.includes(value);
     case 'ZKD_CHECK':
     case 'ZKD_CONTAINER':
-      // One command takes yes or no, another one a shell command or a name. A single word may be a misspelt yes.
+      // One command takes yes or no, and another takes a shell command or a name. A single word may be a misspelt yes.
       return type === 'boolean' ? !isYesOrNo && !/^[a-z]+$/i.test(value) : isYesOrNo;
     case 'ZKD_ROOT':
-      // Where the keys are by default is no registry, and the reverse.
+      // The default root of the configuration is not a registry, and vice versa.
       return value === (topic === 'config' ? '/docker' : '/config');
     case 'ZKD_OWNER':
-      // The session that owns a znode, or the user who owns a file.
+      // The owner is a session id for `znode` commands, and a file's user for the others.
       return topic === 'znode' ? !/^(0x)?[0-9a-f]+$/i.test(value) : /^0x/i.test(value);
     case 'ZKD_IMAGE':
       return (topic === 'lb' ? /zookeeper/ : /haproxy/).test(value);
@@ -52,20 +52,20 @@ function isForOtherCommand({ type, env, options }: Flag, topic: string, value: s
 }
 
 /**
- * Removes the carriage returns that the lines of a Windows file leave at the end of variables. Modifies `env` in place,
- * because oclif's parser reads `process.env` itself.
+ * Removes the trailing carriage returns that variables get from a file with Windows line endings. Modifies `env` in
+ * place, because oclif's parser reads `process.env` itself.
  */
 export function removeCarriageReturns(env: NodeJS.ProcessEnv): void {
   for (const [name, value] of Object.entries(env))
     if (name.startsWith('ZKD_') && value?.endsWith('\r') === true) env[name] = value.slice(0, -1);
 }
 
-/** Returns the name that help shows for a variable: the one with the topic, if it has one. */
+/** Returns the topic-specific name of a variable if it has one, otherwise the name itself. Help shows this name. */
 export function topicVariableOf(variable: string, topic: string): string {
   return SHARED_VARIABLES.includes(variable) ? variable.replace('ZKD_', `ZKD_${topic.toUpperCase()}_`) : variable;
 }
 
-/** Returns the flag definitions with the variables that hold for this topic. Pure. */
+/** Returns the flag definitions with the variables that apply to this topic. Pure. */
 export function withTopicVariables<Flags extends Readonly<Record<string, Flag>>>(
   flags: Flags,
   topic: string,
@@ -74,7 +74,7 @@ export function withTopicVariables<Flags extends Readonly<Record<string, Flag>>>
   const variableOf = (flag: Flag): string | undefined => {
     const shortName = flag.env;
     if (shortName === undefined || !SHARED_VARIABLES.includes(shortName)) return shortName;
-    // A balancer follows the registry of the topic `containers`.
+    // A balancer reads the same registry as the `containers` commands.
     const topics = topic === 'lb' && shortName === 'ZKD_ROOT' ? [topic, 'containers'] : [topic];
     const topicVariable = topics.map((name) => topicVariableOf(shortName, name)).find((name) => env[name]);
     if (topicVariable !== undefined) return topicVariable;

@@ -4,7 +4,7 @@ import { ZkdError } from '../../errors.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { durationFlag } from './duration.js';
 
-/** A `--timeout` in milliseconds; the default differs by command. */
+/** Defines `--timeout`, whose value is in milliseconds. The default differs by command. */
 export const timeoutFlag = (options: { readonly default: string }) => ({
   timeout: durationFlag({
     env: 'ZKD_TIMEOUT',
@@ -28,7 +28,7 @@ export const waitFlag = {
 
 const MIN_INTERVAL_MS = 100;
 
-/** An `--interval` in milliseconds, for commands that poll. */
+/** Defines `--interval` for commands that poll. Its value is in milliseconds. */
 export const intervalFlag = (options: { readonly default: string; readonly meaning?: string }) => ({
   interval: durationFlag({
     env: 'ZKD_INTERVAL',

@@ -1,4 +1,4 @@
-/** The flag of session commands that also lists watches. */
+/** The flag that makes session commands also list watches. */
 import { boolean } from '@oclif/core/flags';
 
 export const watchesFlag = {

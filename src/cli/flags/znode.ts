@@ -9,8 +9,8 @@ import { checkPath, parseAcl, type AclEntry } from '../../zookeeper/index.js';
 import type { CommandContext } from '../command-context.js';
 
 /**
- * Parses a typed path. An invalid path is reported before any server is contacted. One trailing slash, as added by
- * shells and people, is ignored.
+ * Parses a path from the command line. An invalid path is reported before any server is contacted. One trailing slash,
+ * as added by shells and people, is ignored.
  */
 export const parseNodePath = (input: string): string =>
   checkPath(input.length > 1 && !input.endsWith('//') ? input.replace(/\/$/, '') : input);
@@ -23,7 +23,7 @@ export const pathArgument = {
 export const optionalPathArgument = {
   path: znodePath({ description: 'Path of the znode. Without it, all that "ls" finds are shown.', ignoreStdin: true }),
 };
-/** The default is the whole tree. */
+/** A path argument that defaults to the root of the tree. */
 export const rootArgument = { path: znodePath({ description: 'Path of the znode.', default: '/', ignoreStdin: true }) };
 
 export const dataArgument = {
@@ -36,14 +36,14 @@ export const dataFlag = {
 interface DataInput {
   readonly data: string | undefined;
   readonly file: string | undefined;
-  /** Whether `--file` itself was typed: an argument overrides the environment variable, but not a typed flag. */
+  /** Whether `--file` is on the command line. An argument overrides its variable, but not the flag itself. */
   readonly isFileExplicit: boolean;
 }
 
 /** No server accepts this much data in one request. */
 const DATA_LIMIT: InputLimit = { label: 'The data', maxKilobytes: 64 * 1024 };
 
-/** Returns the given data, byte for byte; undefined if there is none. */
+/** Returns the data from the argument, stdin or a file, byte for byte, or undefined if there is none. */
 export async function readData(
   { data, file, isFileExplicit }: DataInput,
   stdin: CommandContext['stdin'],
@@ -55,12 +55,12 @@ export async function readData(
   return file === undefined ? undefined : readFileAtMost(file, DATA_LIMIT);
 }
 
-/** Reads all of {@link openInput}; rejects with `usage` if it exceeds the limit. */
+/** Reads a whole file, or stdin for `-`. Rejects with `usage` if the input exceeds the limit. */
 export async function readInput(file: string, stdin: CommandContext['stdin'], limit = DATA_LIMIT): Promise<Buffer> {
   return readAtMost(await openInput(file, stdin), limit);
 }
 
-/** The expected version: any other version is a conflict. */
+/** Defines the flag for the expected version. Any other version is a conflict. */
 export const versionFlag = (subject: string) => ({
   version: custom<number>({
     env: 'ZKD_VERSION',
@@ -102,7 +102,7 @@ export const readOnlyFlag = {
   }),
 };
 
-/** Limits how much of a tree is shown. */
+/** Defines a flag that limits how much of a tree is shown. */
 export const limitFlag = (name: 'depth' | 'width', minimum: number, summary: string) =>
   custom<number>({
     env: `ZKD_${name.toUpperCase()}`,

@@ -1,11 +1,11 @@
-/** Points from the name of a member's container, as `docker ps` prints it, to its ensemble. */
+/** Helps users who pass the name of a member's container, as `docker ps` prints it, instead of the ensemble's name. */
 import { findMemberByContainer, noSuchEnsemble, type NamedMember } from '../../cluster/index.js';
 import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { FailedCommand } from './table.js';
 
-/** Returns a better error if the ensemble that does not exist is a member's container, else the same one. */
+/** Returns a more helpful error if the missing ensemble is really a member's container, otherwise `error` itself. */
 export async function explainContainerName(error: ZkdError, command: FailedCommand, engine: Engine): Promise<ZkdError> {
   const name = String(error.details['cluster']);
   if (error.message !== noSuchEnsemble(name).message) return error;

@@ -1,11 +1,11 @@
 /**
- * The pointers: what to suggest when a user types a command, flag or argument of docker, zkCli.sh or another tool.
- * They are only suggestions in an error, never aliases. They use placeholders, because typed values may be secrets.
+ * The hints for users who enter a command, flag or argument of docker, zkCli.sh or another tool. They are only
+ * suggestions in an error, never aliases. They use placeholders, because the user's values may be secrets.
  */
 
 /** The command that has failed. */
 export interface FailedCommand {
-  /** Its words, such as `cluster up`. */
+  /** The name of the command, such as `cluster up`. */
   readonly name: string;
   /** The long names of its flags. */
   readonly flags: readonly string[];
@@ -14,9 +14,9 @@ export interface FailedCommand {
 type Scope = (command: FailedCommand) => boolean;
 
 export interface CommandHint {
-  /** The unknown word, in any case. */
+  /** The unknown commands that this hint is for. Case is ignored. */
   readonly words: readonly string[];
-  /** The topics after which it is recognized; '' is the top level. */
+  /** The topics in which the hint applies; '' is the top level. */
   readonly topics: readonly string[];
   readonly suggestions: readonly string[];
 }
@@ -33,7 +33,7 @@ export interface ArgumentHint {
   readonly suggestion: string;
 }
 
-/** Returns a function that builds the pointers of these topics. `words` are separated by spaces. */
+/** Returns a function that builds a hint for these topics. `words` are separated by spaces. */
 const hintsFor =
   (...topics: string[]) =>
   (words: string, ...suggestions: string[]): CommandHint => ({ words: words.split(' '), topics, suggestions });
@@ -42,7 +42,7 @@ const topLevel = hintsFor('');
 const zkCli = hintsFor('', 'znode');
 const ensemble = hintsFor('', 'cluster');
 
-/** Returns a pointer for each word: first the command that sends it, then the alternatives. */
+/** Returns a hint for each four-letter word: first the command that sends it, then the alternatives. */
 const fourLetterWords = (words: string, ...alternatives: string[]): CommandHint[] =>
   words.split(' ').map((word) => ensemble(word, `zkd cluster query ${word}`, ...alternatives));
 
@@ -114,14 +114,17 @@ function omit(flags: string, appliesTo: Scope, reason: string): FlagHint {
   return { flags: flags.split(' '), appliesTo, suggest: (flag) => `Omit ${flag}: ${reason}` };
 }
 
-/** For a flag without which the command would work on other servers or other data, so that "omit" is bad advice. */
+/**
+ * Builds the hint for a flag that must not simply be omitted, because the command would then work on other servers or
+ * other data.
+ */
 function unsupported(flags: string, appliesTo: Scope, reason: string): FlagHint {
   return { flags: flags.split(' '), appliesTo, suggest: (flag) => `There is no ${flag}, because ${reason}` };
 }
 
 const SERVER_FLAGS = '-server --server --servers --zookeeper --host --connect';
 
-/** For each unknown flag, the first entry that applies is used. */
+/** The hints for unknown flags. For each flag, the first entry that applies is used. */
 export const FLAG_HINTS: readonly FlagHint[] = [
   // docker run
   omit('-d --detach', createsEnsemble, 'members always run in the background'),
@@ -183,7 +186,7 @@ export const FLAG_HINTS: readonly FlagHint[] = [
   instead('-t', isCommand('znode create'), 'use --ttl DURATION'),
 ];
 
-/** For an argument that was rejected, the first entry that applies is used. */
+/** The hints for rejected arguments. For each argument, the first entry that applies is used. */
 export const ARGUMENT_HINTS: readonly ArgumentHint[] = [
   { pattern: /^[\w.]+=/, appliesTo: createsEnsemble, suggestion: 'Pass a setting of zoo.cfg with --set KEY=VALUE' },
   { pattern: /compose[^/]*\.ya?ml$/, appliesTo: createsEnsemble, suggestion: COMPOSE },

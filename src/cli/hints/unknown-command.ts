@@ -13,8 +13,8 @@ interface KnownCommands {
 const withSpaces = (id: string): string => id.replaceAll(':', ' ');
 
 /**
- * Returns the error with pointers, or else with similar commands. `input` has the command's words, and may have its
- * arguments. Of these only a path is repeated, because data and credentials may be secrets.
+ * Returns the error for an unknown command, with hints or else with similar commands. `input` may include arguments.
+ * The error echoes an argument only if it is a path, because data and credentials may be secrets.
  */
 export function unknownCommand(input: string, { commands, topics }: KnownCommands): ZkdError {
   const enclosing = topics.map(({ name }) => withSpaces(name)).filter((name) => input.startsWith(`${name} `));

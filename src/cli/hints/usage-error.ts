@@ -1,13 +1,13 @@
-/** Finds the pointers for the flags and arguments that a command has rejected. */
+/** Finds the hints for the flags and arguments that a command has rejected. */
 import { InvalidClusterNameError } from '../../cluster/index.js';
 import { maskValue } from '../../runtime/text/encode-text.js';
 import { isParseError, unknownFlagsOf, withoutValue, type Hints } from '../failure.js';
 import { ARGUMENT_HINTS, FLAG_HINTS, type FailedCommand, type FlagHint } from './table.js';
 
-/** The flags of `docker run` that an argument can follow. After any other unknown flag, it is the flag's value. */
+/** The flags of `docker run` that take no value. The word after any other unknown flag counts as that flag's value. */
 const WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
 
-/** Returns the pointers by what was typed, flags first. */
+/** Returns the hints, keyed by the rejected flag or argument. Those for flags come first. */
 export function findHints(error: unknown, command: FailedCommand, argv: readonly string[]): Hints {
   const hints = new Map<string, string>();
   for (const flag of unknownFlagsOf(error).flatMap((word) => splitFlags(word, command))) {
@@ -25,7 +25,7 @@ function findFlagHint(flag: string, command: FailedCommand): FlagHint | undefine
   return FLAG_HINTS.find(({ flags, appliesTo }) => flags.includes(flag) && appliesTo(command));
 }
 
-/** Splits combined short flags, such as `-dp`, if each of them has a pointer and the combination has none. */
+/** Splits combined short flags, such as `-dp`, if each of them has a hint and the combination has none. */
 function splitFlags(word: string, command: FailedCommand): string[] {
   if (findFlagHint(word, command)) return [word];
   const flags = Array.from(word.slice(1), (letter) => `-${letter}`);

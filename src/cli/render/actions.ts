@@ -2,7 +2,7 @@
 import type { ActionResult, RemovalResult } from '../../cluster/index.js';
 import type { Style } from '../terminal/style.js';
 
-/** One line, e.g. `zk: stopped zkd-zk-1, zkd-zk-2`. `verb` completes the line if there was nothing to do. */
+/** Formats one line, such as `zk: stopped zkd-zk-1, zkd-zk-2`. If nothing changed, it says "nothing to" and `verb`. */
 export function renderActions({ cluster, members }: ActionResult, verb: string, style: Style): string {
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const containers = changed.map(({ container }) => container).join(', ');

@@ -2,7 +2,7 @@
 import type { BackupManifest } from '../../backup/index.js';
 import { formatSize } from '../../runtime/text/quantities.js';
 
-/** What is in a backup, one fact a line. */
+/** Formats the contents of a backup, one field on each line. */
 export function renderBackup(backup: BackupManifest): string[] {
   const { cluster, createdAt, zookeeper, settings, zxid, lastChangeAt, znodes, digest, files } = backup;
   const verified =

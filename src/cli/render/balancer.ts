@@ -13,7 +13,7 @@ function colouredServers(balancer: BalancerSummary, style: Style): string {
   return up === 0 ? style.bad(text) : up < total ? style.warning(text) : text;
 }
 
-/** Problems and possible problems. */
+/** Returns the problems and warnings of a balancer, for the NOTE column. */
 function noteOf({ problem, up, total, held, certificate }: BalancerSummary, style: Style): string {
   if (problem !== null) return style.bad(problem);
   const empty = total === 0 ? [style.warning('no server is registered')] : [];
@@ -46,7 +46,7 @@ export const balancerList = (style: Style): ListView<BalancerSummary> => ({
   ],
 });
 
-/** One line with the changes, e.g. `zkd-lb-web: added 10.0.0.2:80 (reload)`. */
+/** Formats the changes as one line, such as `zkd-lb-web: added 10.0.0.2:80 (by a reload)`. */
 export function renderSynced(name: string, synced: SyncOutcome, style: Style, isDryRun = false): string {
   const { added, removed, reweighted, held, how } = synced;
   const list = (verb: string, servers: readonly string[]): string[] =>
@@ -64,7 +64,7 @@ export function renderSynced(name: string, synced: SyncOutcome, style: Style, is
 
 const MAX_LISTED_CHECKS = 20;
 
-/** What the health checks received, one server per line. */
+/** Formats the warning that no server is healthy, with the result of each health check on its own line. */
 export function renderFailedChecks(checks: readonly HealthCheck[]): string {
   const lines = checks.slice(0, MAX_LISTED_CHECKS).map(({ server, reason, code }) => {
     const status = code === null ? '' : ` (status ${code})`;

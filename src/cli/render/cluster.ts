@@ -25,7 +25,7 @@ export const clusterList = (style: Style): ListView<ClusterSummary> => ({
   ],
 });
 
-/** On a swarm members are known by the names of their hosts, elsewhere by those of their containers. */
+/** Returns a member's internal host name: the name of its host on a swarm, otherwise the name of its container. */
 const hostOf = ({ internalAddress }: Member): string => internalAddress.replace(/:\d+$/, '');
 
 export const memberList = (style: Style, members: readonly Member[]): ListView<Member> => ({
@@ -62,7 +62,7 @@ const statusColumns = (style: Style): Column<Member>[] => [
   { title: 'ADDRESS', cell: ({ address }) => address },
 ];
 
-/** The heading, the members as ZooKeeper reports them, and one line per cause. */
+/** Formats the status: a heading, the members as ZooKeeper reports them, and one line for each problem. */
 export function renderStatus(
   { cluster, healthy, causes, warnings = [] }: StatusResult<string>,
   layout: TableLayout,
@@ -96,7 +96,7 @@ export function renderStatus(
   ];
 }
 
-/** The name and the addresses of an ensemble that was started. */
+/** Formats the name and the addresses of an ensemble that was started. */
 export function renderUp(
   { cluster, changed, outages }: Pick<UpResult, 'changed' | 'outages'> & { readonly cluster: Cluster },
   style: Style,
@@ -116,7 +116,7 @@ function rescuePreview(from: number | null, survivors: RescueResult['survivors']
   return `would continue with the data of member ${from}`;
 }
 
-/** The members that have data, and how the ensemble continues. */
+/** Formats the result of a rescue: how the ensemble continues, and which members have data. */
 export function renderRescue(
   name: string,
   { cluster, survivors, lost, from }: RescueResult,
@@ -135,6 +135,6 @@ export function renderRescue(
   return [...outcome, ...lostLines, ...(survivors.length > 0 ? renderTable(survivors, columns, layout) : [])];
 }
 
-/** One line for each member that was temporarily unavailable. */
+/** Returns one line for each member that was temporarily unavailable. */
 export const renderOutages = (outages: UpResult['outages']): string[] =>
   outages.map(({ member, ms }) => `member ${member} was unavailable for ${formatDurationMs(ms)}`);

@@ -17,15 +17,15 @@ export const keyList: ListView<ConfigurationKey> = {
 };
 
 /**
- * One line of a diff, from ZooKeeper's point of view: `+` if applying the file would add the key, `-` if only ZooKeeper
- * has it, `~` if applying the file would change it.
+ * Formats one line of a diff, from ZooKeeper's point of view: `+` if applying the file would add the key, `-` if only
+ * ZooKeeper has it, `~` if applying the file would change it.
  */
 export function renderKey({ key, kind }: KeyDifference, style: Style): string {
   if (kind === 'missing') return style.good(`+ ${key}`);
   return kind === 'extra' ? style.bad(`- ${key}`) : style.warning(`~ ${key}`);
 }
 
-/** The same line with the values. */
+/** Formats one line of a diff like {@link renderKey}, followed by the values. */
 export function renderDifference(difference: KeyDifference, isSecret: boolean, style: Style): string {
   const { kind, before, after } = difference;
   const name = renderKey(difference, style);
@@ -42,7 +42,7 @@ export const renderChangedKey = ({ key, action }: ChangedKey, isDryRun: boolean)
 
 const MAX_VALUE_LENGTH = 60;
 
-/** Returns a short text completely, and otherwise its beginning and its length. */
+/** Formats a value: a short text in full, and a long one as its start and its length. */
 function formatValue(value: Buffer | null): string {
   if (value === null) return 'secret';
   if (!isPrintable(value)) return `${value.length} bytes, no text`;
@@ -52,7 +52,7 @@ function formatValue(value: Buffer | null): string {
     : `${JSON.stringify(text.slice(0, MAX_VALUE_LENGTH))}... ${value.length} bytes`;
 }
 
-/** For long texts, returns the lines around the first difference. */
+/** Formats the old and the new value. Of long texts, it shows only the part around the first difference. */
 function formatChange(before: Buffer, after: Buffer): string {
   if (!isPrintable(before) || !isPrintable(after)) return `${formatValue(before)} -> ${formatValue(after)}`;
   const oldText = before.toString();

@@ -53,7 +53,10 @@ export function describeNamedOwner(owner: Owner, names: readonly string[]): stri
   return [...(described === '-' ? [] : [described]), ...quoted, ...more].join(' ');
 }
 
-/** The name in quotes: of a candidate, and of others without a container. The leader's is above the queue. */
+/**
+ * Returns the quoted name of a candidate, or of a contender without a container. The leader's name is left out, because
+ * it is already in the heading.
+ */
 function quotedName(contender: Contender, isFirst: boolean): string {
   const isShown = contender.mode === 'leader' ? !isFirst : contender.owner.container === null;
   const name = isShown ? contenderName(contender) : null;
@@ -83,8 +86,8 @@ function queueLines(lines: readonly Line[], style: Style): string[] {
 }
 
 /**
- * Describes the contenders waited for by their marks in the drawing, or by the sequence number if they are not drawn.
- * Several are shown as a range.
+ * Describes whom a contender waits for: by their marks in the queue, or by their sequence numbers if they are not
+ * listed. Several contenders are shown as a range.
  */
 function describeWait({ waitsFor }: Contender, lines: readonly Line[]): string {
   const first = waitsFor[0];

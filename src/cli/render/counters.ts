@@ -42,7 +42,7 @@ function withOutcome({ parents }: CounterReport, outcome: CounterOutcome): LowCo
   return parents.filter((parent) => parent.outcome === outcome);
 }
 
-/** Names the parents with the largest gaps, which are the most likely ones to have sequential children. */
+/** Lists the parents with the largest gaps, which are the most likely ones to have sequential children. */
 function listCounters(report: CounterReport, outcome: CounterOutcome, detail: (counter: LowCounter) => string): string {
   const gap = ({ found, expected }: LowCounter): number => expected - found;
   const largest = withOutcome(report, outcome).sort((a, b) => gap(b) - gap(a));

@@ -11,7 +11,7 @@ const OUTCOME_LABELS: Readonly<Record<DeliveryOutcome['outcome'], string>> = {
   waiting: 'not begun',
 };
 
-/** One line, e.g. `web-1: delivered /etc/app.conf`. */
+/** Formats one line, such as `web-1: delivered /etc/app.conf`. */
 export function renderDelivery({ container, paths, outcome, error }: DeliveryOutcome, style: Style): string {
   const label = outcome === 'failed' ? style.bad(OUTCOME_LABELS.failed) : OUTCOME_LABELS[outcome];
   return `${style.strong(container)}: ${label} ${paths.join(', ')}${error ? `: ${error.message}` : ''}`;
@@ -23,7 +23,7 @@ export function renderPlannedDelivery(planned: DeliveryOutcome, after: AfterDeli
   return `${style.strong(planned.container)}: would deliver ${planned.paths.join(', ')}${describeNotification(after)}`;
 }
 
-/** Leaves out the text of a command, which may contain a secret. */
+/** Describes what follows a delivery. It leaves out the text of a command, which may contain a secret. */
 function describeNotification(after: AfterDelivery): string {
   switch (after.kind) {
     case 'nothing':

@@ -31,7 +31,7 @@ const SERVER_METRICS: Readonly<Record<string, string>> = {
   stale_sessions_expired: 'Sessions that have expired.',
 };
 
-/** Summaries of `mntr`, and what they measure. */
+/** The summary metrics of `mntr`, each with the events that it measures. */
 const SUMMARIES = { fsynctime: 'fsyncs', election_time: 'elections', snapshottime: 'snapshots' };
 
 interface Sample {
@@ -103,7 +103,7 @@ function sampleServer(server: ServerFacts): Sample[] {
   return samples;
 }
 
-/** Returns the metrics that `srvr` has too, for servers that do not answer `mntr`. */
+/** Returns the metrics that `srvr` also reports, for servers that do not respond to `mntr`. */
 function readStatusMetrics({ status }: ServerFacts): Readonly<Record<string, Sample['value']>> {
   return {
     avg_latency: status?.latencyMs?.avg,

@@ -8,7 +8,7 @@ const STATUS_WIDTH = 'unknown'.length;
 
 type Check = CheckResult<string>;
 
-/** Lists every check, the worst last. This is also the form for pipes. */
+/** Lists every check, the worst last. This format is also used for pipes. */
 export function renderChecks(checks: readonly Check[], style: Style): string[] {
   const ordered = STATUSES.toReversed().flatMap((status) => withStatus(checks, status));
   return [...renderRows(ordered, style), '', renderTotals(checks)];
@@ -36,7 +36,7 @@ export function renderSummary(checks: readonly Check[], style: Style): string[] 
   return [...lines, '', `${renderTotals(checks)} ${style.faint('(--all shows each check)')}`];
 }
 
-/** What would allow additional checks is printed once. */
+/** Returns a row for each check, followed by its fixes. A fix that would enable skipped checks is printed only once. */
 function renderRows(checks: readonly Check[], style: Style): string[] {
   const width = Math.max(0, ...checks.map(({ id }) => id.length));
   const printed = new Set<string>();

@@ -29,7 +29,7 @@ const COLUMNS: readonly Column<ScenarioResult>[] = [
   { title: 'LOST', cell: ({ lost }) => String(lost ?? '?') },
 ];
 
-/** A scenario without a fault has measured nothing. */
+/** Formats a cell. A scenario that injected no fault has no measurements, so its cells are dashes. */
 const formatCell = (column: Column<ScenarioResult>, result: ScenarioResult): string =>
   result.members.length === 0 ? '-' : column.cell(result);
 
@@ -59,7 +59,7 @@ const escapeXml = (text: string): string =>
     escapeCharacter,
   );
 
-/** Why a drill has not reached its end. */
+/** Why a drill did not finish. */
 interface Unfinished {
   readonly cause: string;
   /** The scenarios without a result. The first one was running. */

@@ -1,4 +1,4 @@
-/** What to say of an empty list. Those that several commands print are here. */
+/** The explanations for empty lists. Only those that several commands print are defined here. */
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 
 export interface EmptyList {

@@ -10,17 +10,17 @@ import { dataDocument, type DataDocument } from './znode.js';
 export interface HistoryDocument extends Omit<HistoryEntry, 'data' | 'declared'>, Partial<DataDocument> {
   readonly sizeBytes: number | null;
   readonly owner: Owner | null;
-  /** Present with `data`. True if the client wrote null, for which `data` is empty too. */
+  /** Whether the client wrote null, in which case `data` is empty. Present only together with `data`. */
   readonly isNull?: boolean;
 }
 
-/** `owners`: those of the sessions that are open now. */
+/** Returns the JSON document of a change. `owners` has the owners of the sessions that are still open. */
 export function historyDocument(entry: HistoryEntry, withData: boolean, owners: Owners | undefined): HistoryDocument {
   const { time, zxid, session, type, path, cause, kind, data, declared } = entry;
   const owner: Owner | null = owners?.view.connections.has(session)
     ? owners.of(session, declared)
     : declared && { address: null, member: null, container: null, certainty: 'declared', cause: null, declared };
-  // An ACL can have the hash of a password.
+  // An ACL can contain the hash of a password.
   const acl = withData ? entry.acl : null;
   const document = { time, zxid, session, type, path, cause, kind, sizeBytes: data?.length ?? null, acl, owner };
   return withData && data ? { ...document, ...dataDocument(data), isNull: data === NULL_DATA } : document;

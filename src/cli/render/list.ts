@@ -8,7 +8,7 @@ import { wrapLine } from '../terminal/wrap.js';
 
 export interface Column<Row> extends Heading {
   readonly cell: (row: Row) => string;
-  /** Shown with `wide` only. */
+  /** Whether the column is shown only with `--output wide`. */
   readonly wide?: boolean;
 }
 
@@ -17,7 +17,7 @@ export interface ListView<Row> {
   readonly name: (row: Row) => string;
 }
 
-/** After this many rows the event loop runs, so that signals, among others, are handled. */
+/** The number of rows after which the event loop gets a turn, for example to handle signals. */
 const ROWS_PER_PART = 2000;
 
 function* partsOf<T>(items: readonly T[]): Generator<readonly T[], void, undefined> {
@@ -25,8 +25,8 @@ function* partsOf<T>(items: readonly T[]): Generator<readonly T[], void, undefin
 }
 
 /**
- * Yields the lines of a table, of plain names or of YAML in parts. An empty part only lets the event loop run.
- * `document` is the form for programs. The YAML library loads only for YAML.
+ * Yields the lines of a table, of plain names or of YAML in parts. An empty part only gives the event loop a turn.
+ * `document` is used for YAML, whose library loads only when it is needed.
  */
 export async function* listParts<Row>(
   rows: readonly Row[],
@@ -40,13 +40,13 @@ export async function* listParts<Row>(
   else yield* listTableParts(rows, view, format === 'wide', layout);
 }
 
-/** Returns the lines of a table that is a part of a report. */
+/** Returns the lines of a table within a report. */
 export function renderTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], layout: TableLayout): string[] {
   const cells = rows.map((row) => columns.map(({ cell }) => cell(row)));
   return [...tableParts(columns, [cells], layout)].flat();
 }
 
-/** A wide table has all columns, whatever the width of the terminal. */
+/** Yields the lines of a table in parts. A wide table has all columns, whatever the width of the terminal. */
 function* listTableParts<Row>(
   rows: readonly Row[],
   view: ListView<Row>,
@@ -61,7 +61,7 @@ function* listTableParts<Row>(
     yield lines.map((line) => wrapLine(line, layout.width));
 }
 
-/** Formats the document as a whole would be, but yields each of its lists in parts. */
+/** Yields the YAML of a document, with each of its lists split into parts. */
 function* yamlParts(document: object, stringify: typeof Stringify): Generator<string[], void, undefined> {
   for (const [key, value] of Object.entries(document) as [string, unknown][]) {
     if (!Array.isArray(value) || value.length === 0) {
@@ -73,7 +73,10 @@ function* yamlParts(document: object, stringify: typeof Stringify): Generator<st
   }
 }
 
-/** Text with unsafe characters gets double quotes, because YAML can escape characters only there. */
+/**
+ * Formats a value as YAML. Text with unsafe characters gets double quotes, because YAML can escape characters only
+ * there.
+ */
 function yamlLines(value: object, stringify: typeof Stringify): string[] {
   const lines = stringify(value).trimEnd().split('\n');
   return lines.every(isOneLine)

@@ -59,7 +59,7 @@ const WATCH_COLUMNS: readonly Column<SessionEntry>[] = [
   { title: 'CHILD WATCHES', cell: ({ childWatches }) => String(childWatches ?? 'unknown') },
 ];
 
-/** `ownId` is the session of the command that lists them. */
+/** Returns the table of sessions. `ownId` is the session of the command that lists them. */
 export const sessionList = (style: Style, hasWatches: boolean, ownId: string): ListView<SessionEntry> => ({
   name: ({ id }) => id,
   columns: [

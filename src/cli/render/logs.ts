@@ -8,13 +8,13 @@ export interface LineOptions {
   readonly timestamps: boolean;
 }
 
-/** Lines for people: the member, the time if requested, and the text. */
+/** Formats log lines for people: the member, the time if requested, and the text. */
 export const renderLines = (lines: readonly MemberLine[], { style, timestamps }: LineOptions): string[] =>
   lines.map(
     ({ member, time, line }) =>
       `${style.tint(member - 1, `member-${member} |`)} ${timestamps ? `${time} ` : ''}${line}`,
   );
 
-/** One JSON document per line. */
+/** Formats each log line as a JSON document on one line. */
 export const lineDocuments = (lines: readonly MemberLine[]): string[] =>
   lines.map(({ time, member, stream, line }) => formatJson({ time, member, stream, line }));

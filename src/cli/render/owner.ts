@@ -2,8 +2,8 @@
 import type { Owner } from '../../sessions/index.js';
 
 /**
- * Returns the container's name, with the degree of certainty unless it is exact; or else the address and other known
- * facts.
+ * Returns the name of the owner's container, with the degree of certainty unless the match is exact. Without a
+ * container, returns the address and whatever else is known.
  */
 export function describeOwner({ container, certainty, address, declared, cause }: Owner): string {
   const declaration = declared

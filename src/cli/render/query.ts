@@ -1,10 +1,12 @@
-/** Formats the answers of several servers to a four-letter word. */
+/** Formats the responses of several servers to a four-letter word. */
 import type { MemberResponse } from '../../top/index.js';
 import type { Style } from '../terminal/style.js';
 
 const labelOf = ({ id, address }: MemberResponse): string => (id === null ? address : `member-${id}`);
 
-/** Starts each line with its server, as `cluster logs` does, so that `grep` keeps the two together. */
+/**
+ * Formats the responses. As in `cluster logs`, each line starts with its server, so that `grep` keeps the two together.
+ */
 export function renderAnswers(members: readonly MemberResponse[], style: Style): string[] {
   const width = Math.max(...members.map((member) => labelOf(member).length));
   return members.flatMap((member, index) => {

@@ -20,7 +20,7 @@ export function formatAge(ms: number): string {
   return `${Math.floor(seconds / size)}${unit}`;
 }
 
-/** Why the registration is not usable, in a word or two. */
+/** Returns why the registration is not usable, in a word or two, or an empty string if it is usable. */
 export function noteOf({ problem, stale, usable, drained, container }: Registration): string {
   if (problem !== null) return `record ${problem}`;
   if (stale) return 'stale';
@@ -54,7 +54,7 @@ export const registrationList = (style: Style, now: Date): ListView<Registration
   ],
 });
 
-/** Formats one registration, one fact per line. */
+/** Formats one registration, one field on each line. */
 export function renderRegistration(registration: Registration, style: Style): string[] {
   const { container, tags, metadata, session } = registration;
   const details: readonly (readonly [string, string])[] = [

@@ -9,10 +9,10 @@ import { renderTable, type Column } from './list.js';
 import { describeOwner } from './owner.js';
 import { MIB } from '../../runtime/bytes.js';
 
-/** The room that the other required columns leave to a name is the width of the window minus this. */
+/** The width of the other required columns. A name gets the rest of the window. */
 const OTHER_COLUMNS_WIDTH = 32;
 const MIN_NAME_WIDTH = 12;
-/** A ranking is shown with its heading and its first entry, or not at all. */
+/** A ranking is shown with at least its heading and its first entry, or not at all. */
 const MIN_RANKING_LINES = 2;
 
 function formatNumber(value: number | null): string {
@@ -27,7 +27,7 @@ function formatBytes(bytes: number): string {
   return bytes < MIB ? `${formatNumber(bytes / 1024)} KB` : formatSize(bytes);
 }
 
-/** Keeps a row on one line, whatever others have named their znodes and containers. */
+/** Truncates the name of a znode or a container, so that its row stays on one line. */
 function shorten(name: string, windowWidth: number): string {
   const width = Math.max(MIN_NAME_WIDTH, windowWidth - OTHER_COLUMNS_WIDTH);
   if (stringWidth(asLine(name)) <= width) return name;
@@ -57,7 +57,10 @@ const sessionColumns = (width: number): Column<SessionLoad>[] => [
   { title: 'OWNER', cell: (session) => shorten(describeClient(session), width) },
 ];
 
-/** The reason why no container is known would push the other columns out of the window. */
+/**
+ * Describes a session's owner. An unknown owner is shown by its address only, because the explanation would push the
+ * other columns out of the window.
+ */
 const describeClient = ({ owner, address }: SessionLoad): string =>
   owner.certainty === 'unknown' ? address : describeOwner(owner);
 
@@ -75,12 +78,15 @@ function renderRanking<Row>(
   ifEmpty: string,
   layout: TableLayout,
 ): string[] {
-  // A note explains an unknown ranking.
+  // If a ranking is unknown, a note says why.
   if (rows === null) return [];
   return rows.length === 0 ? [layout.style.faint(ifEmpty)] : renderTable(rows, columns, layout);
 }
 
-/** Returns the lines for a window with so many rows. The rankings lose entries to fit it; the view cuts the rest. */
+/**
+ * Returns the lines for a window of `height` rows. The rankings are shortened to fit; the live view cuts off anything
+ * that still does not.
+ */
 export function renderLoad(load: LoadReport, layout: TableLayout, height = Infinity): string[] {
   const { style, width } = layout;
   const errors = load.members.flatMap((member) => (member.error === null ? [] : describeFailure(member)));

@@ -2,7 +2,7 @@
 import type { TreeView, TreeViewNode } from '../../znodes/index.js';
 import type { Style } from '../terminal/style.js';
 
-/** Size, kind and owner, unless they are the usual ones. */
+/** Formats the size, kind and owner of a znode. Nothing is shown for an empty, persistent znode. */
 function renderAttributes({ kind, ttlMs, ephemeralOwner, dataLength, isDenied }: TreeViewNode, style: Style): string {
   const kindWords =
     kind === 'persistent'

@@ -21,7 +21,7 @@ export function sessionLabels(graph: GraphResult): (session: string) => string {
   return (session) => describeSession(graph, session, [...(names.get(session) ?? [])]);
 }
 
-/** Returns one line for each wait, and one for each deadlock. */
+/** Returns one line for each session that waits for another, and one for each deadlock. */
 export function renderWaitGraph(graph: GraphResult, style: Style): string[] {
   const { edges, deadlocks, orphanWaits = [] } = graph;
   const label = sessionLabels(graph);

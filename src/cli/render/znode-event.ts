@@ -6,7 +6,7 @@ import type { ZnodeEvent } from '../../znodes/index.js';
 import type { Style } from '../terminal/style.js';
 import { changeLabel } from './change-colours.js';
 
-/** The fields of the documented format, with the names of the children if they changed. */
+/** Returns the JSON document of an event, with the names of the children if they have changed. */
 export const eventDocument = ({ type, path, time, zxid, children }: ZnodeEvent): object => ({
   type,
   path,
@@ -25,8 +25,8 @@ export function renderEvent({ type, path, time, node, children }: ZnodeEvent, st
 }
 
 /**
- * The new state for the command's stdin: the data, or the children's names, one per line, or nothing if the node was
- * deleted.
+ * Returns the new state for the command's stdin: the data, the children's names (one per line), or nothing if the node
+ * was deleted.
  */
 export function stateBytes({ node, children }: ZnodeEvent): Uint8Array {
   if (node) return node.data;

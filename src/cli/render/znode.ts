@@ -6,9 +6,9 @@ import { formatAclEntry, type Stat } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 
 export interface DataDocument {
-  /** Null if the data is not text. */
+  /** The data as text, or null if it is binary. */
   readonly data: string | null;
-  /** Null if the data is text. */
+  /** The data in base64, or null if it is text. */
   readonly base64: string | null;
 }
 
@@ -24,7 +24,7 @@ export function isPrintable(data: Buffer): boolean {
 
 const BYTES_PER_LINE = 16;
 
-/** Formats bytes as `hexdump -C` does: 16 per line in hex, with the printable characters beside them. */
+/** Formats bytes as `hexdump -C` does: 16 per line in hex, followed by the printable characters. */
 export function renderHex(data: Buffer): string[] {
   const lines: string[] = [];
   for (let offset = 0; offset < data.length; offset += BYTES_PER_LINE) {
@@ -49,10 +49,10 @@ export function renderPretty(data: Buffer): string[] {
   }
 }
 
-/** The kind of a node in one word, with its time to live if it has one. */
+/** Formats the kind of a node, with its time to live if it has one. */
 export const formatKind = ({ kind, ttlMs }: Stat): string => (ttlMs === null ? kind : `${kind} ${ttlMs}ms`);
 
-/** Everything about a node except its data, one fact per line. */
+/** Formats the metadata of a node, one field on each line. */
 export function renderStat(stat: Stat, style: Style): string[] {
   const rows: (readonly [string, string | number])[] = [
     ['kind', formatKind(stat)],
@@ -84,7 +84,7 @@ export function describeParent({ path, acl }: MissingParent): string {
 
 const MAX_LISTED_PATHS = 10;
 
-/** Names the first paths, and counts the others. */
+/** Lists the first paths, followed by the number of the remaining ones. */
 export function listPaths(paths: readonly string[], count: number = paths.length): string {
   const more = count > MAX_LISTED_PATHS ? `, and ${count - MAX_LISTED_PATHS} more` : '';
   return `${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${more}`;

@@ -1,6 +1,6 @@
 /**
  * Runs a command inside a container on this process's own streams. Data passes byte for byte and with flow control, and
- * signals are passed on. On a terminal, keys and size changes are passed on, too, and the terminal's mode is always
+ * signals are forwarded. On a terminal, keys and size changes are forwarded, too, and the terminal's mode is always
  * restored.
  */
 import type { AttachedExec, ExecExitStatus, TerminalSize } from '../../engine/index.js';
@@ -18,8 +18,8 @@ export interface Attachment {
 }
 
 /**
- * Returns what was requested, or else what the streams suggest: a terminal if both stdin and stdout are one; input if
- * stdin is not a terminal, or if the command gets a terminal.
+ * Decides how to attach to a command. By default, the command gets a terminal if both stdin and stdout are terminals.
+ * It gets input if stdin is not a terminal, or if it gets a terminal.
  */
 export function chooseAttachment(
   requested: { readonly tty: boolean | undefined; readonly input: boolean },
@@ -34,7 +34,10 @@ export function terminalSize({ stdout, stderr }: Streams): TerminalSize {
   return { columns, rows };
 }
 
-/** When a terminal closes, its programs get HUP. An interactive shell ignores TERM. */
+/**
+ * Returns the signal to send. In a terminal, TERM becomes HUP, as if the terminal had closed, because an interactive
+ * shell ignores TERM.
+ */
 const signalName = (signal: ForwardedSignal, { isTerminal }: Attachment): string =>
   isTerminal && signal === 'SIGTERM' ? 'HUP' : signal.replace(/^SIG/, '');
 
@@ -42,9 +45,9 @@ const signalName = (signal: ForwardedSignal, { isTerminal }: Attachment): string
 const END_OF_TRANSMISSION = '\u0004';
 
 /**
- * Starts the command and waits for its end. Signals that arrive meanwhile are passed on. At the third one this rejects
- * with `interrupted` or `terminated`, and the command keeps running. If the reader of its output has gone, the command
- * gets PIPE, as a local one would.
+ * Starts the command and waits until it exits. Signals that arrive meanwhile are forwarded. At the third one, this
+ * rejects with `interrupted` or `terminated`, and the command keeps running. If the reader closes the output, the
+ * command gets PIPE, as a local one would.
  */
 export async function runAttached(
   start: () => Promise<AttachedExec>,
@@ -74,7 +77,7 @@ export async function runAttached(
   }
 }
 
-/** Passes all keys and size changes to the command. Returns a function that restores the terminal. */
+/** Forwards all keys and size changes to the command. Returns a function that restores the terminal. */
 function takeTerminal(exec: AttachedExec, streams: Streams, { isTerminal }: Attachment): () => void {
   if (!isTerminal) return () => undefined;
   const { stdin } = streams;
@@ -83,7 +86,7 @@ function takeTerminal(exec: AttachedExec, streams: Streams, { isTerminal }: Atta
     if (stdin.isTTY) stdin.setRawMode?.(false);
   };
   if (stdin.isTTY) stdin.setRawMode?.(true);
-  // Restore the terminal for the calling shell, however this process ends.
+  // Restore the terminal for the calling shell, however this process exits.
   process.once('exit', restore);
   return () => {
     process.off('exit', restore);
@@ -92,7 +95,7 @@ function takeTerminal(exec: AttachedExec, streams: Streams, { isTerminal }: Atta
   };
 }
 
-/** Passes input on as fast as the command reads it. Returns a function that stops that. */
+/** Forwards stdin as fast as the command reads it. Returns a function that stops the forwarding. */
 function forwardInput(exec: AttachedExec, stdin: CommandContext['stdin'], { isTerminal }: Attachment): () => void {
   let isStopped = false;
   const onData = (chunk: Buffer | string): void => {
@@ -126,8 +129,8 @@ async function forwardOutput(exec: AttachedExec, { stdout, stderr }: Streams): P
     if (closedStreams.has(stream)) continue;
     if (await writeAndWait(stream === 'stderr' ? stderr : stdout, data)) continue;
     closedStreams.add(stream);
-    // Keep reading: while a command that has ended has unread output, the engine does not report its end, even after
-    // this signal.
+    // Keep reading, even after this signal: the engine does not report that a command has exited while it has unread
+    // output.
     if (stream === 'stdout') exec.signal('PIPE').catch(() => undefined);
   }
 }

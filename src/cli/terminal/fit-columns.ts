@@ -4,12 +4,12 @@ export interface Heading {
   readonly title: string;
   /** On a narrow terminal, the column with the lowest number is dropped first. One without a number always stays. */
   readonly dropOrder?: number;
-  /** The column has sentences. If the table is too wide, each of them moves below its row. */
+  /** Whether the column contains sentences. If the table is too wide, each note moves below its row. */
   readonly isNote?: boolean;
 }
 
 export interface MeasuredColumn extends Heading {
-  /** The position of its cell in a row. */
+  /** The position of the column's cell in a row. */
   readonly index: number;
   readonly width: number;
 }
@@ -25,7 +25,10 @@ export const COLUMN_GAP = '  ';
 const totalWidth = (columns: readonly MeasuredColumn[]): number =>
   columns.reduce((sum, { width }) => sum + width, 0) + COLUMN_GAP.length * (columns.length - 1);
 
-/** Keeps the required columns, even if they do not fit, and adds each other one that fits, the most important first. */
+/**
+ * Chooses the columns to show. The required ones are kept even if they do not fit; the others are added if they fit,
+ * the most important first.
+ */
 export function fitColumns(columns: readonly MeasuredColumn[], width: number): FittedColumns {
   if (totalWidth(columns) <= width) return { shown: columns, notes: [], dropped: [] };
   const candidates = columns.filter(({ isNote }) => !isNote);

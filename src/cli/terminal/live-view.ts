@@ -6,13 +6,13 @@ import { widthOf } from './terminal.js';
 import { countRows } from './wrap.js';
 
 export interface LiveView {
-  /** Shows as many of the lines as fit the window. With a time, they get a footer. */
+  /** Shows as many of the lines as fit the window. If `time` is passed, adds a footer with it. */
   show(lines: readonly string[], time?: string): void;
   /** Returns how many rows the window has for the lines. */
   getHeight(): number;
-  /** Calls `say`, which may write to stderr, so that it does not disturb the display on the same terminal. */
+  /** Calls `print`, which may write to stderr, in a way that does not disturb the display on the same terminal. */
   printAbove(say: () => void): void;
-  /** Ends the display and leaves its content on the screen. Safe to repeat. */
+  /** Stops redrawing and leaves the content on the screen. It is safe to call this more than once. */
   close(): void;
 }
 
@@ -31,7 +31,7 @@ function formatFooter(time: string, hiddenLines: number, width: number): string 
   return footers.find((footer) => footer.length <= width) ?? '';
 }
 
-/** Returns the first lines that fit. If not even one does, it returns its first words. */
+/** Returns the first lines that fit. If not even one line fits, returns its first words. */
 function cutToFit(lines: readonly string[], width: number, height: number): string[] {
   const kept = [...lines];
   while (kept.length > 1 && countRows(kept, width) > height) kept.pop();
@@ -44,7 +44,7 @@ function cutToFit(lines: readonly string[], width: number, height: number): stri
 export async function createLiveView(output: Output, style: Style): Promise<LiveView> {
   const redraw = await createRedraw(output);
   const getHeight = (): number => (output.rows || Infinity) - ROWS_BELOW_LINES;
-  /** With more rows than the window has, the first lines would leave it. */
+  /** Adds the footer, and drops the lines that do not fit, because the first ones would scroll out of the window. */
   const addFooter = (lines: readonly string[], time: string): string[] => {
     const width = widthOf(output);
     if (countRows(lines, width) <= getHeight()) return [...lines, '', style.faint(formatFooter(time, 0, width))];

@@ -9,8 +9,8 @@ const SHOW_AFTER_MS = 1000;
 const STALLED_AFTER_MS = 2000;
 
 /**
- * Shows a step with count and rate once it takes longer than a second. Call `onProgress` with the number of nodes so
- * far, and `done` at the end; without `done` the step is shown as stopped. `total`: the expected number, if known.
+ * Shows a step with its count and rate once it takes longer than a second. Call `onProgress` with the number of nodes
+ * so far, and `done` at the end; without `done` the step is shown as stopped. `total` is the expected number, if known.
  * `activity` replaces the rate while something other than znodes makes progress.
  */
 export function trackNodes(

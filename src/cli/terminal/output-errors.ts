@@ -2,14 +2,14 @@
  * Handles write errors of stdout and stderr, and is installed before anything is written.
  *
  * - If nobody reads stderr, the work continues.
- * - If the reader of the result has gone (`zkd cluster ps | head -1`), the exit code stays the same.
- * - If the result is lost for another reason, such as a full disk, the command ends as a failure, whatever its own exit
- *   code. The work is still completed.
+ * - If the reader closes stdout (`zkd cluster ps | head -1`), the exit code stays the same.
+ * - If the result is lost for another reason, such as a full disk, the command exits with `failure`, whatever its own
+ *   exit code. The work is still completed.
  */
 import { exitNumber } from '../../exit-codes.js';
 
 function onResultLost(error: NodeJS.ErrnoException): void {
-  // After its first error, the stream refuses all further writes with ERR_STREAM_DESTROYED.
+  // After its first error, the stream rejects all writes with ERR_STREAM_DESTROYED.
   if (error.code === 'EPIPE' || error.code === 'ERR_STREAM_DESTROYED') return;
   if (process.listeners('exit').includes(endAsFailure)) return;
   process.once('exit', endAsFailure);

@@ -8,7 +8,7 @@ export interface LoggedStep extends StepSummary {
   readonly note: string;
 }
 
-/** The line for each event of a step; undefined if the event prints none. */
+/** Formats the line for each event of a step. A method returns undefined if its event prints nothing. */
 export interface ProgressLines {
   started(step: LoggedStep): string | undefined;
   running(step: LoggedStep): string;
@@ -49,7 +49,7 @@ const details = ({ elapsedMs, note }: LoggedStep): string =>
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Verbs that double their last letter before "ing". */
+/** The verbs that double their last letter before "ing". */
 const DOUBLING_VERBS = ['cut', 'get', 'run', 'set', 'stop'];
 
 /** Turns the imperative at the start of a step into its "-ing" form: `create network` becomes `creating network`. */

@@ -1,6 +1,6 @@
 /**
- * Shows the progress of long operations on stderr: a live list of steps on a terminal; elsewhere lines for a log, with
- * a heartbeat during long waits.
+ * Shows the progress of long operations on stderr. A terminal gets a live list of steps; anything else gets lines for a
+ * log, with a heartbeat during long waits.
  */
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { StepObserver, StepSummary } from '../../runtime/step-observer.js';
@@ -12,7 +12,10 @@ import { asMessage, type Style } from './style.js';
 export interface Progress extends Omit<StepObserver, 'warn'> {
   /** Prints a permanent line. A live list is redrawn below it. */
   printLine(line: string): void;
-  /** Stops drawing and leaves the steps on the screen; unfinished ones are shown as stopped. Safe to repeat. */
+  /**
+   * Stops drawing and leaves the steps on the screen; unfinished ones are shown as stopped. It is safe to call this
+   * more than once.
+   */
   close(): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Asks the user questions at a terminal, on stderr because stdout carries the result. This is the only importer of
- * inquirer, which is loaded at the first question.
+ * Prompts the user at a terminal, on stderr because stdout carries the result. This is the only importer of inquirer,
+ * which is loaded at the first prompt.
  */
 import { ZkdError } from '../../errors.js';
 import { escapeLine } from '../../runtime/text/encode-text.js';
@@ -36,7 +36,7 @@ type Question =
 async function showPrompt<T>(question: Question): Promise<T> {
   const { createPromptModule } = await import('inquirer');
   const cancellation = new AbortController();
-  // After Ctrl-D inquirer's question would never settle, and the process would end without a message.
+  // After Ctrl-D inquirer's prompt would never settle, and the process would exit without a message.
   const onKey = (_: unknown, key: { readonly ctrl?: boolean; readonly name?: string } | undefined): void => {
     if (key?.ctrl && key.name === 'd') cancellation.abort();
   };

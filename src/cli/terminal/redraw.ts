@@ -1,4 +1,4 @@
-/** Text that is redrawn in place on a terminal. The only importer of log-update, loaded at first use. */
+/** Redraws text in place on a terminal. This is the only importer of log-update, which is loaded at first use. */
 import type { createLogUpdate } from 'log-update';
 import type { Output } from '../command-context.js';
 import { asLine } from './style.js';
@@ -8,7 +8,7 @@ export interface Redraw {
   draw(lines: readonly string[]): void;
   /** Erases what was drawn, so that something else can be written there. */
   clear(): void;
-  /** Ends drawing and leaves the last lines on the screen. */
+  /** Stops drawing and leaves the last lines on the screen. */
   done(): void;
 }
 

@@ -1,22 +1,22 @@
-/** Writes a continuous result to stdout part by part, until the command ends or the reader has gone. */
+/** Writes a streamed result to stdout part by part, until the command finishes or the reader closes the pipe. */
 import type { Output } from '../command-context.js';
 
 export interface ResultStream {
   /**
-   * Aborts when a write fails because the reader has gone or the disk is full. hooks/output-errors.ts describes the
-   * consequences.
+   * Aborts when a write fails because the reader has closed the pipe or the disk is full. output-errors.ts describes
+   * the consequences.
    */
   readonly closed: AbortSignal;
   write(text: string): void;
   /**
-   * Call this after each poll without output. Only a write shows that the reader of a pipe has gone (`| head -1`), so
-   * this writes `blank` after one such poll, after two, four, eight and so on. `blank` must have no meaning at that
-   * position.
+   * Call this after each poll without output. Only a write detects that the reader has closed the pipe (`| head -1`),
+   * so this writes `blank` after one such poll, after two, four, eight and so on. `blank` must be text that readers
+   * ignore.
    */
   idle(): void;
 }
 
-/** Opens a stream on `output`. Without `blank` it notices only at the next part that the reader has gone. */
+/** Opens a stream on `output`. Without `blank`, a closed pipe is detected only when the next part is written. */
 export function openResultStream(output: Output, blank = ''): ResultStream {
   const closing = new AbortController();
   let idlePolls = 0;

@@ -13,13 +13,13 @@ import { widthOf } from './terminal.js';
 import { wrapLine } from './wrap.js';
 
 export interface StatusScreen {
-  /** Aborts when the reader has gone. */
+  /** Aborts when the reader has closed the output. */
   readonly closed: AbortSignal;
-  /** Displays the result of a poll; `isNew`: something has changed. */
+  /** Displays the result of a poll. `isNew` is true if something has changed. */
   show(status: StatusResult<string>, isNew: boolean): void;
-  /** Calls `say`, which may write to stderr, so that it does not disturb the display on the same terminal. */
+  /** Calls `print`, which may write to stderr, in a way that does not disturb the display on the same terminal. */
   printAbove(say: () => void): void;
-  /** Ends the display and leaves its content on the screen. Safe to repeat. */
+  /** Stops redrawing and leaves the content on the screen. It is safe to call this more than once. */
   close(): void;
 }
 
@@ -31,7 +31,7 @@ function statusLines(status: StatusResult<string>, output: Output, style: Style)
   return renderStatus(status, { style, width }).map((line) => wrapLine(line, width));
 }
 
-/** Writes one document per line, each with the time of the poll. Blanks between documents have no meaning in JSON. */
+/** Writes one document per line, each with the time of the poll. JSON parsers ignore the spaces written while idle. */
 export function createJsonScreen(output: Output): StatusScreen {
   const stream = openResultStream(output, ' ');
   return {
@@ -56,7 +56,7 @@ export function createAppendedScreen(output: Output, style: Style): StatusScreen
   return {
     closed: stream.closed,
     show(status, isNew) {
-      // The empty line is written at the poll after a table, because only a write shows that the reader has gone.
+      // The empty line is written at the poll after a table, because only a write detects a closed pipe.
       separate();
       if (!isNew) return;
       const lines = [style.faint(new Date().toISOString()), ...statusLines(status, output, style)];

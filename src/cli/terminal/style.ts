@@ -1,6 +1,6 @@
 /**
- * Colours named by their meaning, and the escaping of all text before it is written to a terminal. This is the only
- * importer of chalk, which is loaded only if colours are used, because it slows down the start.
+ * Defines colours by their meaning, and escapes all text before it is written to a terminal. This is the only importer
+ * of chalk, which is loaded only if colours are used, because it slows down the start.
  */
 import type { ChalkInstance } from 'chalk';
 import { escapeLine } from '../../runtime/text/encode-text.js';
@@ -11,13 +11,13 @@ export interface Style {
   warning(text: string): string;
   faint(text: string): string;
   strong(text: string): string;
-  /** One of several colours that distinguish things, chosen by number. */
+  /** Applies one of several colours, chosen by number, for example to tell members apart. */
   tint(n: number, text: string): string;
 }
 
 /**
- * Replaces the beginning of a colour code until the text is written. It is random, so text from outside cannot contain
- * it: only zkd's own codes become colours, and all others are escaped.
+ * Replaces the start of a colour code until the text is written. It is random, so untrusted text cannot contain it:
+ * only zkd's own codes become colours, and all others are escaped.
  */
 const COLOUR_MARKER = `\uE000${Math.random().toString(36).slice(2)}[`;
 
@@ -31,14 +31,16 @@ export const PLAIN_STYLE: Style = {
   tint: (_, text) => text,
 };
 
-/** Extracts the codes of a colour, so that chalk never processes the text itself. */
+/**
+ * Returns a function that applies a colour. It uses only the colour's codes, so that chalk never processes the text.
+ */
 function toPainter(paint: ChalkInstance): (text: string) => string {
   const [on, off] = paint(' ').split(' ').map(markColourCodes) as [string, string];
   return (text) => (text === '' ? '' : on + text + off);
 }
 
 /**
- * Loads the style of a stream with or without colours. Its results must be written through {@link asLine} or {@link
+ * Loads the style of a stream, with or without colours. Styled text must be written through {@link asLine} or {@link
  * asMessage}.
  */
 export async function loadStyle(hasColour: boolean): Promise<Style> {
@@ -61,11 +63,11 @@ export async function loadStyle(hasColour: boolean): Promise<Style> {
 /** Marks the colour codes in a line as zkd's own. All other codes in it must have been escaped before. */
 export const markColourCodes = (line: string): string => line.replaceAll('\u001B[', COLOUR_MARKER);
 
-/** Returns the text as exactly one line to write, whatever it contains. zkd's own colours are kept. */
+/** Escapes the text so that it is exactly one line, whatever it contains. zkd's own colours are kept. */
 export const asLine = (text: string): string => escapeLine(text).replaceAll(COLOUR_MARKER, '\u001B[');
 
 /**
- * Formats a message for stderr. It may have several lines. All but the first are indented, so that text from outside
+ * Formats a message for stderr. It may have several lines. All but the first are indented, so that untrusted text
  * cannot imitate a message of zkd.
  */
 export const asMessage = (text: string): string =>

@@ -10,7 +10,7 @@ const NO_BORDERS = Object.fromEntries(
     .split(' ')
     .map((part) => [part, '']),
 );
-/** The library's time grows with the square of the number of rows, so it gets only this many at once. */
+/** The number of rows to format at once. The library's time grows quadratically with the number of rows. */
 const ROWS_PER_BATCH = 50;
 
 type Cells = readonly string[];

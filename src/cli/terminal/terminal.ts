@@ -1,6 +1,6 @@
 /**
- * The only place that determines the terminal's properties: whether it is a TTY, supports colours, and can ask the
- * user. Pure: streams and environment are arguments.
+ * Determines the terminal's properties: whether it is a TTY, supports colours, and can prompt the user. No other file
+ * does this. Pure: the streams and the environment are arguments.
  */
 
 export interface Terminal {
@@ -8,7 +8,7 @@ export interface Terminal {
   readonly color: { readonly stdout: boolean; readonly stderr: boolean };
   /** Whether to redraw output on stderr in place. */
   readonly animated: boolean;
-  /** Whether the user can be asked: stdin and stderr are TTYs, and neither `--quiet` nor `--json` was given. */
+  /** Whether the user can be prompted: stdin and stderr are TTYs, and neither `--quiet` nor `--json` is set. */
   readonly interactive: boolean;
 }
 
@@ -22,13 +22,13 @@ export interface TerminalInputs {
   readonly quiet: boolean;
 }
 
-/** Returns the current width of a terminal. That of a pipe, a file or a terminal without a size is `Infinity`. */
+/** Returns the current width of a terminal, or `Infinity` for a pipe, a file or a terminal without a size. */
 export function widthOf({ isTTY, columns = 0 }: { readonly isTTY?: boolean; readonly columns?: number }): number {
   return isTTY === true && columns > 0 ? columns : Infinity;
 }
 
 /**
- * Derives the properties from the streams, the environment and the flags. `NO_COLOR` and similar variables: see
+ * Derives the properties from the streams, the environment and the flags. For `NO_COLOR` and similar variables, see
  * https://no-color.org
  */
 export function describeTerminal({ env, stdin, stdout, stderr, json, noColor, quiet }: TerminalInputs): Terminal {

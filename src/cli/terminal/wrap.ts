@@ -5,7 +5,9 @@
 import stringWidth from 'string-width';
 import { asLine, asMessage, markColourCodes } from './style.js';
 
-/** A word with the spaces before it. Spaces in shell quotes belong to the word, because more would change it. */
+/**
+ * A word with the spaces before it. Spaces in shell quotes belong to the word, because padding there would change it.
+ */
 const WORD = /( *)((?:\\\S|(?<!\w)'[^']*'|[^ ])+)/g;
 const DEFAULT_INDENT = 2;
 
@@ -15,7 +17,7 @@ interface Word {
   readonly width: number;
 }
 
-/** Returns the line so that a terminal of this width breaks only those words that are longer than a row. */
+/** Pads a line so that a terminal of this width breaks only those words that are longer than a row. */
 export function wrapLine(line: string, width: number): string {
   // The width of a tab is unknown.
   if (width === Infinity || line.includes('\t')) return line;
@@ -50,7 +52,7 @@ export function wrapMessage(text: string, width: number): string {
   return lines.map((line) => wrapLine(markColourCodes(line), width)).join('\n');
 }
 
-/** Returns where continuation rows start: below the last column of the line that starts in the left half. */
+/** Returns the indent of continuation rows: the position of the line's last column that starts in the left half. */
 function findIndent(words: readonly Word[], width: number): number {
   let indent = DEFAULT_INDENT;
   let column = 0;

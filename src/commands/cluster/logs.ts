@@ -117,7 +117,7 @@ export default class ClusterLogs extends ClusterCommand<ExportResult | Streamed>
     const print = async (): Promise<void> => {
       for await (const lines of readLogs(request, context)) {
         const texts = isJson ? lineDocuments(lines) : renderLines(lines, { style: this.style.stdout, timestamps });
-        // The reader has gone.
+        // Stop once the reader has closed stdout.
         if (!(await this.writeLines(...texts))) return;
       }
     };

@@ -85,7 +85,7 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     return withRenderedSuggestions(status, (suggestions) => this.renderSuggestions(suggestions));
   }
 
-  /** Runs until there is an error or the reader has gone. Returns the last status. */
+  /** Shows the status until an error occurs or the reader closes stdout. Returns the last status. */
   async #watch(check: Check, intervalMs: number): Promise<StatusResult<string>> {
     this.runsUntilInterrupted = true;
     const screen = await this.#openScreen();

@@ -16,7 +16,7 @@ interface CandidateFlags extends EngineFlagValues {
   readonly cluster?: string | undefined;
 }
 
-/** Labels set by other programs may contain anything, so only plain words are offered to the shell. */
+/** Whether a candidate is safe to offer to the shell. Labels set by other programs may contain anything. */
 const isPlain = ({ value }: Candidate): boolean => /^[\w@%+=:,./-]+$/.test(value);
 
 export default class CompletionCandidates extends ZkdCommand<CandidatesResult> {
@@ -51,7 +51,10 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
     return (await waitAtMost(ENGINE_TIMEOUT_MS, this.#queryEngine(expected, flags)).catch(() => undefined)) ?? [];
   }
 
-  /** Options on the typed line override the environment variables, which are in the flags of this command. */
+  /**
+   * Lists the ensembles or members. Flags on the line being completed override the environment variables, which are in
+   * `flags`.
+   */
   async #queryEngine({ type, line }: Expectation, flags: CandidateFlags): Promise<readonly Candidate[]> {
     const partial = (name: string): string | undefined => line.flags.get(name)?.at(-1);
     const dockerHost = partial('docker-host');
