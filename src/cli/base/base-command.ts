@@ -1,10 +1,10 @@
 /**
- * The base class of every command. It parses the input, keeps the target, and runs the plan of a change. Anything
- * thrown becomes one failure with its exit code. Clients open at first use and are always closed.
+ * The base class of every command. It parses the input and runs the plan of a change. Anything thrown becomes one
+ * failure with its exit code. Clients open at first use and are always closed.
  *
- * It also works around oclif: with `--json` oclif respects only the `exitCode` of an error, and without it only
- * `oclif.exit`; a parse error under `--json` prints the whole parser state; everything after `--` is parsed and
- * reordered.
+ * It also works around three problems of oclif. With `--json` oclif respects only the `exitCode` of an error, and
+ * without it only `oclif.exit`. A parse error under `--json` prints the whole parser state. Everything after `--` is
+ * parsed and reordered.
  */
 import { ExitError } from '@oclif/core/errors';
 import { boolean } from '@oclif/core/flags';
@@ -12,7 +12,6 @@ import type { Input, ParserOutput } from '@oclif/core/interfaces';
 import type { Engine } from '../../engine/index.js';
 import { Lazy } from '../../runtime/async/lazy.js';
 import { executeChange, type ChangeOptions, type ChangePlan } from '../../runtime/change.js';
-import type { Consent } from '../../runtime/consent.js';
 import type { StepObserver } from '../../runtime/step-observer.js';
 import { hasReason, ZkdError } from '../../errors.js';
 import { exitNumber, type ExitCodeName } from '../../exit-codes.js';
@@ -27,47 +26,43 @@ import { engineChoice, type EngineFlagValues } from '../flags/engine.js';
 import { dropExcludedVariables } from '../flags/exclusive.js';
 import { hasJsonFlag } from '../flags/output.js';
 import { describeSharedVariable, findSharedVariables, type SharedVariable } from '../flags/shared-variables.js';
-import { readTarget, type CommandTarget } from '../flags/target.js';
+import { readTarget } from '../flags/target.js';
 import type { FailedCommand } from '../hints/table.js';
 import { withRaisedLimit } from '../probe-limit.js';
 import { rejectSettingsFile } from '../settings-file-guard.js';
-import { renderSuggestion } from '../suggestion.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import { removeCarriageReturns, withTopicVariables } from '../flags/topic-variables.js';
 import { contextOf } from '../command-context.js';
-import type { EmptyList } from '../render/empty-list.js';
 import { asMessage } from '../terminal/style.js';
 import { widthOf } from '../terminal/terminal.js';
-import { OutputCommand } from './output-command.js';
+import { TargetCommand } from './target-command.js';
 import type { ActionContext } from '../../action-context.js';
 
 type Values = Record<string, unknown>;
 
 /** `Result` is the type of the command's JSON document: `--json` prints what `run()` returns. */
-export abstract class ZkdCommand<Result extends object> extends OutputCommand {
+export abstract class ZkdCommand<Result extends object> extends TargetCommand {
   static override enableJsonFlag = true;
   static override baseFlags = {
     quiet: boolean({ char: 'q', env: 'ZKD_QUIET', summary: 'Print only errors on stderr.', helpGroup: 'GLOBAL' }),
     'no-color': boolean({ summary: 'Print without colours and animation (like NO_COLOR=1).', helpGroup: 'GLOBAL' }),
   };
-  /** Exit codes of this command in addition to those of every command; help prints them. */
+  /** The exit codes of this command in addition to those of every command. Help prints them. */
   static exits: readonly ExitCodeName[] = [];
-  /** Whether the command runs a child, given after `--`. For all other commands `--` is a usage error. */
+  /** Whether the command runs another command, which follows `--`. Otherwise `--` is a usage error. */
   static takesChild = false;
-  /** Whether the command changes something. A list names the flags and arguments with which it does. */
+  /** Whether the command changes something. A list means that it does so only with these flags or arguments. */
   static changes: boolean | readonly string[] = false;
 
   /** The arguments after the first `--`, unchanged. */
   protected childArgv: readonly string[] = [];
-  /** Whether there was a `--`. */
+  /** Whether the command line contains `--`. */
   protected hasChildSeparator = false;
   protected readonly childReport = new ChildReport();
 
-  #target: CommandTarget = { topic: '', explicit: {}, implied: {} };
   /** The parsed flags and arguments. */
   #input: Values = {};
   #sharedVariables: readonly SharedVariable[] = [];
-  #targetName: string | undefined;
   #hasFailed = false;
   readonly #engine = new Lazy<Engine>();
 
@@ -103,16 +98,11 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     // they are copied explicitly.
     const inherited = { ...(baseFlags && { baseFlags }), enableJsonFlag };
     const ownFlags = flags && dropExcludedVariables(this.#withVariables(flags), argv);
-    const input = { ...options, ...inherited, ...(ownFlags && { flags: ownFlags }) };
-    const parsed = await super.parse(input, argv).catch(async (error: unknown) => {
-      if (!hasReason(error, 'invalid-path')) throw error;
-      // oclif takes the value of an unknown flag for the path, and rejects it before it reports the flag.
-      const flagError = await super
-        .parse({ ...input, args: {}, strict: false }, argv)
-        .catch((parseError: unknown) => parseError);
-      throw unknownFlagsOf(flagError).length > 0 ? flagError : error;
-    });
-    this.#target = readTarget(this.#topic, parsed.raw, { ...baseFlags, ...ownFlags }, this.context.env);
+    const parsed = await this.#parseInput<F, B, A>(
+      { ...options, ...inherited, ...(ownFlags && { flags: ownFlags }) },
+      argv,
+    );
+    this.setTarget(readTarget(this.#topic, parsed.raw, { ...baseFlags, ...ownFlags }, this.context.env));
     this.#input = { ...parsed.args, ...parsed.flags };
     this.#sharedVariables = findSharedVariables({ ...ownFlags }, parsed, this.context.env);
     this.#raiseProbeLimit(parsed.metadata.flags['timeout']?.setFromDefault === true);
@@ -124,7 +114,25 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     return parsed;
   }
 
-  /** All probes of the command go through its context, so an explicit `--timeout` reaches each of them. */
+  /**
+   * Runs oclif's parser, and reports an unknown flag in preference to an invalid path. oclif treats the value of an
+   * unknown flag as the path argument, and rejects that before it reports the flag.
+   */
+  async #parseInput<F extends Values, B extends Values, A extends Values>(
+    input: Input<F, B, A>,
+    argv: string[],
+  ): Promise<ParserOutput<F, B, A>> {
+    try {
+      return await super.parse(input, argv);
+    } catch (error) {
+      if (!hasReason(error, 'invalid-path')) throw error;
+      const withoutArguments = { ...input, args: {}, strict: false };
+      const flagError = await super.parse(withoutArguments, argv).catch((parseError: unknown) => parseError);
+      throw unknownFlagsOf(flagError).length > 0 ? flagError : error;
+    }
+  }
+
+  /** Applies an explicit `--timeout` to the probe of the context, through which all probes of the command go. */
   #raiseProbeLimit(isDefault: boolean): void {
     const { timeout } = this.#input;
     if (isDefault || typeof timeout !== 'number') return;
@@ -141,7 +149,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
       this.printWarning(`ZKD_DRY_RUN has no effect on "zkd ${this.commandName}": this is not a dry run`);
   }
 
-  /** Whether a variable that several topics read has set this flag. */
+  /** Whether this flag was set by a variable that several topics read. */
   protected isFromSharedVariable(flag: string): boolean {
     return this.#sharedVariables.some((variable) => variable.flag === flag);
   }
@@ -154,24 +162,14 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     return this.commandName.split(' ')[0] ?? '';
   }
 
-  /** `--json` counts only before `--`, and has no variable. Once a child runs, stdout is the child's. */
+  /** Whether to print JSON. `--json` counts only before `--`, and no longer once a child owns stdout. */
   override jsonEnabled(): boolean {
     return !this.childReport.isStarted && hasJsonFlag(this.argv);
   }
 
-  /** Whether the command ends with the exit code of a child, which must differ from zkd's own. */
+  /** Whether the command exits with the code of a child, so that zkd's own codes must be distinguishable from it. */
   protected get exitsAsChild(): boolean {
     return 'own-exit-base' in { ...this.ctor.baseFlags, ...this.ctor.flags };
-  }
-
-  /** Asks the user at the terminal; undefined without a terminal. */
-  protected get confirm(): Consent['confirm'] {
-    if (!this.terminal.interactive) return undefined;
-    return (question) => {
-      const target = this.#targetName;
-      const isNamed = target === undefined || question.includes(target);
-      return this.context.promptConsent(isNamed ? question : `On ${target}: ${question}`);
-    };
   }
 
   protected get isChanging(): boolean {
@@ -183,74 +181,25 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     return this.isChanging && this.#input['dry-run'] === true;
   }
 
-  /** For modules that call `executeChange` themselves. */
+  /** The options for modules that call `executeChange` themselves. */
   protected get changeOptions(): ChangeOptions {
     const yes = this.#input['yes'] === true;
     return { dryRun: this.isDryRun, yes, confirm: this.confirm, show: (steps) => this.print(steps) };
   }
 
-  /** Shows, confirms and applies a plan. With `--dry-run` it only shows it. */
+  /** Shows, confirms and applies a plan. With `--dry-run`, only shows it. */
   protected execute<Outcome>(plan: ChangePlan<Outcome>): Promise<Outcome> {
     return executeChange(plan, this.changeOptions);
   }
 
-  /** Sets how prompts and summaries call the target, such as `ensemble "zk"`. */
-  protected setTargetName(name: string): void {
-    this.#targetName = name;
-  }
-
-  /** Adds the name of the target to the summary of a change. */
-  protected withTarget(summary: string): string {
-    return this.#targetName === undefined ? summary : `${summary} (on ${this.#targetName})`;
-  }
-
-  /** Prints the summary of a change or of its dry run, with the name of the target. */
-  protected summarize(summary: string): void {
-    this.print(this.withTarget(summary));
-  }
-
-  #reportDryRun(): void {
-    const target = this.#targetName === undefined ? '' : ` on ${this.#targetName}`;
-    const cause = this.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
-    this.printInfo(`Dry run${target}: nothing was changed${cause}.`);
-  }
-
-  protected printWarning(warning: Suggestion): void {
-    for (const text of this.renderSuggestions([warning]))
-      this.printInfo(`${this.style.stderr.warning('Warning:')} ${text}`);
-  }
-
-  /** Suggests the next useful command as the last line of a success, ready for a shell. */
-  protected suggestNext(suggestion: Suggestion): void {
-    if (this.jsonEnabled()) return;
-    for (const text of this.renderSuggestions([suggestion])) this.printInfo(this.style.stderr.faint(`next: ${text}`));
-  }
-
-  /** Says why a list may be empty, and what comes next. */
-  protected explainIfEmpty(list: readonly unknown[], { explanation, next }: EmptyList): void {
-    if (list.length > 0 || this.jsonEnabled()) return;
-    this.printInfo(explanation);
-    this.suggestNext(next);
-  }
-
-  /** Notes a part of the target that no flag has named. */
-  protected setImpliedTarget(flag: string, value: string): void {
-    this.#target = { ...this.#target, implied: { ...this.#target.implied, [flag]: value } };
-  }
-
-  /** Adds the flags that let suggested commands work where this one does. */
-  protected renderSuggestions(suggestions: readonly Suggestion[]): string[] {
-    return suggestions.flatMap((suggestion) => renderSuggestion(suggestion, this.#target));
-  }
-
-  /** Ends with another exit code than 0 although there is a result, e.g. `negative` for "no". */
+  /** Sets a non-zero exit code for a command that still has a result, such as `negative` for the answer "no". */
   protected setExitCode(code: ExitCodeName): void {
     process.exitCode = exitNumber(code);
   }
 
   /**
-   * Returns the engine that the flags select, opened once. `explicit`: the arguments in which a typed flag overrides an
-   * environment variable.
+   * Returns the engine that the flags select, which is opened only once. Flags that appear in `argv` override
+   * environment variables.
    */
   protected async engine(flags: EngineFlagValues, argv: readonly string[] = this.argv): Promise<Engine> {
     const { timeout: managerTimeoutMs } = flags;
@@ -258,7 +207,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     return this.#engine.get(() => this.context.openEngine(choice));
   }
 
-  /** The observer for modules that report their progress. */
+  /** Returns the observer for modules that report their progress. */
   protected async observer(): Promise<StepObserver> {
     const progress = await this.progress();
     return {
@@ -283,8 +232,9 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     this.#hasFailed = true;
     this.closeProgress();
     const unrendered = await this.#toFailure(error);
-    const exitCode = unrendered.exitCode + (this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0);
-    if (this.isDryRun) this.#target = { ...this.#target, dryRunOf: this.commandName };
+    const exitCodeBase = this.exitsAsChild ? ownExitBase(this.argv, this.context.env) : 0;
+    const exitCode = exitCodeBase + unrendered.exitCode;
+    if (this.isDryRun) this.keepDryRunInSuggestions();
     const failure: Failure = { ...unrendered, exitCode, suggestions: this.renderSuggestions(unrendered.suggestions) };
     const { stderr } = this.context;
     if (this.jsonEnabled()) this.logJson({ error: failure });
@@ -295,7 +245,7 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
     if (this.exitsAsChild) await this.reportFailure(failure);
   }
 
-  /** Converts an error, and adds pointers. Their modules load only for the errors that they can explain. */
+  /** Converts an error into a failure with hints. The hint modules load only for the errors that they can explain. */
   async #toFailure(error: Error): Promise<Failure<Suggestion>> {
     const name = this.commandName;
     const flags = Object.keys({ ...this.ctor.flags, ...this.ctor.baseFlags, json: true });
@@ -323,14 +273,10 @@ export abstract class ZkdCommand<Result extends object> extends OutputCommand {
   override async finally(): Promise<void> {
     await this.childReport.close();
     this.closeProgress();
-    if (this.isDryRun && !this.#hasFailed) this.#reportDryRun();
+    if (this.isDryRun && !this.#hasFailed) this.reportDryRun();
     this.releaseSignals();
-    await (await this.#engine.peek())?.close();
+    const engine = await this.#engine.peek();
+    await engine?.close();
     this.abandonUnreadOutput();
-  }
-
-  /** The command as it is typed, e.g. `cluster up`. */
-  protected get commandName(): string {
-    return (this.id ?? '').replaceAll(':', ' ');
   }
 }

@@ -1,0 +1,86 @@
+/** Keeps track of a command's target, and adds it to prompts, summaries and suggested commands. */
+import type { Consent } from '../../runtime/consent.js';
+import type { Suggestion } from '../../runtime/text/suggestion.js';
+import type { CommandTarget } from '../flags/target.js';
+import type { EmptyList } from '../render/empty-list.js';
+import { renderSuggestion } from '../suggestion.js';
+import { OutputCommand } from './output-command.js';
+
+export abstract class TargetCommand extends OutputCommand {
+  #target: CommandTarget = { topic: '', explicit: {}, implied: {} };
+  #targetName: string | undefined;
+
+  /** The name of the command on the command line, such as `cluster up`. */
+  protected get commandName(): string {
+    return (this.id ?? '').replaceAll(':', ' ');
+  }
+
+  /** Sets the target that the flags and variables select. */
+  protected setTarget(target: CommandTarget): void {
+    this.#target = target;
+  }
+
+  /** Records a part of the target that zkd has chosen, so that suggested commands get it as a flag. */
+  protected setImpliedTarget(flag: string, value: string): void {
+    this.#target = { ...this.#target, implied: { ...this.#target.implied, [flag]: value } };
+  }
+
+  /** Sets the name of the target in prompts and summaries, such as `ensemble "zk"`. */
+  protected setTargetName(name: string): void {
+    this.#targetName = name;
+  }
+
+  /** Adds `--dry-run` to all later suggestions that repeat this command. */
+  protected keepDryRunInSuggestions(): void {
+    this.#target = { ...this.#target, dryRunOf: this.commandName };
+  }
+
+  /** The function that prompts the user for a confirmation, or undefined if there is no terminal. */
+  protected get confirm(): Consent['confirm'] {
+    if (!this.terminal.interactive) return undefined;
+    return (question) => {
+      const target = this.#targetName;
+      const isNamed = target === undefined || question.includes(target);
+      return this.context.promptConsent(isNamed ? question : `On ${target}: ${question}`);
+    };
+  }
+
+  /** Adds the name of the target to the summary of a change. */
+  protected withTarget(summary: string): string {
+    return this.#targetName === undefined ? summary : `${summary} (on ${this.#targetName})`;
+  }
+
+  /** Prints the summary of a change or of its dry run, with the name of the target. */
+  protected summarize(summary: string): void {
+    this.print(this.withTarget(summary));
+  }
+
+  protected reportDryRun(): void {
+    const target = this.#targetName === undefined ? '' : ` on ${this.#targetName}`;
+    const cause = this.isExplicit('dry-run') ? '' : ', because ZKD_DRY_RUN is set';
+    this.printInfo(`Dry run${target}: nothing was changed${cause}.`);
+  }
+
+  protected printWarning(warning: Suggestion): void {
+    const label = this.style.stderr.warning('Warning:');
+    for (const text of this.renderSuggestions([warning])) this.printInfo(`${label} ${text}`);
+  }
+
+  /** Suggests the next useful command, ready to paste into a shell. Call this last, after a success. */
+  protected suggestNext(suggestion: Suggestion): void {
+    if (this.jsonEnabled()) return;
+    for (const text of this.renderSuggestions([suggestion])) this.printInfo(this.style.stderr.faint(`next: ${text}`));
+  }
+
+  /** If the list is empty, prints the likely reason and suggests a command. */
+  protected explainIfEmpty(list: readonly unknown[], { explanation, next }: EmptyList): void {
+    if (list.length > 0 || this.jsonEnabled()) return;
+    this.printInfo(explanation);
+    this.suggestNext(next);
+  }
+
+  /** Renders suggestions with the flags that give their commands the same target as this one. */
+  protected renderSuggestions(suggestions: readonly Suggestion[]): string[] {
+    return suggestions.flatMap((suggestion) => renderSuggestion(suggestion, this.#target));
+  }
+}
