@@ -15,7 +15,8 @@ export function setAccountFallbacks(): void {
 }
 
 export function restoreAccountVariables(): void {
-  for (const [name, original] of originalValues)
+  for (const [name, original] of originalValues) {
     if (original === undefined) Reflect.deleteProperty(process.env, name);
     else process.env[name] = original;
+  }
 }

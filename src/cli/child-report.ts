@@ -6,6 +6,7 @@
 import { open, type FileHandle } from 'node:fs/promises';
 import { messageOf, ZkdError } from '../errors.js';
 import type { Failure } from './failure.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 /** The document that `--result` writes. */
 export interface ChildResult {
@@ -52,10 +53,11 @@ export class ChildReport {
 
   /** Writes a failure of zkd itself to the file. Never rejects. */
   async writeFailure(error: Failure): Promise<void> {
-    await this.#write({ ...this.failureFields, source: 'zkd', code: error.exitCode, error }).catch(() => undefined);
+    const document = { ...this.failureFields, source: 'zkd', code: error.exitCode, error };
+    await this.#write(document).catch(ignoreError('The command has already failed with a more important error'));
   }
 
   async close(): Promise<void> {
-    await this.#file?.close().catch(() => undefined);
+    await this.#file?.close().catch(ignoreError('The result file has already been written'));
   }
 }

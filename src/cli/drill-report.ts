@@ -2,12 +2,14 @@
  * Writes the report of `cluster drill --junit`. The file is valid XML from the start of the drill, and shows an error
  * until the drill has finished.
  */
+import type { Stats } from 'node:fs';
 import { access, constants, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { DrillProgress, DrillResult, ScenarioResult } from '../cluster/index.js';
 import { messageOf, ZkdError } from '../errors.js';
 import { checkCreatable } from '../runtime/check-writable.js';
 import { renderJunit } from './render/drill.js';
+import { ignoreError } from '../runtime/ignore-error.js';
 
 const NOT_FINISHED = 'zkd is still running, or was killed';
 
@@ -15,11 +17,15 @@ function throwUnwritable(error: unknown): never {
   throw new ZkdError('usage', `The file of --junit cannot be written: ${messageOf(error)}`, { cause: error });
 }
 
+const statIfExists = (file: string): Promise<Stats | undefined> =>
+  stat(file).catch(ignoreError('The report may not exist yet, and writing it reports other errors'));
+
 /** Rejects if the report cannot be written. Changes nothing. */
 export async function checkReportFile(file: string): Promise<void> {
-  const existing = await stat(file).catch(() => undefined);
+  const existing = await statIfExists(file);
   if (existing?.isDirectory()) throwUnwritable(new Error('It is a folder'));
-  await (existing ? access(file, constants.W_OK) : checkCreatable(dirname(file))).catch(throwUnwritable);
+  const check = existing ? access(file, constants.W_OK) : checkCreatable(dirname(file));
+  await check.catch(throwUnwritable);
 }
 
 /** Runs a drill, and updates the report after each scenario. */
@@ -29,7 +35,7 @@ export async function withJunitReport(
   drill: (onProgress: DrillProgress) => Promise<DrillResult>,
 ): Promise<DrillResult> {
   await mkdir(dirname(file), { recursive: true }).catch(throwUnwritable);
-  const existing = await stat(file).catch(() => undefined);
+  const existing = await statIfExists(file);
   const isStream = existing?.isFile() === false;
   // The file is written in place, because a file that is mounted into a container cannot be replaced.
   const save = (xml: string): Promise<void> => writeFile(file, xml).catch(throwUnwritable);
@@ -46,8 +52,9 @@ export async function withJunitReport(
   };
   await onProgress([]);
   const result = await drill(onProgress).catch(async (error: unknown) => {
-    // The error of the drill matters more, and the previous report shows that it has not finished.
-    await saveUnfinished(messageOf(error)).catch(() => undefined);
+    await saveUnfinished(messageOf(error)).catch(
+      ignoreError('The previous report already shows that the drill did not finish'),
+    );
     throw error;
   });
   await save(renderJunit(result));

@@ -5,6 +5,7 @@ import { ZkdError } from '../errors.js';
 import { waitAtMost } from '../runtime/async/wait-at-most.js';
 import type { ServerAddress } from '../zookeeper/index.js';
 import type { CommandContext } from './command-context.js';
+import { ignoreError, logIgnoredError } from '../runtime/ignore-error.js';
 
 /** An unresponsive engine must not delay a command that does not otherwise need it. */
 const ENGINE_TIMEOUT_MS = 3000;
@@ -23,11 +24,12 @@ export async function findOwners(
   try {
     return (await waitAtMost(ENGINE_TIMEOUT_MS, search())) ?? [];
   } catch (error) {
-    if (error instanceof ZkdError) return [];
-    throw error;
+    if (!(error instanceof ZkdError)) throw error;
+    logIgnoredError('The command works without an engine', error);
+    return [];
   } finally {
     // Closing aborts the pending requests. The engine may still be opening, so this is not awaited.
-    opening.then((engine) => engine.close()).catch(() => undefined);
+    opening.then((engine) => engine.close()).catch(ignoreError('The engine is no longer needed'));
   }
 }
 

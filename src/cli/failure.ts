@@ -9,6 +9,7 @@ import { findSimilarWords } from '../runtime/text/similar-words.js';
 import { cmd, uniqueSuggestions, type Suggestion } from '../runtime/text/suggestion.js';
 import { asMessage, type Style } from './terminal/style.js';
 import { wrapMessage } from './terminal/wrap.js';
+import { pluralize } from '../runtime/text/plural.js';
 
 /** The document printed under `error` with `--json`. */
 export interface Failure<Text = string> {
@@ -69,11 +70,11 @@ const withoutParserText = (message: string): string =>
 /** Returns the message of a parse error without oclif's additions and colour codes. */
 function parseMessage(error: ParseError): string {
   const unknown = unknownFlagsOf(error);
-  if (unknown.length > 0) return `Unknown flag${unknown.length === 1 ? '' : 's'}: ${unknown.join(', ')}`;
+  if (unknown.length > 0) return `Unknown ${pluralize(unknown.length, 'flag')}: ${unknown.join(', ')}`;
   const unexpected = (error.args ?? []).filter((argument) => typeof argument === 'string');
   if (unexpected.length > 0) {
     const masked = unexpected.map((argument) => maskValue(argument).replace(/\s+/g, ' '));
-    return `Unexpected argument${masked.length === 1 ? '' : 's'}: ${masked.join(', ')}`;
+    return `Unexpected ${pluralize(masked.length, 'argument')}: ${masked.join(', ')}`;
   }
   const plain = error.message.replace(new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g'), '');
   const lines = withoutParserText(plain)
@@ -98,34 +99,33 @@ export function toFailure(
 ): Failure<Suggestion> {
   const hintTexts = uniqueSuggestions([...hints.values()]);
   const help = cmd`zkd ${command.split(' ').filter(Boolean)} --help`;
-  const build = (
-    code: ExitCodeName,
-    message: string,
-    suggestions: readonly Suggestion[],
-    details: Failure['details'],
-  ): Failure<Suggestion> => ({
-    code,
-    message,
-    exitCode: exitNumber(code),
-    suggestions,
-    details,
-  });
   if (error instanceof ZkdError) {
-    // oclif adds its own text to errors thrown by a flag's parse function.
     const suggestions = error.code === 'usage' && error.suggestions.length === 0 ? [help] : error.suggestions;
-    return build(error.code, withoutParserText(error.message), [...hintTexts, ...suggestions], error.details);
+    return createFailure(error.code, withoutParserText(error.message), [...hintTexts, ...suggestions], error.details);
   }
   // Depending on the flag, oclif wraps an error thrown by its parse function or passes it on unchanged.
   if (error instanceof Error && error.cause instanceof ZkdError) return toFailure(error.cause, command, flags, hints);
-  if (isParseError(error)) {
-    const similarFlags = unknownFlagsOf(error)
-      .filter((flag) => flag.startsWith('--') && !hints.has(flag))
-      .flatMap((flag) => findSimilarWords(flag.slice(2), flags))
-      .map((flag) => `--${flag}`);
-    const didYouMean = similarFlags.length > 0 ? [`Did you mean ${similarFlags.join(' or ')}?`] : [];
-    return build('usage', parseMessage(error), [...hintTexts, ...didYouMean, help], {});
-  }
-  return build('failure', messageOf(error), [], {});
+  if (!isParseError(error)) return createFailure('failure', messageOf(error), []);
+  const flagsWithoutHint = unknownFlagsOf(error).filter((flag) => !hints.has(flag));
+  const suggestions = [...hintTexts, ...suggestSimilarFlags(flagsWithoutHint, flags), help];
+  return createFailure('usage', parseMessage(error), suggestions);
+}
+
+function createFailure(
+  code: ExitCodeName,
+  message: string,
+  suggestions: readonly Suggestion[],
+  details: Failure['details'] = {},
+): Failure<Suggestion> {
+  return { code, message, exitCode: exitNumber(code), suggestions, details };
+}
+
+function suggestSimilarFlags(unknownFlags: readonly string[], knownNames: readonly string[]): string[] {
+  const similarFlags = unknownFlags
+    .filter((flag) => flag.startsWith('--'))
+    .flatMap((flag) => findSimilarWords(flag.slice(2), knownNames))
+    .map((name) => `--${name}`);
+  return similarFlags.length > 0 ? [`Did you mean ${similarFlags.join(' or ')}?`] : [];
 }
 
 /** Removes the HTTP status from an engine's message and shortens its ids, so that messages can be compared. */
@@ -138,10 +138,9 @@ export function formatFailure(failure: Failure<Suggestion>, error: unknown, styl
   const lines = [`${style.bad('Error:')} ${failure.message}`];
   if (cause && !withoutEngineDetails(failure.message).includes(withoutEngineDetails(cause)))
     lines.push(`${style.faint('Caused by:')} ${cause}`);
-  lines.push(
-    ...failure.suggestions.map(
-      (suggestion, index) => `${index === 0 ? style.strong('Try:  ') : '      '} ${String(suggestion)}`,
-    ),
-  );
+  for (const [index, suggestion] of failure.suggestions.entries()) {
+    const label = index === 0 ? style.strong('Try:  ') : '      ';
+    lines.push(`${label} ${String(suggestion)}`);
+  }
   return lines.map((line) => asMessage(wrapMessage(line, width))).join('\n');
 }

@@ -32,7 +32,9 @@ const ALL_EXIT_CODES = Object.keys(EXIT_CODES) as ExitCodeName[];
 class ZkdCommandHelp extends CommandHelp {
   /** Restores the indent of the first row. oclif trims the list, which misaligns a first flag without a short form. */
   override renderList(...[rows, options]: Parameters<CommandHelp['renderList']>): string {
-    return `${/^ */.exec(rows[0]?.[0] ?? '')?.[0] ?? ''}${super.renderList(rows, options).trimStart()}`;
+    const firstName = rows[0]?.[0] ?? '';
+    const indent = /^ */.exec(firstName)?.[0] ?? '';
+    return indent + super.renderList(rows, options).trimStart();
   }
 
   /** Shows the topic-specific names of variables, because a short name also affects the commands of other topics. */
@@ -88,7 +90,8 @@ export default class ZkdHelp extends Help {
     // For `zkd cluster --json` oclif passes on only the topic.
     const json = hasJsonFlag(argv) || hasJsonFlag(process.argv.slice(2));
     const { stdout } = contextOf(this.config);
-    stdout.write(`${json ? formatJson({ help: stripVTControlCharacters(text) }, 2) : `${text}\n`}\n`);
+    const output = json ? formatJson({ help: stripVTControlCharacters(text) }, 2) : `${text}\n`;
+    stdout.write(`${output}\n`);
   }
 
   protected override log(...lines: string[]): void {

@@ -1,5 +1,5 @@
 /** Lets an explicit `--timeout` raise the time limit of probes, so that a busy member is not reported as dead. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { pause } from '../runtime/async/pause.js';
 import { hasReason } from '../errors.js';
 import type { Address, FourLetterProbe, ServerProbe } from '../zookeeper/index.js';
 
@@ -97,7 +97,7 @@ async function firstResult<Response>(
   if (raisedMs === undefined) return send(normal.timeoutMs);
   const first = send(raisedMs);
   const repeat = async (): Promise<PromiseSettledResult<Response>> => {
-    await sleep(normal.timeoutMs, undefined, { signal }).catch(() => undefined);
+    await pause(normal.timeoutMs, signal);
     while (!signal.aborted && !probe.isInProgress?.()) {
       const result = await send(normal.timeoutMs);
       if (!probe.isTimeout(result)) return result;

@@ -98,9 +98,9 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
     groups.flatMap((names) => formatFirstFlag(names, flags, args));
   if (takesAnyServers(command) && flags['connect'] && !flags['cluster'])
     return [...start, ...formatFlags([['connect'], ...TLS_FLAGS.map((name) => [name]), ENGINE_FLAGS])];
-  // A pasted repetition of a dry run must not be the real change.
-  const isRepetition = [...start.slice(1), ...args, ''].join(' ').startsWith(`${target.dryRunOf} `);
-  const dryRun = target.dryRunOf !== undefined && isRepetition && !args.includes('--dry-run') ? ['--dry-run'] : [];
+  // A suggestion to repeat a dry run must not make the real change when it is pasted.
+  const dryRun =
+    repeatsDryRun([...start.slice(1), ...args], target) && !args.includes('--dry-run') ? ['--dry-run'] : [];
   return [
     ...start,
     ...nameFor(command, flags),
@@ -109,6 +109,11 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
     ...dryRun,
     ...child,
   ];
+}
+
+/** Whether the words after `zkd` name the command whose dry run has failed. */
+function repeatsDryRun(words: readonly string[], { dryRunOf }: CommandTarget): boolean {
+  return dryRunOf !== undefined && `${words.join(' ')} `.startsWith(`${dryRunOf} `);
 }
 
 /**
@@ -125,15 +130,18 @@ function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
 /** Merges the explicit and the implied flags. An explicit flag also overrides the variable of its alternative. */
 function withImplied({ explicit, implied }: CommandTarget): TargetFlags {
   const overridden = [ENGINE_FLAGS, ENSEMBLE_FLAGS].filter((pair) => pair.some((name) => name in explicit)).flat();
-  return { ...Object.fromEntries(Object.entries(implied).filter(([name]) => !overridden.includes(name))), ...explicit };
+  const remaining = Object.entries(implied).filter(([name]) => !overridden.includes(name));
+  return { ...Object.fromEntries(remaining), ...explicit };
 }
 
+/** Returns the flags of each side. Those of the second side are returned without their `to-` prefix. */
 function sidesOf(flags: TargetFlags): TargetFlags[] {
   const first = Object.fromEntries(Object.entries(flags).filter(([name]) => !OTHER_SIDE_FLAGS.includes(name)));
   if (!(flags['to-connect'] ?? flags['to-cluster'])) return [first];
   const sharesTls = flags['to-connect'] && !(flags['to-tls-ca'] ?? flags['to-plain']);
-  const own = [...ENSEMBLE_FLAGS, 'super-user', ...(sharesTls ? ['auth-file'] : ACCESS_FLAGS)];
-  return [first, { ...first, ...Object.fromEntries(own.map((name) => [name, flags[`to-${name}`]])) }];
+  const separateFlags = [...ENSEMBLE_FLAGS, 'super-user', ...(sharesTls ? ['auth-file'] : ACCESS_FLAGS)];
+  const overrides = Object.fromEntries(separateFlags.map((name) => [name, flags[`to-${name}`]]));
+  return [first, { ...first, ...overrides }];
 }
 
 /** Formats the first flag of a group that has a value, unless the command already has a flag of that group. */

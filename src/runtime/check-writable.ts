@@ -1,6 +1,7 @@
 /** Checks whether files can be written, without writing any. */
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { hasSystemCode } from '../errors.js';
 
 /** Rejects with the cause unless files can be created in this folder. */
 export async function checkWritable(folder: string): Promise<void> {
@@ -13,7 +14,7 @@ export async function checkCreatable(folder: string): Promise<void> {
   try {
     await checkWritable(folder);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    if (!hasSystemCode(error, 'ENOENT')) throw error;
     await checkCreatable(dirname(resolve(folder)));
   }
 }

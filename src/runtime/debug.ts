@@ -11,7 +11,8 @@ export function debugLog(channel: 'engine' | 'zookeeper'): DebugLog | undefined 
     const startedAt = performance.now();
     return (outcome) => {
       const tookMs = (performance.now() - startedAt).toFixed(1);
-      process.stderr.write(`${escapeLine(`${channel}: ${request}: ${outcome} (${tookMs} ms)`)}\n`);
+      const line = escapeLine(`${channel}: ${request}: ${outcome} (${tookMs} ms)`);
+      process.stderr.write(`${line}\n`);
     };
   };
 }

@@ -1,6 +1,8 @@
 /** Replaces a user's file atomically. */
+import type { Stats } from 'node:fs';
 import { access, constants, open, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { ignoreError } from './ignore-error.js';
 
 export interface ReplaceOptions {
   /** Returns the path of the temporary file, in the folder of `target`. */
@@ -22,19 +24,24 @@ export async function replaceFile<T>(
   fill: (write: (data: string | Uint8Array) => Promise<void>, handle: FileHandle) => Promise<T>,
 ): Promise<T> {
   const rejectAt = (step: 'open' | 'write') => (error: unknown) => Promise.reject(toWriteError(error, step));
-  const target = await realpath(path).catch(() => path);
-  const isDirect = (await stat(path).catch(() => undefined))?.isFile() === false;
+  const { target, existing } = await inspectPath(path);
+  const isDirect = existing?.isFile() === false;
   const temporaryPath = isDirect ? path : temporaryPathOf(target);
-  const discard = async () => isDirect || rm(temporaryPath, { force: true }).catch(() => undefined);
+  const discard = async (): Promise<void> => {
+    if (isDirect) return;
+    await rm(temporaryPath, { force: true }).catch(ignoreError('A leftover temporary file does no harm'));
+  };
   await discard();
   const handle = await open(temporaryPath, isDirect ? 'w' : 'wx', 0o600).catch(rejectAt('open'));
   try {
     const result = await fill((data) => handle.writeFile(data).catch(rejectAt('write')), handle);
     if (isDirect) return result;
-    await handle
-      .sync()
-      .then(() => handle.close())
-      .catch(rejectAt('write'));
+    try {
+      await handle.sync();
+      await handle.close();
+    } catch (error) {
+      throw toWriteError(error, 'write');
+    }
     await beforeRename?.(temporaryPath);
     await rename(temporaryPath, target).catch(rejectAt('write'));
     return result;
@@ -49,12 +56,19 @@ export async function checkReplaceable(
   path: string,
   { toWriteError }: Pick<ReplaceOptions, 'toWriteError'>,
 ): Promise<void> {
-  const target = await realpath(path).catch(() => path);
-  const existing = await stat(path).catch(() => undefined);
+  const { target, existing } = await inspectPath(path);
   if (existing?.isDirectory())
     throw toWriteError(Object.assign(new Error('It is a folder'), { code: 'EISDIR' }), 'open');
   const checkedPath = existing?.isFile() === false ? path : `${dirname(target)}/`;
   await access(checkedPath, constants.W_OK).catch((error: unknown) => Promise.reject(toWriteError(error, 'open')));
+}
+
+/** Resolves the symbolic links in a path, and reads the metadata of the file if it exists. */
+async function inspectPath(path: string): Promise<{ target: string; existing: Stats | undefined }> {
+  const reason = 'The file may not exist yet, and opening it reports other errors';
+  const target = await realpath(path).catch(ignoreError(reason, { fallback: path }));
+  const existing = await stat(path).catch(ignoreError(reason));
+  return { target, existing };
 }
 
 export const isFolderError = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EISDIR';

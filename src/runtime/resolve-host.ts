@@ -1,5 +1,6 @@
 /** Finds the IP addresses of a host. */
 import { lookup } from 'node:dns/promises';
+import { ignoreError } from './ignore-error.js';
 
 /**
  * The lookups in progress, by host. They are shared, because each lookup at an unresponsive name server blocks one of
@@ -9,12 +10,12 @@ const pendingLookups = new Map<string, Promise<string[]>>();
 
 /** Returns the IP addresses of a host, or an empty list if it does not resolve. Never rejects. */
 export function resolveHost(host: string): Promise<string[]> {
-  const addresses =
-    pendingLookups.get(host) ??
-    lookup(host, { all: true })
-      .then((records) => records.map(({ address }) => address))
-      .catch(() => [])
-      .finally(() => pendingLookups.delete(host));
+  const pending = pendingLookups.get(host);
+  if (pending) return pending;
+  const addresses = lookup(host, { all: true })
+    .then((records) => records.map(({ address }) => address))
+    .catch(ignoreError('A host that does not resolve has no addresses', { fallback: [] }))
+    .finally(() => pendingLookups.delete(host));
   pendingLookups.set(host, addresses);
   return addresses;
 }

@@ -21,22 +21,24 @@ export function newerFormatError(
   { version, known }: FormatVersions,
   details: object = {},
 ): ZkdError | undefined {
-  const number = typeof version === 'string' ? Number(version) : version;
-  if (version === undefined || (Number.isInteger(number) && Number(number) >= 1 && Number(number) <= Number(known)))
-    return undefined;
+  if (version === undefined || isKnownVersion(version, Number(known))) return undefined;
   return new ZkdError('refused', `${subject} was written by a newer zkd; update this one`, {
     suggestions: ['Use the version of zkd that wrote it, or a later one'],
     details: { reason: 'newer-format', version, known, ...details },
   });
 }
 
+function isKnownVersion(version: unknown, latest: number): boolean {
+  const number = typeof version === 'string' ? Number(version) : version;
+  return typeof number === 'number' && Number.isInteger(number) && number >= 1 && number <= latest;
+}
+
 /** Returns the fields of a stored JSON object; undefined if the data is not a JSON object. */
 export function parseStoredObject(data: Uint8Array | string): Readonly<Record<string, unknown>> | undefined {
   try {
     const stored: unknown = JSON.parse(typeof data === 'string' ? data : Buffer.from(data).toString());
-    return typeof stored === 'object' && stored !== null && !Array.isArray(stored)
-      ? (stored as Record<string, unknown>)
-      : undefined;
+    const isObject = typeof stored === 'object' && stored !== null && !Array.isArray(stored);
+    return isObject ? (stored as Record<string, unknown>) : undefined;
   } catch {
     return undefined;
   }

@@ -6,6 +6,7 @@ import { formatServer, sharesServer, type ConnectTarget, type TlsOptions } from 
 import type { OtherSideFlagValues } from '../flags/session.js';
 import { hasTls, readTls } from '../flags/tls.js';
 import { SelectingCommand, type Flags, type TargetSelection } from './selecting-command.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export abstract class AccessingCommand<Result extends object> extends SelectingCommand<Result> {
   /**
@@ -21,8 +22,11 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     const tls = await this.#readTls(flags, selection);
     if (tls) return { ...explicit, tls };
     // `cluster env` sets both ZKD_CONNECT and ZKD_CLUSTER. The ensemble's keys are used only for its own addresses.
-    if (selection.cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === selection.cluster)) {
-      const ensembleAccess = await this.#ensembleAccess(flags, selection, selection.cluster).catch(() => undefined);
+    const { cluster } = selection;
+    if (cluster !== undefined && (needsTls || this.context.env['ZKD_TLS_CLUSTER'] === cluster)) {
+      const ensembleAccess = await this.#ensembleAccess(flags, selection, cluster).catch(
+        ignoreError('The connection string may work without the keys of the ensemble'),
+      );
       if (ensembleAccess && sharesServer(ensembleAccess.servers, servers)) return { ...ensembleAccess, ...explicit };
     }
     return explicit;
@@ -49,15 +53,19 @@ export abstract class AccessingCommand<Result extends object> extends SelectingC
     }
     const chroot = selected === undefined ? (flags.connect as ConnectTarget).chroot : null;
     const { readSuperUserAccess } = await import('../../cluster/index.js');
-    return { ...(await readSuperUserAccess(await this.engine(flags), name)), ...(chroot !== null && { chroot }) };
+    const access = await readSuperUserAccess(await this.engine(flags), name);
+    return { ...access, ...(chroot !== null && { chroot }) };
   }
 
   async #ensembleAccess(flags: Flags, selection: TargetSelection, name: string): Promise<Access> {
     const { readAccess } = await import('../../cluster/index.js');
     const engine = await this.engine(flags);
-    let explicit: TlsOptions | undefined;
-    const access = await readAccess(engine, name, async () => (explicit = await this.#readTls(flags, selection)));
-    const hasOwnKeys = access.tls !== undefined && explicit === undefined;
+    let explicitTls: TlsOptions | undefined;
+    const access = await readAccess(engine, name, async () => {
+      explicitTls = await this.#readTls(flags, selection);
+      return explicitTls;
+    });
+    const hasOwnKeys = access.tls !== undefined && explicitTls === undefined;
     return hasOwnKeys ? withRenewedKeys(access, () => readAccess(engine, name)) : access;
   }
 

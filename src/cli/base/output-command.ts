@@ -109,7 +109,8 @@ export abstract class OutputCommand extends Command {
   protected print(lines: string | readonly string[]): void {
     if (this.jsonEnabled() || lines.length === 0) return;
     this.closeProgress();
-    this.context.stdout.write(`${(typeof lines === 'string' ? [lines] : lines).map(asLine).join('\n')}\n`);
+    const texts = typeof lines === 'string' ? [lines] : lines;
+    this.context.stdout.write(`${texts.map(asLine).join('\n')}\n`);
   }
 
   /**
@@ -169,9 +170,8 @@ export abstract class OutputCommand extends Command {
     documents: readonly Part[],
     line: (part: Part) => string,
   ): Promise<boolean> {
-    return this.#write(
-      documents.map((part) => `${this.jsonEnabled() ? formatJson(part) : asLine(line(part))}\n`).join(''),
-    );
+    const format = (part: Part): string => (this.jsonEnabled() ? formatJson(part) : asLine(line(part)));
+    return this.#write(documents.map((part) => `${format(part)}\n`).join(''));
   }
 
   /** Writes lines of a streamed result, at the speed of the reader. Returns false once the reader has closed stdout. */
@@ -191,9 +191,8 @@ export abstract class OutputCommand extends Command {
   /** Writes to stdout and waits for the reader. If a signal arrives meanwhile, rejects with the signal's reason. */
   async #write(data: string | Uint8Array): Promise<boolean> {
     const pendingWrite = writeAndWait(this.context.stdout, data);
-    const wasWritten = await (this.#interruption
-      ? unlessAborted(pendingWrite, this.#interruption.signal)
-      : pendingWrite);
+    const signal = this.#interruption?.signal;
+    const wasWritten = await (signal ? unlessAborted(pendingWrite, signal) : pendingWrite);
     if (!wasWritten) this.#readerGone.abort();
     return wasWritten;
   }

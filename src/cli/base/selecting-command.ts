@@ -10,6 +10,7 @@ import { ZkdCommand } from './base-command.js';
 import { engineChoice, engineFlags, type EngineFlagValues } from '../flags/engine.js';
 import { sessionFlags, type SessionFlagValues } from '../flags/session.js';
 import { promptChoice } from '../terminal/prompt.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export type Flags = SessionFlagValues &
   EngineFlagValues & { readonly 'read-only'?: boolean; readonly 'super-user'?: boolean };
@@ -40,7 +41,8 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   /** Selects one side and sets the target's name. Returns the side's ensemble, or undefined for a connection string. */
   protected async selectTarget(flags: Flags, named: TargetSelection): Promise<string | undefined> {
     const name = await this.#clusterOf(flags, named);
-    this.#nameSide(named, name === undefined ? await this.#describeServers(named) : `ensemble "${name}"`);
+    const description = name === undefined ? await this.#describeServers(named) : `ensemble "${name}"`;
+    this.#nameSide(named, description);
     return name;
   }
 
@@ -110,14 +112,14 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     const { readAccess } = await import('../../cluster/index.js');
     const access = await this.engine(flags)
       .then((engine) => readAccess(engine, cluster))
-      .catch(() => undefined);
+      .catch(ignoreError('The connection string works without the ensemble'));
     return access && sharesServer(access.servers, connect.servers) ? cluster : undefined;
   }
 
   /** Returns the ensemble that the flags select by name or by address, or undefined if it is not on this engine. */
   protected async identifyCluster(flags: Flags): Promise<string | undefined> {
-    const named = await this.selectedCluster(flags);
-    if (named !== undefined || !flags.connect) return named;
+    const selected = await this.selectedCluster(flags);
+    if (selected !== undefined || !flags.connect) return selected;
     const { findAddressOwners } = await import('../../cluster/index.js');
     const owners = await findAddressOwners(await this.engine(flags), flags.connect.servers);
     return owners.length === 1 ? owners[0]?.name : undefined;
@@ -133,35 +135,41 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
    * variables are set, the connection string wins, because it also works without an engine.
    */
   async #clusterOf(flags: Flags, named: TargetSelection): Promise<string | undefined> {
-    const { connect, cluster, names } = named;
-    const isConnectTyped = this.isExplicit(names[0]);
-    const isClusterTyped = this.isExplicit(names[1]);
-    if (isConnectTyped && isClusterTyped) {
-      throw new ZkdError('usage', `Two ensembles are named: give --${names[0]} or --${names[1]}, not both`);
+    const { connect, cluster } = named;
+    const [connectFlag, clusterFlag] = named.names;
+    const isConnectExplicit = this.isExplicit(connectFlag);
+    const isClusterExplicit = this.isExplicit(clusterFlag);
+    if (isConnectExplicit && isClusterExplicit) {
+      throw new ZkdError('usage', `Two ensembles are named: give --${connectFlag} or --${clusterFlag}, not both`);
     }
-    if (connect !== undefined && !isClusterTyped) {
-      if (cluster !== undefined && !isConnectTyped && !this.#comparisons.has(names[0]))
-        this.#comparisons.set(names[0], this.#compareVariables(flags, connect, cluster, named));
-      await this.#comparisons.get(names[0]);
+    if (connect !== undefined && !isClusterExplicit) {
+      if (cluster !== undefined && !isConnectExplicit && !this.#comparisons.has(connectFlag))
+        this.#comparisons.set(connectFlag, this.#compareVariables(flags, connect, cluster, named));
+      await this.#comparisons.get(connectFlag);
       return undefined;
     }
+    // Remember the choice, so that the user is not prompted again when the session is reopened.
+    const name = this.#chosenClusters.get(clusterFlag) ?? (await this.#chooseCluster(flags, named));
+    this.#chosenClusters.set(clusterFlag, name);
+    this.setImpliedTarget(clusterFlag, name);
+    return name;
+  }
+
+  /** Returns the named ensemble, or else the only one, or else the one that the user picks at a prompt. */
+  async #chooseCluster(flags: Flags, { cluster, names: [connectFlag, clusterFlag] }: TargetSelection): Promise<string> {
     const { selectCluster } = await import('../../cluster/index.js');
-    // Remember the answer, so that the user is not asked again when the session is reopened.
-    const name =
-      this.#chosenClusters.get(names[1]) ??
-      (await selectCluster(() => this.engine(flags), {
+    try {
+      return await selectCluster(() => this.engine(flags), {
         argument: undefined,
         flag: cluster,
-        isFlagExplicit: isClusterTyped,
-        prompt: this.terminal.interactive ? (all) => promptChoice('Which ensemble?', all) : undefined,
+        isFlagExplicit: this.isExplicit(clusterFlag),
+        prompt: this.terminal.interactive ? (names) => promptChoice('Which ensemble?', names) : undefined,
         requiresExplicitName: false,
-      }).catch((error: unknown) => {
-        if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
-        // None was named and none was found: it may run elsewhere.
-        throw error.suggesting([...error.suggestions, `--${names[0]} HOST:PORT`]);
-      }));
-    this.#chosenClusters.set(names[1], name);
-    this.setImpliedTarget(names[1], name);
-    return name;
+      });
+    } catch (error) {
+      if (cluster !== undefined || !(error instanceof ZkdError) || error.code === 'interrupted') throw error;
+      // No ensemble was named or found, so the user's ZooKeeper may run elsewhere.
+      throw error.suggesting([...error.suggestions, `--${connectFlag} HOST:PORT`]);
+    }
   }
 }

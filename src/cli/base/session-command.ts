@@ -24,6 +24,7 @@ import type { EngineFlagValues } from '../flags/engine.js';
 import { adminUrlsOf, rewordForOtherSide, type OtherSideFlagValues } from '../flags/session.js';
 import { AccessingCommand } from './accessing-command.js';
 import { firstSide, type Flags, type TargetSelection } from './selecting-command.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 export abstract class SessionCommand<Result extends object> extends AccessingCommand<Result> {
   protected readonly sessions = new OpenSessions();
@@ -141,7 +142,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
         return session;
       } catch (error) {
         const cause = messageOf(error);
-        if (hasConnected && cause !== reported && !this.interruption().aborted) this.#reportOutage((reported = cause));
+        if (hasConnected && cause !== reported && !this.interruption().aborted) {
+          reported = cause;
+          this.#reportOutage(cause);
+        }
         throw error;
       }
     };
@@ -171,7 +175,8 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   /** Rejects ZKD_EPHEMERAL if the ensemble is ephemeral, because it was then most likely set for `cluster up`. */
   async #rejectEnsembleVariable(flags: Flags): Promise<void> {
     const { servers } = await this.connection(flags);
-    const ephemeral = (await this.ownersOf(flags, servers)).find(({ isEphemeral }) => isEphemeral);
+    const owners = await this.ownersOf(flags, servers);
+    const ephemeral = owners.find(({ isEphemeral }) => isEphemeral);
     if (ephemeral) throw ambiguousEphemeralError(ephemeral.name);
   }
 
@@ -231,7 +236,10 @@ export abstract class SessionCommand<Result extends object> extends AccessingCom
   }
 
   override async catch(error: Error): Promise<void> {
-    return super.catch(await this.#explain(error).catch(() => error));
+    const explained = await this.#explain(error).catch(
+      ignoreError('The original error can be reported without an explanation', { fallback: error }),
+    );
+    return super.catch(explained);
   }
 
   async #explain(error: Error): Promise<Error> {

@@ -112,20 +112,7 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       if (this.mode === 'run' && flags[flag])
         throw new ZkdError('usage', `--${flag} is for an ensemble that exists: give it to cluster up`);
     const file = flags.file === undefined ? { settings: {} } : await readSpecFile(flags.file);
-    const selectedName = explicitName({
-      argument: args.name,
-      flag: flags.cluster,
-      isFlagExplicit: this.isExplicit('cluster'),
-    });
-    const typed = args.name ?? (this.isExplicit('cluster') ? flags.cluster : undefined);
-    if (typed !== undefined && file.name !== undefined && typed !== file.name) {
-      throw new ZkdError('usage', `Two ensembles are named: "${typed}" and "${file.name}" in ${flags.file}`);
-    }
-    const name = selectedName ?? file.name ?? defaultName;
-    if (file.name !== undefined && file.name !== name)
-      this.printWarning(
-        `ZKD_CLUSTER selects ensemble "${name}", so the name "${file.name}" in ${flags.file} is ignored`,
-      );
+    const name = this.#chooseName({ args, flags }, file.name) ?? defaultName;
     this.setImpliedTarget('cluster', name);
     this.setTargetName(`ensemble "${name}"`);
     const explicitSettings = mergeExplicitSettings(flags, file.settings);
@@ -146,6 +133,25 @@ export abstract class UpCommand extends ClusterCommand<UpResult> {
       rebuild: flags.rebuild,
       replaceHost: flags['replace-host'],
     };
+  }
+
+  /** Returns the name from the command line, from ZKD_CLUSTER or from the settings file, in this order. */
+  #chooseName({ args, flags }: UpInput, nameInFile: string | undefined): string | undefined {
+    const isFlagExplicit = this.isExplicit('cluster');
+    const name = explicitName({ argument: args.name, flag: flags.cluster, isFlagExplicit }) ?? nameInFile;
+    if (nameInFile === undefined) return name;
+    const nameOnCommandLine = args.name ?? (isFlagExplicit ? flags.cluster : undefined);
+    if (nameOnCommandLine !== undefined && nameOnCommandLine !== nameInFile) {
+      throw new ZkdError(
+        'usage',
+        `Two ensembles are named: "${nameOnCommandLine}" and "${nameInFile}" in ${flags.file}`,
+      );
+    }
+    if (name !== nameInFile)
+      this.printWarning(
+        `ZKD_CLUSTER selects ensemble "${name}", so the name "${nameInFile}" in ${flags.file} is ignored`,
+      );
+    return name;
   }
 
   protected printResult({ name, explicitSettings }: UpRequest, { cluster, changed, plan, outages }: UpResult): void {

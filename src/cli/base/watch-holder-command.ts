@@ -7,19 +7,19 @@ import { describeContender } from '../render/contender.js';
 import { SessionCommand } from './session-command.js';
 import type { Streamed } from './output-command.js';
 
+interface HolderTopic {
+  readonly topic: 'lock' | 'election';
+  /** The word to print for each type of event. */
+  readonly labels: { readonly acquired: string; readonly released: string };
+}
+
 export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
   protected override isStream = true;
 
   protected async watch(
     flags: SessionFlagValues & EngineFlagValues,
     path: string,
-    {
-      topic,
-      labels,
-    }: {
-      readonly topic: 'lock' | 'election';
-      readonly labels: { readonly acquired: string; readonly released: string };
-    },
+    { topic, labels }: HolderTopic,
   ): Promise<Streamed> {
     const openLookup = async (): Promise<LookupContext> => {
       const isFirst = !this.sessions.hasConnected;
@@ -31,13 +31,11 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
     const onConnection = (isConnected: boolean): void =>
       this.printInfo(isConnected ? 'Connected again' : 'The session has ended; opening a new one');
     await this.stream(async (signal) => {
-      for await (const { type, time, holder } of (await loadInspection()).reportHolders(path, topic, {
-        openLookup,
-        signal,
-        onConnection,
-      }))
-        if (!(await this.writePart({ type, time, path, holder }, () => this.#formatLine(labels[type], time, holder))))
-          break;
+      const { reportHolders } = await loadInspection();
+      for await (const { type, time, holder } of reportHolders(path, topic, { openLookup, signal, onConnection })) {
+        const formatLine = (): string => this.#formatLine(labels[type], time, holder);
+        if (!(await this.writePart({ type, time, path, holder }, formatLine))) break;
+      }
     });
     return {};
   }
@@ -45,6 +43,7 @@ export abstract class WatchHolderCommand extends SessionCommand<Streamed> {
   #formatLine(label: string, time: string, holder: Contender): string {
     const style = this.style.stdout;
     const { session, mode } = holder;
-    return `${style.faint(time)} ${label} ${describeContender(holder)}${style.faint(`  ${mode}, ${session ?? 'no session'}`)}`;
+    const details = style.faint(`  ${mode}, ${session ?? 'no session'}`);
+    return `${style.faint(time)} ${label} ${describeContender(holder)}${details}`;
   }
 }

@@ -35,46 +35,38 @@ const VERSION: Candidate = { value: '--version', description: 'Print the version
 
 /** Returns what can complete the last of these words, which is the partial word at the cursor. */
 export function expectationAt(surface: Surface, words: readonly string[]): Expectation {
-  const prefix = words.slice(0, -1);
+  const previousWords = words.slice(0, -1);
   const partial = words.at(-1) ?? '';
-  const found = findCommand(surface, prefix);
-  if (!found)
-    return toExpectation(
-      partial.startsWith('-') ? globalFlags(prefix) : nextWords(surface, prefix),
-      '',
-      partial,
-      EMPTY_LINE,
-    );
-  const { command, rest } = found;
+  const match = findCommand(surface, previousWords);
+  if (!match) {
+    const source = partial.startsWith('-') ? globalFlags(previousWords) : nextWords(surface, previousWords);
+    return toExpectation(source, '', partial, EMPTY_LINE);
+  }
+  const { command, rest } = match;
   const line = parseLine(command, rest);
   if (line.isChild) return toExpectation(command.takesChild ? 'file' : [], '', partial, line);
   if (line.pending) return toExpectation(valuesOf(line.pending, line), '', partial, line);
   const equalsIndex = partial.startsWith('--') ? partial.indexOf('=') : -1;
   if (equalsIndex !== -1) {
     const { flag } = findFlag(command, partial);
-    const kind = flag?.type === 'option' ? valuesOf(flag, line) : [];
-    return toExpectation(kind, partial.slice(0, equalsIndex + 1), partial.slice(equalsIndex + 1), line);
+    const source = flag?.type === 'option' ? valuesOf(flag, line) : [];
+    return toExpectation(source, partial.slice(0, equalsIndex + 1), partial.slice(equalsIndex + 1), line);
   }
-  return toExpectation(
-    partial.startsWith('-') ? flagsOf(command, line) : argumentOf(surface, command, line),
-    '',
-    partial,
-    line,
-  );
+  const source = partial.startsWith('-') ? flagsOf(command, line) : argumentOf(surface, command, line);
+  return toExpectation(source, '', partial, line);
 }
 
-function toExpectation(kind: CandidateSource, prefix: string, partial: string, line: ParsedLine): Expectation {
-  return typeof kind === 'string'
-    ? { type: kind, prefix, partial, line }
-    : { type: 'words', words: kind, prefix, partial, line };
+function toExpectation(source: CandidateSource, prefix: string, partial: string, line: ParsedLine): Expectation {
+  if (typeof source === 'string') return { type: source, prefix, partial, line };
+  return { type: 'words', words: source, prefix, partial, line };
 }
 
-const globalFlags = (prefix: readonly string[]): readonly Candidate[] =>
-  prefix.length === 0 ? [HELP, VERSION] : [HELP];
+const globalFlags = (previousWords: readonly string[]): readonly Candidate[] =>
+  previousWords.length === 0 ? [HELP, VERSION] : [HELP];
 
 /** Returns the topics and commands that can follow these words. */
-function nextWords(surface: Surface, prefix: readonly string[]): readonly Candidate[] {
-  const topic = prefix.map((word) => `${word}:`).join('');
+function nextWords(surface: Surface, previousWords: readonly string[]): readonly Candidate[] {
+  const topic = previousWords.map((word) => `${word}:`).join('');
   const next = new Map<string, string>();
   for (const { id, hidden, summary = '' } of surface.commands) {
     if (hidden || !id.startsWith(topic)) continue;
@@ -110,9 +102,8 @@ function valuesOf({ name, options, helpValue }: SurfaceFlag, line: ParsedLine): 
   if (name === 'file' || help.includes('FILE')) return 'file';
   if (help.includes('DIR')) return 'folder';
   const usedValues = line.flags.get(name) ?? [];
-  return toCandidates(options ?? help.filter((word) => /^[a-z][a-z-]*$/.test(word))).filter(
-    ({ value }) => !usedValues.includes(value),
-  );
+  const values = options ?? help.filter((word) => /^[a-z][a-z-]*$/.test(word));
+  return toCandidates(values.filter((value) => !usedValues.includes(value)));
 }
 
 const toCandidates = (values: readonly string[]): readonly Candidate[] =>

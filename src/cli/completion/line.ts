@@ -73,8 +73,9 @@ export function parseLine(command: SurfaceCommand, words: readonly string[]): Pa
   const flags = new Map<string, string[]>();
   const addFlag = (name: string, ...values: string[]): void =>
     void flags.set(name, [...(flags.get(name) ?? []), ...values]);
-  for (let index = 0; index < words.length; index += 1) {
-    const word = words[index] ?? '';
+  const remaining = [...words];
+  while (remaining.length > 0) {
+    const word = remaining.shift() ?? '';
     if (word === '--') return { args, flags, pending: undefined, isChild: true };
     if (!word.startsWith('-') || word === '-') {
       args.push(word);
@@ -84,7 +85,7 @@ export function parseLine(command: SurfaceCommand, words: readonly string[]): Pa
     if (!flag) continue;
     if (flag.type === 'boolean') addFlag(flag.name);
     else if (value !== undefined) addFlag(flag.name, value);
-    else if (index + 1 < words.length) addFlag(flag.name, words[(index += 1)] ?? '');
+    else if (remaining.length > 0) addFlag(flag.name, remaining.shift() ?? '');
     else return { args, flags, pending: flag, isChild: false };
   }
   return { args, flags, pending: undefined, isChild: false };

@@ -140,10 +140,9 @@ export async function readCertificate(flags: {
   readonly 'certificate-key'?: string | undefined;
 }): Promise<Certificate | null | undefined> {
   const { certificate: path, 'certificate-key': keyPath } = flags;
-  if (path === undefined || path === 'none') return path && null;
-  const file = { path, text: await readTextFile('The certificate', path) };
-  return parseCertificate(
-    file,
-    keyPath === undefined ? file : { path: keyPath, text: await readTextFile('The private key', keyPath) },
-  );
+  if (path === undefined) return undefined;
+  if (path === 'none') return null;
+  const certificateFile = { path, text: await readTextFile('The certificate', path) };
+  if (keyPath === undefined) return parseCertificate(certificateFile, certificateFile);
+  return parseCertificate(certificateFile, { path: keyPath, text: await readTextFile('The private key', keyPath) });
 }

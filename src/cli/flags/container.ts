@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import { custom, option, string } from '@oclif/core/flags';
 import type { ContainerSpec, HealthCheck, PortBinding, VolumeMount } from '../../engine/index.js';
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 import type { ContainerSettings } from '../../registry/index.js';
 import { parseBytes, parseDecimal, parseWholeNumber } from '../../runtime/text/quantities.js';
 import { decodeLines, splitLines } from '../../runtime/text/decode-text.js';
@@ -178,7 +178,7 @@ function parseVariables(entries: readonly string[], processEnv: NodeJS.ProcessEn
   return Object.fromEntries(
     entries.map((entry) => {
       const [name, value] = splitKeyValue(entry, 'Variable', 'NAME=VALUE or NAME');
-      if (/\s/.test(name)) throw wrong('Variable', name, 'a name without spaces');
+      if (/\s/.test(name)) throw invalidValue('Variable', name, 'a name without spaces');
       if (value !== undefined) return [name, value];
       const inherited = processEnv[name];
       if (inherited === undefined)
@@ -202,10 +202,6 @@ function splitKeyValue(entry: string, subject: string, expected: string): [strin
   return equalsIndex === -1 ? [entry, undefined] : [entry.slice(0, equalsIndex), entry.slice(equalsIndex + 1)];
 }
 
-function wrong(subject: string, input: string, expected: string): ZkdError {
-  return new ZkdError('usage', `${subject} ${JSON.stringify(input)} is not valid: use ${expected}`);
-}
-
 const PUBLISH_SYNTAX = 'PORT, HOST:PORT or ADDRESS:HOST:PORT, such as 8080:80';
 
 /** The port forms that `docker run --publish` accepts and zkd does not, each with what to use instead. */
@@ -217,14 +213,14 @@ const UNSUPPORTED_PORTS: readonly (readonly [RegExp, string])[] = [
 
 function parsePublish(input: string): PortBinding {
   const unsupported = UNSUPPORTED_PORTS.find(([pattern]) => pattern.test(input));
-  if (unsupported) throw wrong('Published port', input, unsupported[1]);
+  if (unsupported) throw invalidValue('Published port', input, unsupported[1]);
   const parts = input.replace(/\/tcp$/, '').split(':');
   const [port = '', host = '', address = '127.0.0.1', ...rest] = parts.reverse();
   if (rest.length > 0 || !isIPv4(address))
-    throw wrong('Published port', input, `${PUBLISH_SYNTAX}; ADDRESS must be an IPv4 address`);
+    throw invalidValue('Published port', input, `${PUBLISH_SYNTAX}; ADDRESS must be an IPv4 address`);
   const isEmptyHost = parts.length === 3 && host === '';
   if (!isPort(port) || !(isPort(host) || isEmptyHost || parts.length === 1))
-    throw wrong('Published port', input, PUBLISH_SYNTAX);
+    throw invalidValue('Published port', input, PUBLISH_SYNTAX);
   return { containerPort: Number(port), hostAddress: address, hostPort: Number(host) };
 }
 
@@ -234,7 +230,7 @@ function parseVolume(input: string): VolumeMount {
   const [, source = '', target = '', mode] = /^([^:]+):(\/[^:]*)(?::(ro|rw))?$/.exec(input) ?? [];
   const isPath = source.startsWith('/');
   if (target === '' || target === '/' || !(isPath || /^[a-zA-Z0-9][\w.-]+$/.test(source))) {
-    throw wrong(
+    throw invalidValue(
       'Volume',
       input,
       "NAME:/TARGET or /PATH:/TARGET, and :ro at the end for read-only access; the path on the engine's host must be absolute",
@@ -255,7 +251,7 @@ function parseHealthCheck(flags: ContainerFlagValues): HealthCheck | undefined {
 }
 
 function parseTest(command: string): NonNullable<ContainerSpec['healthCheck']>['test'] {
-  if (command.trim() === '') throw wrong('Health check', command, 'a command');
+  if (command.trim() === '') throw invalidValue('Health check', command, 'a command');
   if (!command.startsWith('[')) return ['CMD-SHELL', command];
   try {
     const entries: unknown = JSON.parse(command);
@@ -264,5 +260,5 @@ function parseTest(command: string): NonNullable<ContainerSpec['healthCheck']>['
   } catch {
     // The error is thrown below.
   }
-  throw wrong('Health check', command, 'a command for a shell, or a JSON list of words');
+  throw invalidValue('Health check', command, 'a command for a shell, or a JSON list of words');
 }

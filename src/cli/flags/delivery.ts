@@ -11,7 +11,7 @@ import {
   type NamedTarget,
   type TargetSelector,
 } from '../../configuration/index.js';
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 import { parseSignal } from './hold.js';
 import { parseMode } from './out-file.js';
 import { repeatedValues } from './repeated.js';
@@ -118,10 +118,10 @@ export function desiredTargetsOf({ target, service, path }: DeliveryFlagValues):
 
 export function deliveryRulesOf(flags: DeliveryFlagValues): Omit<DeliveryRules, 'by'> {
   const { mode, owner, 'health-timeout': timeoutMs, 'max-unavailable': maxUnavailable = { count: 1 } } = flags;
-  return { after: afterOf(flags), owner: { mode, ...owner }, timeoutMs, maxUnavailable };
+  return { after: afterDeliveryOf(flags), owner: { mode, ...owner }, timeoutMs, maxUnavailable };
 }
 
-function afterOf({ signal, exec, restart }: DeliveryFlagValues): AfterDelivery {
+function afterDeliveryOf({ signal, exec, restart }: DeliveryFlagValues): AfterDelivery {
   if (signal !== undefined) return { kind: 'signal', signal: signal.replace(/^SIG/, '') };
   if (exec !== undefined) return { kind: 'command', line: exec };
   return { kind: restart ? 'restart' : 'nothing' };
@@ -131,8 +131,5 @@ function afterOf({ signal, exec, restart }: DeliveryFlagValues): AfterDelivery {
 function parseOwner(input: string): { readonly uid: number; readonly gid: number } {
   const [, uid, gid = uid] = /^(\d{1,9})(?::(\d{1,9}))?$/.exec(input) ?? [];
   if (uid !== undefined) return { uid: Number(uid), gid: Number(gid) };
-  throw new ZkdError(
-    'usage',
-    `Owner ${JSON.stringify(input)} is not valid: use numeric IDs such as 1000:1000, because the container has its own user names`,
-  );
+  throw invalidValue('Owner', input, 'numeric IDs such as 1000:1000, because the container has its own user names');
 }

@@ -17,12 +17,10 @@ export function dropExcludedVariables<Flags extends Readonly<Record<string, Flag
   argv: readonly string[],
 ): Flags {
   const explicitNames = Object.keys(flags).filter((name) => isExplicit(argv, name, flags[name]?.char));
+  const areExclusive = (a: string, b: string): boolean =>
+    Boolean(flags[a]?.exclusive?.includes(b) || flags[b]?.exclusive?.includes(a));
   const isExcluded = (name: string): boolean =>
-    !explicitNames.includes(name) &&
-    explicitNames.some(
-      (explicitName) =>
-        flags[name]?.exclusive?.includes(explicitName) || flags[explicitName]?.exclusive?.includes(name),
-    );
+    !explicitNames.includes(name) && explicitNames.some((explicitName) => areExclusive(name, explicitName));
   return Object.fromEntries(
     Object.entries(flags).map(([name, flag]) => [name, isExcluded(name) ? { ...flag, env: undefined } : flag]),
   ) as Flags;

@@ -1,20 +1,16 @@
 /** Flags that select members of an ensemble. */
 import { custom } from '@oclif/core/flags';
 import { parseContainerName } from '../../cluster/index.js';
-import { ZkdError } from '../../errors.js';
 import { parseWholeNumber } from '../../runtime/text/quantities.js';
+import { invalidValue } from '../../errors.js';
 
 /** Parses the id of a member. For the name of a member's container, the error suggests the id. */
 async function parseMember(input: string, _context: unknown, flag: { readonly name: string }): Promise<number> {
   const member = parseContainerName(input);
   if (!member) return parseWholeNumber(input, 'Member', 1, 255);
-  throw new ZkdError(
-    'usage',
-    `Member "${input}" is not valid: use the id of the member, not the name of its container`,
-    {
-      suggestions: [`Use --${flag.name} ${member.id} with ensemble "${member.cluster}"`],
-    },
-  );
+  throw invalidValue('Member', input, 'the id of the member, not the name of its container', {
+    suggestions: [`Use --${flag.name} ${member.id} with ensemble "${member.cluster}"`],
+  });
 }
 
 /** Selects any number of members. Without the flag, all are selected. */

@@ -7,7 +7,7 @@ import {
   sendReloadSignal,
   type OutputFile,
 } from '../../configuration/index.js';
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 import { parseSignal } from './hold.js';
 
 export const outFileFlags = {
@@ -74,8 +74,5 @@ export async function filePlacementOf(
 /** Parses octal permissions; throws `usage` for anything else. */
 export function parseMode(input: string): number {
   if (/^[0-7]{3,4}$/.test(input)) return Number.parseInt(input, 8);
-  throw new ZkdError(
-    'usage',
-    `Mode ${JSON.stringify(input)} is not valid: use three or four octal digits, such as 0640`,
-  );
+  throw invalidValue('Mode', input, 'three or four octal digits, such as 0640');
 }

@@ -1,7 +1,7 @@
 /** Flags for the path of the registry in ZooKeeper, and for the data that is registered for a container. */
 import { string as stringArg } from '@oclif/core/args';
 import { custom, option, string } from '@oclif/core/flags';
-import { ZkdError } from '../../errors.js';
+import { invalidValue, ZkdError } from '../../errors.js';
 import { ADVERTISE_MODES, DEFAULT_ROOT, PAYLOADS } from '../../registry/index.js';
 import { checkPath } from '../../zookeeper/index.js';
 import { repeatedValues } from './repeated.js';
@@ -42,10 +42,8 @@ const tagFlag = {
 function parseRoot(input: string): string {
   const [, top] = checkPath(input).split('/');
   if (top !== 'zkd' && top !== 'zookeeper') return input;
-  throw new ZkdError(
-    'usage',
-    `Services cannot be stored in "${input}": ${top === 'zkd' ? 'zkd' : 'ZooKeeper'} keeps its own data there`,
-  );
+  const owner = top === 'zkd' ? 'zkd' : 'ZooKeeper';
+  throw new ZkdError('usage', `Services cannot be stored in "${input}": ${owner} keeps its own data there`);
 }
 
 /** Flags that select the registered address. */
@@ -118,7 +116,7 @@ export function instanceDetailsOf({ tag, metadata }: InstanceDetailFlagValues): 
 
 function parseHost(input: string): string {
   if (/^[\w.:-]+$/.test(input)) return input;
-  throw new ZkdError('usage', `Address ${JSON.stringify(input)} is not valid: use a host name or an IP address`);
+  throw invalidValue('Address', input, 'a host name or an IP address');
 }
 
 function parseTag(input: string): string {
@@ -128,15 +126,13 @@ function parseTag(input: string): string {
 
 function parsePort(input: string): number {
   const port = Number(input);
-  if (!/^\d+$/.test(input) || port < 1 || port > 65_535)
-    throw new ZkdError('usage', `Port ${JSON.stringify(input)} is not valid: use a number from 1 to 65535`);
+  if (!/^\d+$/.test(input) || port < 1 || port > 65_535) throw invalidValue('Port', input, 'a number from 1 to 65535');
   return port;
 }
 
 function parseWeight(input: string): number {
   const weight = Number(input);
-  if (!/^\d+(\.\d+)?$/.test(input))
-    throw new ZkdError('usage', `Weight ${JSON.stringify(input)} is not valid: use 0 or a positive number`);
+  if (!/^\d+(\.\d+)?$/.test(input)) throw invalidValue('Weight', input, '0 or a positive number');
   return weight;
 }
 
@@ -144,7 +140,7 @@ function parseMetadata(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     pairs.map((pair) => {
       const equalsIndex = pair.indexOf('=');
-      if (equalsIndex < 1) throw new ZkdError('usage', `Metadata ${JSON.stringify(pair)} is not valid: use KEY=VALUE`);
+      if (equalsIndex < 1) throw invalidValue('Metadata', pair, 'KEY=VALUE');
       return [pair.slice(0, equalsIndex), pair.slice(equalsIndex + 1)];
     }),
   );

@@ -48,9 +48,9 @@ export function mergeExplicitSettings(
   const entries = SETTING_KEYS.flatMap((key) => {
     const { flag, parse, isRepeated } = SETTINGS[key];
     const value = flags[flag];
-    return value === undefined
-      ? []
-      : [[key, isRepeated ? parse(repeatedValues(value as string).join('\n')) : value] as const];
+    if (value === undefined) return [];
+    const setting = isRepeated ? parse(repeatedValues(value as string).join('\n')) : value;
+    return [[key, setting] as const];
   });
   const explicit: ExplicitSettings = Object.fromEntries(entries);
   return { ...file, ...explicit, ...(explicit.set && { set: { ...file.set, ...explicit.set } }) };

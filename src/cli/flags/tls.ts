@@ -79,5 +79,7 @@ export async function readTls(
       ? Buffer.from(env[variableOf(`${prefix}-passphrase`)] ?? '')
       : await readFileAtMost(file, { label: 'The passphrase', maxKilobytes: 64 });
   const passphrases = decodeLines(bytes, `File ${JSON.stringify(file)}`).filter(Boolean);
-  return { ...(await (await loadTlsFiles()).readTlsFiles({ ca, cert, key, passphrases, prefix })), serverName };
+  const { readTlsFiles } = await loadTlsFiles();
+  const options = await readTlsFiles({ ca, cert, key, passphrases, prefix });
+  return { ...options, serverName };
 }

@@ -31,7 +31,8 @@ function isForOtherCommand({ type, env, options }: Flag, topic: string, value: s
     case 'ZKD_WAIT':
       return type === 'boolean' && !isYesOrNo && isDuration(value);
     case 'ZKD_MODE':
-      return options ? !options.includes(value) && (MODES.includes(value) || isFileMode(value)) : MODES.includes(value);
+      if (!options) return MODES.includes(value);
+      return !options.includes(value) && (MODES.includes(value) || isFileMode(value));
     case 'ZKD_FORMAT':
       return options !== undefined && !options.includes(value) && FORMATS.includes(value);
     case 'ZKD_CHECK':

@@ -1,8 +1,8 @@
 /** Flags for timeouts and intervals. */
 import { boolean } from '@oclif/core/flags';
-import { ZkdError } from '../../errors.js';
 import { parseDurationMs } from '../../runtime/text/quantities.js';
 import { durationFlag } from './duration.js';
+import { invalidValue } from '../../errors.js';
 
 /** Defines `--timeout`, whose value is in milliseconds. The default differs by command. */
 export const timeoutFlag = (options: { readonly default: string }) => ({
@@ -36,8 +36,7 @@ export const intervalFlag = (options: { readonly default: string; readonly meani
     default: options.default,
     parse: (input) => {
       const intervalMs = parseDurationMs(input, 'Interval');
-      if (intervalMs < MIN_INTERVAL_MS)
-        throw new ZkdError('usage', `Interval "${input}" is not valid: use 100ms or more`);
+      if (intervalMs < MIN_INTERVAL_MS) throw invalidValue('Interval', input, '100ms or more');
       return intervalMs;
     },
   }),

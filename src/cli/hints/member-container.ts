@@ -4,13 +4,15 @@ import type { Engine } from '../../engine/index.js';
 import { ZkdError } from '../../errors.js';
 import { cmd, type Suggestion } from '../../runtime/text/suggestion.js';
 import type { FailedCommand } from './table.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Returns a more helpful error if the missing ensemble is really a member's container, otherwise `error` itself. */
 export async function explainContainerName(error: ZkdError, command: FailedCommand, engine: Engine): Promise<ZkdError> {
   const name = String(error.details['cluster']);
   if (error.message !== noSuchEnsemble(name).message) return error;
-  // The original error matters more than a failure of this lookup.
-  const member = await findMemberByContainer(engine, name).catch(() => undefined);
+  const member = await findMemberByContainer(engine, name).catch(
+    ignoreError('The original error can be reported without this hint'),
+  );
   if (!member) return error;
   const message = `${error.message}: that is the container of member ${member.id} of ensemble "${member.cluster}"`;
   return new ZkdError(error.code, message, { details: error.details, suggestions: [suggest(member, command)] });

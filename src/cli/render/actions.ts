@@ -6,7 +6,8 @@ import type { Style } from '../terminal/style.js';
 export function renderActions({ cluster, members }: ActionResult, verb: string, style: Style): string {
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const containers = changed.map(({ container }) => container).join(', ');
-  return `${style.strong(cluster)}: ${changed[0] ? `${changed[0].action} ${containers}` : `nothing to ${verb}`}`;
+  const outcome = changed[0] ? `${changed[0].action} ${containers}` : `nothing to ${verb}`;
+  return `${style.strong(cluster)}: ${outcome}`;
 }
 
 export function renderRemoval({ cluster, changed, members, volumes, dryRun }: RemovalResult): string {

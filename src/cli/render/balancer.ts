@@ -10,17 +10,20 @@ function colouredServers(balancer: BalancerSummary, style: Style): string {
   const { up, total } = balancer;
   const text = serversOf(balancer);
   if (up === null || total === null) return text;
-  return up === 0 ? style.bad(text) : up < total ? style.warning(text) : text;
+  if (up === 0) return style.bad(text);
+  return up < total ? style.warning(text) : text;
 }
 
 /** Returns the problems and warnings of a balancer, for the NOTE column. */
 function noteOf({ problem, up, total, held, certificate }: BalancerSummary, style: Style): string {
   if (problem !== null) return style.bad(problem);
-  const empty = total === 0 ? [style.warning('no server is registered')] : [];
-  const down = up === 0 && total !== 0 ? [style.bad('no server passes its health check')] : [];
+  const notes: string[] = [];
+  if (total === 0) notes.push(style.warning('no server is registered'));
+  else if (up === 0) notes.push(style.bad('no server passes its health check'));
   const expiry = certificate && expiryWarning(certificate);
-  const warnings = [...(expiry ? [expiry] : []), ...(held > 0 ? [`${held} held, registered no more`] : [])];
-  return [...empty, ...down, ...warnings.map((text) => style.warning(text))].join(', ');
+  if (expiry) notes.push(style.warning(expiry));
+  if (held > 0) notes.push(style.warning(`${held} held, registered no more`));
+  return notes.join(', ');
 }
 
 export const balancerList = (style: Style): ListView<BalancerSummary> => ({

@@ -9,15 +9,16 @@ const orDash = (value: string | number | null): string => (value === null ? '-' 
 
 const SECURITY_SUFFIXES = { plain: '', converting: ', not secure yet', secure: ', secure' };
 
+function colourClusterState(state: ClusterSummary['state'], style: Style): string {
+  if (state === 'running') return style.good(state);
+  return state === 'partial' ? style.warning(state) : state;
+}
+
 export const clusterList = (style: Style): ListView<ClusterSummary> => ({
   name: ({ name }) => name,
   columns: [
     { title: 'NAME', cell: ({ name }) => name },
-    {
-      title: 'STATE',
-      cell: ({ state }) =>
-        state === 'running' ? style.good(state) : state === 'partial' ? style.warning(state) : state,
-    },
+    { title: 'STATE', cell: ({ state }) => colourClusterState(state, style) },
     { title: 'SIZE', dropOrder: 3, cell: ({ size }) => String(size) },
     { title: 'RUNNING', dropOrder: 2, cell: ({ running }) => String(running) },
     { title: 'IMAGE', dropOrder: 1, cell: ({ image }) => image },
@@ -63,36 +64,37 @@ const statusColumns = (style: Style): Column<Member>[] => [
 ];
 
 /** Formats the status: a heading, the members as ZooKeeper reports them, and one line for each problem. */
-export function renderStatus(
-  { cluster, healthy, causes, warnings = [] }: StatusResult<string>,
-  layout: TableLayout,
-): string[] {
+export function renderStatus(status: StatusResult<string>, layout: TableLayout): string[] {
   const { style } = layout;
+  const table = renderTable(status.cluster.members, statusColumns(style), layout);
+  const problems = renderProblems(status, style);
+  return [renderStatusHeading(status, style), '', ...table, ...(problems.length > 0 ? ['', ...problems] : [])];
+}
+
+function renderStatusHeading({ cluster, healthy }: StatusResult<string>, style: Style): string {
   const health = healthy ? style.good('healthy') : style.bad('unhealthy');
-  // A member that gives no answer may be the leader.
-  const mayHaveLeader = cluster.members.some(({ inSync, serves }) => serves === null || inSync);
-  const leadership =
-    cluster.leader === null
-      ? mayHaveLeader
-        ? 'leader unknown'
-        : 'no leader'
-      : `leader ${cluster.leader}, epoch ${orDash(cluster.epoch)}`;
-  const table = renderTable(cluster.members, statusColumns(style), layout);
+  const security = SECURITY_SUFFIXES[cluster.security ?? 'plain'];
+  const image = cluster.image && `, ${cluster.image}`;
+  return `${style.strong(cluster.name)}: ${health}${security}, ${describeLeader(cluster)}${image}`;
+}
+
+function describeLeader({ leader, epoch, members }: Cluster): string {
+  if (leader !== null) return `leader ${leader}, epoch ${orDash(epoch)}`;
+  // A member that did not respond may be the leader.
+  const mayHaveLeader = members.some(({ inSync, serves }) => serves === null || inSync);
+  return mayHaveLeader ? 'leader unknown' : 'no leader';
+}
+
+function renderProblems({ cluster, causes, warnings = [] }: StatusResult<string>, style: Style): string[] {
   const unchecked = cluster.members.filter(({ inSync, error }) => inSync === null && error === null);
   const nameOf = (id: number): string =>
     cluster.members.find((member) => member.id === id && member.isBalancer)?.address ?? `member ${id}`;
-  const reasons = [
+  return [
     ...causes.map(({ member, cause }) => `${style.bad('✗')} ${nameOf(member)}: ${cause}`),
     ...unchecked.map(
       ({ id }) => `${style.warning('?')} member ${id} could not be checked: it is at its limit of connections`,
     ),
     ...warnings.map((text) => `${style.warning('!')} ${text}`),
-  ];
-  return [
-    `${style.strong(cluster.name)}: ${health}${SECURITY_SUFFIXES[cluster.security ?? 'plain']}, ${leadership}${cluster.image && `, ${cluster.image}`}`,
-    '',
-    ...table,
-    ...(reasons.length > 0 ? ['', ...reasons] : []),
   ];
 }
 

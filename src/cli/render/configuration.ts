@@ -4,6 +4,7 @@ import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { isPrintable } from './znode.js';
 import { changeLabel } from './change-colours.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 export const keyList: ListView<ConfigurationKey> = {
   name: ({ key }) => key,
@@ -31,10 +32,11 @@ export function renderDifference(difference: KeyDifference, isSecret: boolean, s
   const name = renderKey(difference, style);
   if (isSecret) return `${name}  ${style.faint('secret')}`;
   if (kind === 'changed') return `${name}  ${formatChange(before?.value ?? Buffer.alloc(0), after ?? Buffer.alloc(0))}`;
-  return `${name}  ${style.faint(formatValue(kind === 'missing' ? after : (before?.value ?? null)))}`;
+  const value = kind === 'missing' ? after : (before?.value ?? null);
+  return `${name}  ${style.faint(formatValue(value))}`;
 }
 
-export const formatKeyCount = (count: number): string => `${count} ${count === 1 ? 'key' : 'keys'}`;
+export const formatKeyCount = (count: number): string => formatCount(count, 'key');
 
 /** Formats what has happened to a key, or what would happen. */
 export const renderChangedKey = ({ key, action }: ChangedKey, isDryRun: boolean): string =>
@@ -62,8 +64,12 @@ function formatChange(before: Buffer, after: Buffer): string {
   let commonLength = 0;
   while (commonLength < oldText.length && oldText[commonLength] === newText[commonLength]) commonLength += 1;
   const from = Math.max(0, commonLength - MAX_VALUE_LENGTH / 3);
-  const excerpt = (text: string): string =>
-    `${from > 0 ? '...' : ''}${JSON.stringify(text.slice(from, from + MAX_VALUE_LENGTH))}${text.length > from + MAX_VALUE_LENGTH ? '...' : ''}`;
+  const to = from + MAX_VALUE_LENGTH;
+  const excerpt = (text: string): string => {
+    const leading = from > 0 ? '...' : '';
+    const trailing = text.length > to ? '...' : '';
+    return `${leading}${JSON.stringify(text.slice(from, to))}${trailing}`;
+  };
   return `${excerpt(oldText)} -> ${excerpt(newText)}  (${before.length} -> ${after.length} bytes)`;
 }
 

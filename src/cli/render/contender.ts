@@ -5,6 +5,7 @@ import { nodeName } from '../../zookeeper/index.js';
 import type { Style } from '../terminal/style.js';
 import { describeOwner } from './owner.js';
 import { formatAge } from './registration.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 /** Only the head of a long queue is shown. */
 const MAX_QUEUE_LINES = 50;
@@ -19,8 +20,9 @@ export function renderLock(
   { path, recipe, kind, held, capacity, holders, waiters, warnings }: LockState,
   style: Style,
 ): string[] {
-  const count = capacity === null ? '' : kind === 'semaphore' ? `, ${holders.length} of ${capacity}` : '';
-  const heading = `${style.strong(path)}  ${recipe}, ${held ? style.warning(`held${count}`) : style.good('free')}`;
+  const count = capacity !== null && kind === 'semaphore' ? `, ${holders.length} of ${capacity}` : '';
+  const state = held ? style.warning(`held${count}`) : style.good('free');
+  const heading = `${style.strong(path)}  ${recipe}, ${state}`;
   const lines = [
     ...holders.map((contender) => ({ mark: '●', contender })),
     ...waiters.map((contender) => ({ mark: `${contender.position}`, contender })),
@@ -30,7 +32,9 @@ export function renderLock(
 
 export function renderElection({ path, recipe, leader, candidates, warnings }: ElectionState, style: Style): string[] {
   const leaderName = leader && contenderName(leader);
-  const heading = `${style.strong(path)}  ${recipe}, ${leader ? style.good(`led${leaderName === null ? '' : ` by ${leaderName}`}`) : style.warning('nobody leads')}`;
+  const leadership = leaderName === null ? 'led' : `led by ${leaderName}`;
+  const state = leader ? style.good(leadership) : style.warning('nobody leads');
+  const heading = `${style.strong(path)}  ${recipe}, ${state}`;
   const lines = [
     ...(leader ? [{ mark: '●', contender: leader }] : []),
     ...candidates.map((contender) => ({ mark: contender.position === 0 ? '●' : `${contender.position}`, contender })),
@@ -64,25 +68,24 @@ function quotedName(contender: Contender, isFirst: boolean): string {
 }
 
 function queueLines(lines: readonly Line[], style: Style): string[] {
-  const shown = lines.slice(0, MAX_QUEUE_LINES);
-  const rows = shown.map(({ mark, contender }, index) => [
-    mark,
-    contender.mode === 'leader' && contender.position > 0 ? 'candidate' : contender.mode,
-    describeOwner(contender.owner) + quotedName(contender, index === 0),
-    formatAge(contender.ageMs),
-    describeWait(contender, lines),
-  ]);
-  const widths = [0, 1, 2, 3].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
-  const text = rows.map((row, index) => {
-    const cells = row.slice(0, 4).map((cell, column) => cell.padEnd(widths[column] ?? 0));
-    const contender = shown[index]?.contender;
-    const mark = contender?.position === 0 ? style.good(cells[0] ?? '') : style.faint(cells[0] ?? '');
-    const rest = [cells[1], cells[2], cells[3]].join('  ');
-    return `  ${mark}  ${rest}  ${style.faint([contender?.session ?? 'no session', row[4]].filter(Boolean).join(', '))}`.trimEnd();
+  const rows = lines.slice(0, MAX_QUEUE_LINES).map(({ mark, contender }, index) => ({
+    contender,
+    cells: [
+      mark,
+      contender.mode === 'leader' && contender.position > 0 ? 'candidate' : contender.mode,
+      describeOwner(contender.owner) + quotedName(contender, index === 0),
+      formatAge(contender.ageMs),
+    ],
+  }));
+  const widths = [0, 1, 2, 3].map((column) => Math.max(...rows.map(({ cells }) => cells[column]?.length ?? 0)));
+  const text = rows.map(({ contender, cells }) => {
+    const [mark = '', ...otherCells] = cells.map((cell, column) => cell.padEnd(widths[column] ?? 0));
+    const colouredMark = contender.position === 0 ? style.good(mark) : style.faint(mark);
+    const details = [contender.session ?? 'no session', describeWait(contender, lines)].filter(Boolean).join(', ');
+    return `  ${colouredMark}  ${otherCells.join('  ')}  ${style.faint(details)}`.trimEnd();
   });
-  return lines.length > MAX_QUEUE_LINES
-    ? [...text, style.faint(`  ... and ${lines.length - MAX_QUEUE_LINES} more`)]
-    : text;
+  const omittedCount = lines.length - rows.length;
+  return omittedCount > 0 ? [...text, style.faint(`  ... and ${omittedCount} more`)] : text;
 }
 
 /**
@@ -95,8 +98,8 @@ function describeWait({ waitsFor }: Contender, lines: readonly Line[]): string {
   if (first === undefined || last === undefined) return '';
   const markOf = (node: string): string =>
     lines.find(({ contender }) => contender.node === node)?.mark ?? nodeName(node).slice(-10);
-  if (markOf(first) === '●') return `waits for the holder${waitsFor.length > 1 ? 's' : ''}`;
-  return `waits for ${first === last ? markOf(first) : `${markOf(first)} to ${markOf(last)}`}`;
+  if (markOf(first) === '●') return `waits for the ${pluralize(waitsFor.length, 'holder')}`;
+  return first === last ? `waits for ${markOf(first)}` : `waits for ${markOf(first)} to ${markOf(last)}`;
 }
 
 const renderWarnings = (warnings: readonly string[], style: Style): string[] =>

@@ -39,7 +39,8 @@ function describeNotification(after: AfterDelivery): string {
 
 function noteOf({ inStep, problem, applied }: TargetStatus, style: Style): string {
   if (inStep) return '';
-  return problem !== null ? style.bad(problem) : style.warning(applied === null ? 'never delivered' : 'out of date');
+  if (problem !== null) return style.bad(problem);
+  return style.warning(applied === null ? 'never delivered' : 'out of date');
 }
 
 export const targetList = (style: Style, now: Date): ListView<TargetStatus> => ({

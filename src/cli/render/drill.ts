@@ -6,11 +6,13 @@ import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Style } from '../terminal/style.js';
 import type { TableLayout } from '../terminal/table.js';
 import { renderTable, type Column } from './list.js';
+import { pluralize } from '../../runtime/text/plural.js';
 
 export function renderFault({ cluster, fault, members, sessions, until }: FaultResult): string {
-  if (fault === 'expire') return `${cluster}: expired session${sessions.length > 1 ? 's' : ''} ${sessions.join(', ')}`;
-  const done = { kill: 'killed', pause: 'paused', isolate: 'isolated' }[fault];
-  return `${cluster}: ${done} ${formatMemberIds(members)}${until === null ? '' : ` until ${until}`}`;
+  if (fault === 'expire') return `${cluster}: expired ${pluralize(sessions.length, 'session')} ${sessions.join(', ')}`;
+  const verb = { kill: 'killed', pause: 'paused', isolate: 'isolated' }[fault];
+  const end = until === null ? '' : ` until ${until}`;
+  return `${cluster}: ${verb} ${formatMemberIds(members)}${end}`;
 }
 
 const duration = (ms: number | null): string => (ms === null ? '-' : formatDurationMs(ms));
@@ -45,19 +47,19 @@ export function renderDrill({ cluster, passed, scenarios }: DrillResult, layout:
     { title: 'RESULT', cell: ({ status }) => labels[status] },
   ];
   const writes = scenarios.reduce((sum, { acknowledged }) => sum + acknowledged, 0);
+  const outcome = passed ? `${labels.passed}, every member has all ${writes} acknowledged writes` : labels.failed;
   return [
     ...renderTable(scenarios, columns, layout),
     '',
     ...scenarios.flatMap(({ name, causes }) => causes.flatMap((cause) => `${name}: ${cause}`.split('\n'))),
-    `${style.strong(cluster)}: ${passed ? `${labels.passed}, every member has all ${writes} acknowledged writes` : labels.failed}`,
+    `${style.strong(cluster)}: ${outcome}`,
   ];
 }
 
-const escapeXml = (text: string): string =>
-  escapeLine(text.replace(/[<>&"\n]/g, (character) => `&#${character.charCodeAt(0)};`)).replace(
-    /[\ufffe\uffff]/g,
-    escapeCharacter,
-  );
+function escapeXml(text: string): string {
+  const withEntities = text.replace(/[<>&"\n]/g, (character) => `&#${character.charCodeAt(0)};`);
+  return escapeLine(withEntities).replace(/[\ufffe\uffff]/g, escapeCharacter);
+}
 
 /** Why a drill did not finish. */
 interface Unfinished {
@@ -118,6 +120,12 @@ export const TRACE_HEADER = `${'TIME (UTC)'.padEnd(23)}  ${'AFTER'.padStart(8)} 
 
 export function renderTraceEvent({ time, afterMs, member, kind, text }: TraceEvent, style: Style): string {
   const after = afterMs === null || kind === 'fault' ? '' : `${(afterMs / 1000).toFixed(2)} s`;
-  const event = kind === 'fault' ? style.bad(text) : kind === 'broadcast' ? style.good(text) : text;
-  return `${time.slice(0, 23).replace('T', ' ')}  ${after.padStart(8)}  ${style.tint(member - 1, String(member).padEnd(6))}  ${event}`;
+  const timestamp = time.slice(0, 23).replace('T', ' ');
+  const memberCell = style.tint(member - 1, String(member).padEnd(6));
+  return `${timestamp}  ${after.padStart(8)}  ${memberCell}  ${colourEvent(kind, text, style)}`;
+}
+
+function colourEvent(kind: TraceEvent['kind'], text: string, style: Style): string {
+  if (kind === 'fault') return style.bad(text);
+  return kind === 'broadcast' ? style.good(text) : text;
 }

@@ -29,14 +29,23 @@ export function historyDocument(entry: HistoryEntry, withData: boolean, owners: 
 const CAUSES = { transaction: 'in a transaction', 'session-end': 'with its session', expiry: 'expired' } as const;
 
 export function renderHistory(document: HistoryDocument, style: Style): string {
-  const { time, zxid, session, type, path, cause, kind, sizeBytes, acl, owner, data, base64, isNull } = document;
-  const details = [
-    isNull ? 'null data' : sizeBytes !== null && `${sizeBytes} bytes`,
-    kind !== 'persistent' && kind,
-    cause && CAUSES[cause],
-    session !== '0x0' && `session ${session}${owner ? ` of ${describeOwner(owner)}` : ''}`,
-    acl && (type === 'acl' || !isOpenAcl(acl)) && acl.map(formatAclEntry).join(),
-  ].filter(Boolean);
-  const value = base64 ? `  base64:${base64}` : data ? `  ${data}` : '';
-  return `${style.faint(time)} ${zxid} ${changeLabel(type, 7, style)} ${path}  ${style.faint(details.join(', '))}${value}`;
+  const { time, zxid, type, path } = document;
+  const details = style.faint(listDetails(document).join(', '));
+  return `${style.faint(time)} ${zxid} ${changeLabel(type, 7, style)} ${path}  ${details}${formatData(document)}`;
+}
+
+function listDetails({ session, type, cause, kind, sizeBytes, acl, owner, isNull }: HistoryDocument): string[] {
+  const details: string[] = [];
+  if (isNull) details.push('null data');
+  else if (sizeBytes !== null) details.push(`${sizeBytes} bytes`);
+  if (kind && kind !== 'persistent') details.push(kind);
+  if (cause) details.push(CAUSES[cause]);
+  if (session !== '0x0') details.push(owner ? `session ${session} of ${describeOwner(owner)}` : `session ${session}`);
+  if (acl?.length && (type === 'acl' || !isOpenAcl(acl))) details.push(acl.map(formatAclEntry).join());
+  return details;
+}
+
+function formatData({ data, base64 }: HistoryDocument): string {
+  if (base64) return `  base64:${base64}`;
+  return data ? `  ${data}` : '';
 }

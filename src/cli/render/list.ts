@@ -79,7 +79,6 @@ function* yamlParts(document: object, stringify: typeof Stringify): Generator<st
  */
 function yamlLines(value: object, stringify: typeof Stringify): string[] {
   const lines = stringify(value).trimEnd().split('\n');
-  return lines.every(isOneLine)
-    ? lines
-    : stringify(value, { defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0 }).trimEnd().split('\n');
+  if (lines.every(isOneLine)) return lines;
+  return stringify(value, { defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0 }).trimEnd().split('\n');
 }

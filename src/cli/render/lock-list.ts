@@ -78,8 +78,10 @@ export const sessionList = (style: Style, hasWatches: boolean, ownId: string): L
     {
       title: 'NOTE',
       isNote: true,
-      cell: ({ id, containerGone }) =>
-        containerGone ? style.bad('container gone') : id === ownId ? 'this command' : '',
+      cell: ({ id, containerGone }) => {
+        if (containerGone) return style.bad('container gone');
+        return id === ownId ? 'this command' : '';
+      },
     },
   ],
 });

@@ -6,13 +6,17 @@ import type { Owner } from '../../sessions/index.js';
  * container, returns the address and whatever else is known.
  */
 export function describeOwner({ container, certainty, address, declared, cause }: Owner): string {
-  const declaration = declared
-    ? [declared.host, declared.pid === null ? null : `pid ${declared.pid}`].filter((part) => part !== null).join(' ')
-    : '';
   const service = container?.service == null ? '' : ` [${container.service}]`;
-  const name = container ? `${container.name}${service}` : declaration || (address ?? '-');
+  const name = container ? `${container.name}${service}` : describeDeclaration(declared) || (address ?? '-');
   const state = container && container.state !== 'running' && container.state !== null ? ` (${container.state})` : '';
   if (certainty === 'exact') return cause === null ? `${name}${state}` : `${name}${state}, ${cause}`;
   if (certainty === 'unknown') return [name, cause].filter((part) => part !== null && part !== '-').join(', ') || '-';
   return `${name}${state} (${certainty})`;
+}
+
+/** Describes the host and the process that an owner has declared. Returns an empty string if it has not. */
+function describeDeclaration(declared: Owner['declared']): string {
+  if (!declared) return '';
+  const pid = declared.pid === null ? null : `pid ${declared.pid}`;
+  return [declared.host, pid].filter((part) => part !== null).join(' ');
 }

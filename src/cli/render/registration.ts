@@ -5,8 +5,10 @@ import type { Style } from '../terminal/style.js';
 import type { ListView } from './list.js';
 import { changeLabel } from './change-colours.js';
 
-const addressOf = ({ address, port }: Registration): string =>
-  address === null ? '-' : port === null ? address : formatServer({ host: address, port });
+function addressOf({ address, port }: Registration): string {
+  if (address === null) return '-';
+  return port === null ? address : formatServer({ host: address, port });
+}
 
 /** Formats an age in the largest unit that gives at least 1, rounded down. */
 export function formatAge(ms: number): string {
@@ -57,6 +59,7 @@ export const registrationList = (style: Style, now: Date): ListView<Registration
 /** Formats one registration, one field on each line. */
 export function renderRegistration(registration: Registration, style: Style): string[] {
   const { container, tags, metadata, session } = registration;
+  const metadataEntries = Object.entries(metadata).map(([key, value]) => `${key}=${value}`);
   const details: readonly (readonly [string, string])[] = [
     ['Service', registration.service],
     ['Id', registration.id],
@@ -68,12 +71,7 @@ export function renderRegistration(registration: Registration, style: Style): st
     ['Registered', registration.registeredAt],
     ['Weight', String(registration.weight)],
     ['Tags', tags.join(', ') || '-'],
-    [
-      'Metadata',
-      Object.entries(metadata)
-        .map(([key, value]) => `${key}=${value}`)
-        .join(', ') || '-',
-    ],
+    ['Metadata', metadataEntries.join(', ') || '-'],
     ['Container', container ? `${container.name} (${container.id.slice(0, 12)}) on ${container.host}` : '-'],
     ['Image', container?.image ?? '-'],
     ['State', container?.state ?? '-'],
@@ -87,8 +85,8 @@ export function renderRegistration(registration: Registration, style: Style): st
 /** Formats one change of a registration as a line. */
 export function renderRegistrationEvent({ type, time, registration }: RegistrationEvent, style: Style): string {
   const { service, id } = registration;
-  const details = [addressOf(registration), ...(type === 'down' ? [] : [noteOf(registration)])].filter(
-    (detail) => detail !== '' && detail !== '-',
-  );
-  return `${style.faint(time)} ${changeLabel(type, 7, style)} ${service}/${id}${style.faint(`  ${details.join(', ')}`)}`.trimEnd();
+  const note = type === 'down' ? '' : noteOf(registration);
+  const details = [addressOf(registration), note].filter((detail) => detail !== '' && detail !== '-');
+  const suffix = style.faint(`  ${details.join(', ')}`);
+  return `${style.faint(time)} ${changeLabel(type, 7, style)} ${service}/${id}${suffix}`.trimEnd();
 }

@@ -106,8 +106,10 @@ export function renderLoad(load: LoadReport, layout: TableLayout, height = Infin
   // No ranking can show more lines than the window has.
   sessions.splice(Math.max(height, MIN_RANKING_LINES));
   paths.splice(Math.max(height, MIN_RANKING_LINES));
-  while (Math.max(sessions.length, paths.length) > MIN_RANKING_LINES && !fits(members, sessions, paths, notes))
-    (sessions.length > paths.length ? sessions : paths).pop();
+  while (Math.max(sessions.length, paths.length) > MIN_RANKING_LINES && !fits(members, sessions, paths, notes)) {
+    const longerRanking = sessions.length > paths.length ? sessions : paths;
+    longerRanking.pop();
+  }
   if (fits(members, sessions, paths)) return compose(members, sessions, paths, notes);
   return fits(members, sessions) ? compose(members, sessions, notes) : compose(members, notes);
 }

@@ -10,36 +10,45 @@ export interface UndoAdvice {
   readonly next?: Advice;
 }
 
-export function renderUndo({ deletion, alternatives, omitted }: UndoChoice, path: string): UndoAdvice {
+export function renderUndo(choice: UndoChoice, path: string): UndoAdvice {
+  const { deletion, alternatives } = choice;
   const { first, best, count } = deletion;
-  const restore = ({ zxid }: UndoPoint): Advice => cmd`zkd znode restore ${path} --before ${formatHex(zxid)}`;
-  if (alternatives.length > 0 || best !== first) {
-    const option = (point: UndoPoint): Suggestion =>
-      point.isRestorable
-        ? advice`    to bring back ${point.restoredCount} of them: ${restore(point)}`
-        : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
-    const lines = [...alternatives, deletion]
-      .sort((a, b) => Number(b.first.zxid - a.first.zxid))
-      .flatMap((candidate) => [
-        `  ${describe(candidate)}`,
-        ...Array.from(new Set([candidate.best, candidate.first]), option),
-      ]);
-    const heading = 'zkd cannot tell where the deletion to undo starts. Each command also undoes all later deletions:';
-    const rest = omitted > 0 ? [`  Deletions between these that are not listed: ${omitted}`] : [];
-    return { notes: [heading, ...lines, ...rest] };
-  }
-  const summary = describe(deletion);
+  if (alternatives.length > 0 || best !== first) return { notes: listAlternatives(choice, path) };
+  const summary = describeDeletion(deletion);
+  const restore = restoreCommand(path, first);
   if (!first.isRestorable) return { notes: [summary, 'No snapshot is old enough to undo that; a backup may be.'] };
-  if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore(first)}`] };
-  const newer = count - first.restoredCount;
+  if (deletion.mayStartEarlier) return { notes: [summary, advice`To undo the part that is known: ${restore}`] };
+  const newerCount = count - first.restoredCount;
   const notes = [summary];
-  if (newer > 0) notes.push(`Created after that point, and so not restored: ${formatNodeCount(newer)} of these.`);
+  if (newerCount > 0)
+    notes.push(`Created after that point, and so not restored: ${formatNodeCount(newerCount)} of these.`);
   if (deletion.isFollowedByWrites)
     notes.push('The tree has been written to since. The restore lists the values that it would revert, and asks.');
-  return { notes, next: restore(first) };
+  return { notes, next: restore };
 }
 
-function describe({ session, count, first, lastPath, mayStartEarlier }: Deletion): string {
+const restoreCommand = (path: string, { zxid }: UndoPoint): Advice =>
+  cmd`zkd znode restore ${path} --before ${formatHex(zxid)}`;
+
+/** Lists the deletions that the user may want to undo, the newest first, each with its restore commands. */
+function listAlternatives({ deletion, alternatives, omitted }: UndoChoice, path: string): Suggestion[] {
+  const describeOption = (point: UndoPoint): Suggestion =>
+    point.isRestorable
+      ? advice`    to bring back ${point.restoredCount} of them: ${restoreCommand(path, point)}`
+      : `    no snapshot is old enough to go back to ${formatHex(point.zxid)}`;
+  const lines: Suggestion[] = [
+    'zkd cannot tell where the deletion to undo starts. Each command also undoes all later deletions:',
+  ];
+  const deletions = [...alternatives, deletion].sort((a, b) => Number(b.first.zxid - a.first.zxid));
+  for (const candidate of deletions) {
+    const points = new Set([candidate.best, candidate.first]);
+    lines.push(`  ${describeDeletion(candidate)}`, ...Array.from(points, describeOption));
+  }
+  if (omitted > 0) lines.push(`  Deletions between these that are not listed: ${omitted}`);
+  return lines;
+}
+
+function describeDeletion({ session, count, first, lastPath, mayStartEarlier }: Deletion): string {
   const deleted = count === 1 ? `${lastPath} at` : `${formatNodeCount(count)}, last ${lastPath}, starting at`;
   const caveat = mayStartEarlier ? ' It may have started earlier, where the logs are missing.' : '';
   return `Session ${formatHex(session)} deleted ${deleted} ${formatStamp(first)}.${caveat}`;

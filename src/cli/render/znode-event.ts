@@ -15,13 +15,14 @@ export const eventDocument = ({ type, path, time, zxid, children }: ZnodeEvent):
   ...(children !== null && { children }),
 });
 
-export function renderEvent({ type, path, time, node, children }: ZnodeEvent, style: Style): string {
-  const details = node
-    ? `  ${node.data.length} bytes, version ${node.stat.version}`
-    : children
-      ? `  ${children.length} children`
-      : '';
-  return `${style.faint(time)} ${changeLabel(type, 8, style)} ${path}${style.faint(details)}`;
+export function renderEvent(event: ZnodeEvent, style: Style): string {
+  const { type, path, time } = event;
+  return `${style.faint(time)} ${changeLabel(type, 8, style)} ${path}${style.faint(formatDetails(event))}`;
+}
+
+function formatDetails({ node, children }: ZnodeEvent): string {
+  if (node) return `  ${node.data.length} bytes, version ${node.stat.version}`;
+  return children ? `  ${children.length} children` : '';
 }
 
 /**

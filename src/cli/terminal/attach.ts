@@ -7,8 +7,11 @@ import type { AttachedExec, ExecExitStatus, TerminalSize } from '../../engine/in
 import { onResize, forwardSignals, type ForwardedSignal } from '../../runtime/process/forward-signals.js';
 import { writeAndWait } from './write-and-wait.js';
 import type { CommandContext } from '../command-context.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 type Streams = Pick<CommandContext, 'stdin' | 'stdout' | 'stderr'>;
+
+const ignoreExitedCommand = ignoreError('The command may have exited');
 
 export interface Attachment {
   /** Whether the command gets a terminal. */
@@ -58,7 +61,7 @@ export async function runAttached(
   const queuedSignals: ForwardedSignal[] = [];
   let exec: AttachedExec | undefined;
   const send = (signal: ForwardedSignal): void =>
-    void exec?.signal(signalName(signal, attachment)).catch(() => undefined);
+    void exec?.signal(signalName(signal, attachment)).catch(ignoreExitedCommand);
   const signals = forwardSignals((signal) => (exec ? send(signal) : queuedSignals.push(signal)));
   try {
     const run = async (): Promise<ExecExitStatus> => {
@@ -81,7 +84,7 @@ export async function runAttached(
 function takeTerminal(exec: AttachedExec, streams: Streams, { isTerminal }: Attachment): () => void {
   if (!isTerminal) return () => undefined;
   const { stdin } = streams;
-  const stopResizing = onResize(() => void exec.resize(terminalSize(streams)).catch(() => undefined));
+  const stopResizing = onResize(() => void exec.resize(terminalSize(streams)).catch(ignoreExitedCommand));
   const restore = (): void => {
     if (stdin.isTTY) stdin.setRawMode?.(false);
   };
@@ -131,6 +134,6 @@ async function forwardOutput(exec: AttachedExec, { stdout, stderr }: Streams): P
     closedStreams.add(stream);
     // Keep reading, even after this signal: the engine does not report that a command has exited while it has unread
     // output.
-    if (stream === 'stdout') exec.signal('PIPE').catch(() => undefined);
+    if (stream === 'stdout') exec.signal('PIPE').catch(ignoreExitedCommand);
   }
 }

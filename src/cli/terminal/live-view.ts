@@ -4,6 +4,7 @@ import { createRedraw } from './redraw.js';
 import type { Style } from './style.js';
 import { widthOf } from './terminal.js';
 import { countRows } from './wrap.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
 export interface LiveView {
   /** Shows as many of the lines as fit the window. If `time` is passed, adds a footer with it. */
@@ -23,7 +24,7 @@ const ROWS_BELOW_LINES = 3;
 function formatFooter(time: string, hiddenLines: number, width: number): string {
   const clock = `${time.slice(11, 19)}Z`;
   const updates = [`updated at ${time}; Ctrl-C exits`, `updated at ${clock}; Ctrl-C exits`, `updated at ${clock}`];
-  const more = `${hiddenLines} more line${hiddenLines === 1 ? '' : 's'}`;
+  const more = formatCount(hiddenLines, 'more line');
   const footers =
     hiddenLines > 0
       ? [...updates.map((update) => `${more}; ${update}`), more, `${hiddenLines} more`]

@@ -1,8 +1,9 @@
 /** Shows the progress of operations on many znodes: their number and the rate. */
 import { formatDurationMs } from '../../runtime/text/quantities.js';
 import type { Progress } from './progress.js';
+import { formatCount } from '../../runtime/text/plural.js';
 
-export const formatNodeCount = (nodes: number): string => `${nodes} znode${nodes === 1 ? '' : 's'}`;
+export const formatNodeCount = (nodes: number): string => formatCount(nodes, 'znode');
 
 /** Operations shorter than this show no progress. */
 const SHOW_AFTER_MS = 1000;
@@ -25,9 +26,12 @@ export function trackNodes(
   let progressedAt = startedAt;
   const note = (): string => {
     const now = performance.now();
-    const rate = `${Math.round(nodes / ((now - startedAt) / 1000))}/s`;
-    const stall = now - progressedAt < STALLED_AFTER_MS ? '' : `, none for ${formatDurationMs(now - progressedAt)}`;
-    return `${nodes}${total === undefined ? '' : ` of ${total}`} znodes, ${activity ?? rate}${stall}`;
+    const elapsedSeconds = (now - startedAt) / 1000;
+    const rate = `${Math.round(nodes / elapsedSeconds)}/s`;
+    const stalledMs = now - progressedAt;
+    const stall = stalledMs < STALLED_AFTER_MS ? '' : `, none for ${formatDurationMs(stalledMs)}`;
+    const count = total === undefined ? `${nodes}` : `${nodes} of ${total}`;
+    return `${count} znodes, ${activity ?? rate}${stall}`;
   };
   // Update the rate even while there is no progress.
   const timer = setInterval(() => {

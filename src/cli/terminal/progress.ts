@@ -69,26 +69,32 @@ export function createLineProgress(write: (line: string) => void, lines: Progres
   };
 }
 
-/** A list of steps redrawn in place. */
+/** Formats one step of the live list. `frame` selects the position of the spinner. */
+function renderStep(name: string, step: Step, frame: number, style: Style): string {
+  const marks = {
+    done: style.good('✓'),
+    failed: style.bad('✗'),
+    stopped: style.faint('-'),
+    running: FRAMES[frame % FRAMES.length] ?? '',
+  };
+  const tookMs = step.outcome === 'running' ? performance.now() - step.startedAt : step.tookMs;
+  const note = step.note ? style.faint(`  ${step.note}`) : '';
+  return `${marks[step.outcome]} ${name} ${style.faint(formatDurationMs(tookMs))}${note}`;
+}
+
+function finishStep(step: Step, outcome: Step['outcome']): void {
+  step.outcome = outcome;
+  step.tookMs = performance.now() - step.startedAt;
+}
+
+/** Creates a list of steps that is redrawn in place. */
 export async function createLiveProgress(stream: Output, style: Style): Promise<Progress> {
   const redraw = await createRedraw(stream);
   const steps = new Map<string, Step>();
   let frame = 0;
   let isClosed = false;
   const render = (): void => {
-    if (steps.size === 0) return;
-    const marks = {
-      done: style.good('✓'),
-      failed: style.bad('✗'),
-      stopped: style.faint('-'),
-      running: FRAMES[frame % FRAMES.length] ?? '',
-    };
-    const lines = [...steps].map(([name, step]) => {
-      const mark = marks[step.outcome];
-      const tookMs = step.outcome === 'running' ? performance.now() - step.startedAt : step.tookMs;
-      return `${mark} ${name} ${style.faint(formatDurationMs(tookMs))}${step.note ? style.faint(`  ${step.note}`) : ''}`;
-    });
-    redraw.draw(lines);
+    if (steps.size > 0) redraw.draw([...steps].map(([name, step]) => renderStep(name, step, frame, style)));
   };
   const timer = setInterval(() => {
     frame += 1;
@@ -104,7 +110,8 @@ export async function createLiveProgress(stream: Output, style: Style): Promise<
     end(step, outcome, note = '') {
       const current = steps.get(step);
       if (!current || isClosed) return;
-      Object.assign(current, { outcome, note, tookMs: performance.now() - current.startedAt });
+      finishStep(current, outcome);
+      current.note = note;
       render();
     },
     update(step, note) {
@@ -121,8 +128,7 @@ export async function createLiveProgress(stream: Output, style: Style): Promise<
       isClosed = true;
       clearInterval(timer);
       for (const step of steps.values()) {
-        if (step.outcome === 'running')
-          Object.assign(step, { outcome: 'stopped', tookMs: performance.now() - step.startedAt });
+        if (step.outcome === 'running') finishStep(step, 'stopped');
       }
       render();
       redraw.done();

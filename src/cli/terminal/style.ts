@@ -70,8 +70,10 @@ export const asLine = (text: string): string => escapeLine(text).replaceAll(COLO
  * Formats a message for stderr. It may have several lines. All but the first are indented, so that untrusted text
  * cannot imitate a message of zkd.
  */
-export const asMessage = (text: string): string =>
-  text
-    .split('\n')
-    .map((line, index) => asLine(index === 0 || line === '' || line.startsWith('  ') ? line : `  ${line}`))
-    .join('\n');
+export function asMessage(text: string): string {
+  const lines = text.split('\n').map((line, index) => {
+    const needsIndent = index > 0 && line !== '' && !line.startsWith('  ');
+    return asLine(needsIndent ? `  ${line}` : line);
+  });
+  return lines.join('\n');
+}

@@ -5,6 +5,7 @@ import { dryRunFlag, ignoredYesFlag } from '../../cli/flags/confirm.js';
 import { verboseFlag } from '../../cli/flags/verbose.js';
 import { renderRemoval } from '../../cli/render/actions.js';
 import { findMemberByContainer, takeDown, type RemovalResult } from '../../cluster/index.js';
+import type { Engine } from '../../engine/index.js';
 import type { ExitCodeName } from '../../exit-codes.js';
 import { cmd } from '../../runtime/text/suggestion.js';
 
@@ -41,17 +42,23 @@ If other containers use the network, nothing is removed (exit 12); --force disco
       return result;
     }
     const isKept = result.kept.length > 0;
-    if (!result.changed)
-      this.printInfo(
-        `Nothing to do: ensemble "${name}" ${isKept ? 'is already down, and its data volumes are kept' : 'does not exist'}`,
-      );
-    else if (isKept) this.suggestNext(cmd`zkd cluster up ${name}`);
-    const member = result.changed || isKept ? undefined : await findMemberByContainer(context.engine, name);
-    if (member) {
-      this.printInfo(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
-      this.suggestNext(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);
+    if (result.changed) {
+      if (isKept) this.suggestNext(cmd`zkd cluster up ${name}`);
+      this.print(`${name}: down`);
+    } else if (isKept) {
+      this.printInfo(`Nothing to do: ensemble "${name}" is already down, and its data volumes are kept`);
+    } else {
+      await this.#reportMissing(name, context.engine);
     }
-    this.print(result.changed ? `${name}: down` : '');
     return result;
+  }
+
+  /** Reports that the ensemble does not exist, and checks whether the user has named a member's container instead. */
+  async #reportMissing(name: string, engine: Engine): Promise<void> {
+    this.printInfo(`Nothing to do: ensemble "${name}" does not exist`);
+    const member = await findMemberByContainer(engine, name);
+    if (!member) return;
+    this.printInfo(`That is the container of member ${member.id} of ensemble "${member.cluster}"`);
+    this.suggestNext(cmd`zkd cluster stop ${member.cluster} --member ${member.id}`);
   }
 }

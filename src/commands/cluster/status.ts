@@ -59,11 +59,8 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
   async run(): Promise<StatusResult<string>> {
     const parsed = await this.parse(ClusterStatus);
     const { watch, interval } = parsed.flags;
-    const servers = await externalConnection(
-      parsed.flags,
-      parsed.args.name !== undefined || this.isExplicit('cluster'),
-      this.context,
-    );
+    const isNamed = parsed.args.name !== undefined || this.isExplicit('cluster');
+    const servers = await externalConnection(parsed.flags, isNamed, this.context);
     const name = servers ? '' : await this.clusterName(parsed);
     const probe = this.context.queryServer;
     const check: Check = async (after) =>
@@ -91,13 +88,14 @@ With --connect, it judges any ZooKeeper in the same way. Only the servers that y
     const screen = await this.#openScreen();
     let last: StatusResult<string> | undefined;
     try {
-      for await (const update of watchStatus(check, {
-        intervalMs,
-        signal: this.interruption(),
-        until: screen.closed,
-      })) {
-        if (update.kind === 'status') screen.show((last = this.#withTargetFlags(update.status)), update.isNew);
-        else screen.printAbove(() => this.#reportEngine(update));
+      const updates = watchStatus(check, { intervalMs, signal: this.interruption(), until: screen.closed });
+      for await (const update of updates) {
+        if (update.kind === 'status') {
+          last = this.#withTargetFlags(update.status);
+          screen.show(last, update.isNew);
+        } else {
+          screen.printAbove(() => this.#reportEngine(update));
+        }
       }
     } finally {
       screen.close();

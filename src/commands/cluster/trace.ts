@@ -57,10 +57,14 @@ Kills, pauses and partitions come from the engine, which remembers only its last
       const trace = async (signal: AbortSignal) =>
         traceEnsemble(request, { engine: await this.engine(parsed.flags), signal }, output);
       await (follow ? this.stream(trace) : trace(this.interruption()));
-    } else if (parsed.args.name !== undefined || this.isExplicit('cluster'))
-      throw new ZkdError('usage', `Give an ensemble or ${folder === undefined ? '--log' : '--from-dir'}, not both`);
-    else if (folder === undefined) await traceSavedLogs({ files, since, stdin: this.context.stdin }, output);
-    else await traceFolder(folder, since, output);
+    } else if (parsed.args.name !== undefined || this.isExplicit('cluster')) {
+      const flag = folder === undefined ? '--log' : '--from-dir';
+      throw new ZkdError('usage', `Give an ensemble or ${flag}, not both`);
+    } else if (folder === undefined) {
+      await traceSavedLogs({ files, since, stdin: this.context.stdin }, output);
+    } else {
+      await traceFolder(folder, since, output);
+    }
     if (!this.#hasEvents && !follow) this.printInfo('The logs show no election in this time');
     return {};
   }

@@ -38,26 +38,22 @@ With --connect, it waits until any ZooKeeper is ready. ZKD_CONNECT does not coun
   async run(): Promise<WaitResult> {
     const parsed = await this.parse(ClusterWait);
     const { for: state, timeout: timeoutMs } = parsed.flags;
-    const servers = await externalConnection(
-      parsed.flags,
-      parsed.args.name !== undefined || this.isExplicit('cluster'),
-      this.context,
-    );
+    const isNamed = parsed.args.name !== undefined || this.isExplicit('cluster');
+    const servers = await externalConnection(parsed.flags, isNamed, this.context);
     if (servers && state !== 'ready')
       throw new ZkdError(
         'usage',
         `--for ${state} needs the containers of an ensemble, which --connect does not lead to`,
       );
-    const result = servers
-      ? await waitForServers(servers, timeoutMs, {
-          probe: this.context.queryServer,
-          observer: await this.observer(),
-          signal: this.interruption(),
-        })
-      : await waitForEnsemble(
-          { name: await this.clusterName(parsed), for: state, timeoutMs },
-          await this.upContext(parsed.flags),
-        );
+    let result: WaitResult;
+    if (servers) {
+      const observer = await this.observer();
+      const context = { probe: this.context.queryServer, observer, signal: this.interruption() };
+      result = await waitForServers(servers, timeoutMs, context);
+    } else {
+      const name = await this.clusterName(parsed);
+      result = await waitForEnsemble({ name, for: state, timeoutMs }, await this.upContext(parsed.flags));
+    }
     this.print(`${this.style.stdout.strong(result.cluster)}: ${state} after ${formatDurationMs(result.tookMs)}`);
     if (state === 'ready') this.suggestNext(cmd`zkd cluster status ${servers ? [] : [result.cluster]}`);
     return result;

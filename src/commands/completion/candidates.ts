@@ -3,6 +3,7 @@ import { expectationAt, type Candidate, type Expectation } from '../../cli/compl
 import { engineFlags, type EngineFlagValues } from '../../cli/flags/engine.js';
 import { clusterFlag } from '../../cli/flags/cluster.js';
 import { waitAtMost } from '../../runtime/async/wait-at-most.js';
+import { ignoreError } from '../../runtime/ignore-error.js';
 
 /** Users do not wait longer than this for a completion. */
 const ENGINE_TIMEOUT_MS = 1000;
@@ -19,6 +20,12 @@ interface CandidateFlags extends EngineFlagValues {
 /** Whether a candidate is safe to offer to the shell. Labels set by other programs may contain anything. */
 const isPlain = ({ value }: Candidate): boolean => /^[\w@%+=:,./-]+$/.test(value);
 
+/** Returns the first line of the output, which tells the shell's script what to complete. */
+function completionModeOf({ type }: Expectation): CandidatesResult['complete'] {
+  if (type === 'file') return 'files';
+  return type === 'folder' ? 'folders' : 'words';
+}
+
 export default class CompletionCandidates extends ZkdCommand<CandidatesResult> {
   static override hidden = true;
   static override takesChild = true;
@@ -34,8 +41,8 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
   async run(): Promise<CandidatesResult> {
     const { flags } = await this.parse(CompletionCandidates);
     const expected = expectationAt(this.config, this.childArgv);
-    const { type, prefix, partial } = expected;
-    const complete = type === 'file' ? 'files' : type === 'folder' ? 'folders' : 'words';
+    const { prefix, partial } = expected;
+    const complete = completionModeOf(expected);
     const all = await this.#candidates(expected, flags);
     const candidates = all
       .filter(({ value }) => value.startsWith(partial))
@@ -48,7 +55,8 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
   async #candidates(expected: Expectation, flags: CandidateFlags): Promise<readonly Candidate[]> {
     if (expected.type === 'words') return expected.words;
     if (expected.type === 'file' || expected.type === 'folder') return [];
-    return (await waitAtMost(ENGINE_TIMEOUT_MS, this.#queryEngine(expected, flags)).catch(() => undefined)) ?? [];
+    const lookup = waitAtMost(ENGINE_TIMEOUT_MS, this.#queryEngine(expected, flags));
+    return (await lookup.catch(ignoreError('Completion also works without an engine'))) ?? [];
   }
 
   /**
@@ -56,28 +64,26 @@ Prints "words", "files" or "folders", then one candidate per line: the word, a t
    * `flags`.
    */
   async #queryEngine({ type, line }: Expectation, flags: CandidateFlags): Promise<readonly Candidate[]> {
-    const partial = (name: string): string | undefined => line.flags.get(name)?.at(-1);
-    const dockerHost = partial('docker-host');
-    const context = partial('context');
-    const lineFlags = { 'docker-host': dockerHost, context };
+    const valueOnLine = (name: string): string | undefined => line.flags.get(name)?.at(-1);
+    const dockerHost = valueOnLine('docker-host');
+    const context = valueOnLine('context');
+    const hasEngineOnLine = dockerHost !== undefined || context !== undefined;
     // Load this only here: most completions need no engine, and each loaded module delays them.
     const { listClusters, listMemberStates } = await import('../../cluster/index.js');
-    const engine = await (dockerHost === undefined && context === undefined
-      ? this.engine(flags)
-      : this.engine(lineFlags, this.childArgv));
-    const clusters = async () => listClusters(engine);
+    const engine = hasEngineOnLine
+      ? await this.engine({ 'docker-host': dockerHost, context }, this.childArgv)
+      : await this.engine(flags);
     if (type === 'ensemble') {
-      return (await clusters()).map(({ name, state, size }) => ({
-        value: name,
-        description: `${state}, size ${size}`,
-      }));
+      const clusters = await listClusters(engine);
+      return clusters.map(({ name, state, size }) => ({ value: name, description: `${state}, size ${size}` }));
     }
-    const selected = line.args[0] ?? partial('cluster') ?? flags.cluster;
-    const names = selected === undefined ? (await clusters()).map(({ name }) => name) : [selected];
+    const selected = line.args[0] ?? valueOnLine('cluster') ?? flags.cluster;
+    const names = selected === undefined ? (await listClusters(engine)).map(({ name }) => name) : [selected];
     // With several ensembles and none selected, a member id is ambiguous.
     if (names[0] === undefined || names.length > 1) return [];
     const usedIds = line.flags.get('member') ?? [];
-    return (await listMemberStates(engine, names[0]))
+    const members = await listMemberStates(engine, names[0]);
+    return members
       .map(({ id, role, state }) => ({ value: String(id), description: `${role}, ${state}` }))
       .filter(({ value }) => !usedIds.includes(value));
   }

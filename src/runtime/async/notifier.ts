@@ -11,6 +11,8 @@ export class Notifier {
 
   /** Resolves at the next notification. */
   next(): Promise<void> {
-    return new Promise((resolve) => (this.#wake = resolve));
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
   }
 }

@@ -1,5 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Resolves after this time, or as soon as the signal aborts. Never rejects. */
-export const pause = (ms: number, signal: AbortSignal): Promise<void> =>
-  sleep(ms, undefined, { signal }).catch(() => undefined);
+/** Resolves after `ms`, or as soon as the signal aborts. Never rejects. */
+export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  try {
+    await sleep(ms, undefined, { signal });
+  } catch {
+    // An abort is a normal way for the pause to end, so there is no error to log.
+  }
+}

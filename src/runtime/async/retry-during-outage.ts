@@ -25,24 +25,32 @@ export async function retryDuringOutage<T>(
 ): Promise<T> {
   let failures = 0;
   let cause = '';
+  const onRecovered = (): void => {
+    failures = 0;
+  };
   for (;;) {
     try {
-      return await work(() => (failures = 0));
+      return await work(onRecovered);
     } catch (error) {
       signal.throwIfAborted();
       if (!isOutage(error)) throw error;
       if (failures === 0 || cause !== messageOf(error)) onOutage?.(error, failures === 0);
       cause = messageOf(error);
     }
-    await systemClock.sleep(backoffMs((failures += 1), INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal);
+    failures += 1;
+    await systemClock.sleep(backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal);
   }
 }
 
 /** Works like {@link retryDuringOutage}, but returns undefined instead of rejecting when the signal aborts. */
-export const retryUntilAborted = <T>(
-  ...[policy, work]: Parameters<typeof retryDuringOutage<T>>
-): Promise<T | undefined> =>
-  retryDuringOutage(policy, work).catch((error: unknown) => {
+export async function retryUntilAborted<T>(
+  policy: OutagePolicy,
+  work: (onRecovered: () => void) => Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await retryDuringOutage(policy, work);
+  } catch (error) {
     if (policy.signal.aborted) return undefined;
     throw error;
-  });
+  }
+}

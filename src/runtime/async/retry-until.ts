@@ -67,7 +67,8 @@ export async function retryWhile<T>(
     try {
       return [await work()];
     } catch (error) {
-      if (!isTransient((lastError = error))) throw error;
+      if (!isTransient(error)) throw error;
+      lastError = error;
       return undefined;
     }
   };

@@ -32,7 +32,9 @@ export class WorkPool {
       this.run(() => {
         this.#throwIfFailed();
         resolve();
-        return task().catch((error: unknown) => (this.#failure ??= { error }));
+        return task().catch((error: unknown) => {
+          this.#failure ??= { error };
+        });
       }).catch(reject);
     });
   }

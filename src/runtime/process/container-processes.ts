@@ -1,5 +1,6 @@
 /** Finds and kills the processes of containers on this machine. This is needed when their engine does not respond. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { logIgnoredError } from '../ignore-error.js';
 
 /**
  * Kills the processes in a container's control group on this machine, and returns how many there were: 0 if the
@@ -10,8 +11,8 @@ export function killContainerProcesses(id: string): number {
   for (const pid of pids) {
     try {
       process.kill(pid, 'SIGKILL');
-    } catch {
-      // The process has already ended.
+    } catch (error) {
+      logIgnoredError('The process has already exited, or belongs to another user', error);
     }
   }
   return pids.length;
@@ -27,7 +28,8 @@ export function listContainerProcesses(id: string): number[] {
     return readdirSync('/proc')
       .map(Number)
       .filter((pid) => Number.isInteger(pid) && isInContainer(pid, id));
-  } catch {
+  } catch (error) {
+    logIgnoredError('Without /proc, no container runs directly on this machine', error);
     return [];
   }
 }
@@ -35,7 +37,8 @@ export function listContainerProcesses(id: string): number[] {
 function isInContainer(pid: number, id: string): boolean {
   try {
     return readFileSync(`/proc/${pid}/cgroup`, 'latin1').includes(id);
-  } catch {
+  } catch (error) {
+    logIgnoredError('The process may have exited', error);
     return false;
   }
 }

@@ -1,6 +1,7 @@
 /** Forwards signals to another process instead of letting them terminate this one. */
 import { ZkdError } from '../../errors.js';
 import { listenToSignals, type TerminatingSignal } from './listen-to-signals.js';
+import { markHandled } from '../ignore-error.js';
 
 /** The signals that ask any program to exit. The meaning of all others depends on the program. */
 const SHUTDOWN_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
@@ -41,16 +42,15 @@ export function forwardSignals(forward: (signal: ForwardedSignal) => unknown): S
   let count = 0;
   let lastAt = 0;
   let giveUp: (error: ZkdError) => void = () => undefined;
-  const exhausted = new Promise<never>((_, reject) => (giveUp = reject));
-  exhausted.catch(() => undefined);
+  const exhausted = new Promise<never>((_, reject) => {
+    giveUp = reject;
+  });
+  void markHandled(exhausted);
   let undeliveredTimer: NodeJS.Timeout | undefined;
-  const end = (signal: ForwardedSignal, reason: string): void =>
-    giveUp(
-      new ZkdError(
-        signal === 'SIGINT' ? 'interrupted' : 'terminated',
-        `${signal} ${reason}: zkd exits, and the command keeps running`,
-      ),
-    );
+  const end = (signal: ForwardedSignal, reason: string): void => {
+    const code = signal === 'SIGINT' ? 'interrupted' : 'terminated';
+    giveUp(new ZkdError(code, `${signal} ${reason}: zkd exits, and the command keeps running`));
+  };
   const onSignal = (signal: ForwardedSignal): void => {
     const wasForwarded = forward(signal) !== false;
     if (!isShutdownSignal(signal)) return;

@@ -6,6 +6,7 @@
 import { ZkdError } from '../../errors.js';
 import { exitNumber } from '../../exit-codes.js';
 import { listenToSignals, type TerminatingSignal } from './listen-to-signals.js';
+import { markHandled } from '../ignore-error.js';
 
 /**
  * Settles like the promise, or rejects with the signal's reason as soon as it aborts. The work itself then continues,
@@ -13,7 +14,7 @@ import { listenToSignals, type TerminatingSignal } from './listen-to-signals.js'
  */
 export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   // If nothing else handles this promise, a later rejection would end the process.
-  work.catch(() => undefined);
+  void markHandled(work);
   signal.throwIfAborted();
   let onAbort: (() => void) | undefined;
   const aborted = new Promise<never>((_, reject) => {

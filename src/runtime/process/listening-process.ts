@@ -5,6 +5,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { hasProc } from './process-table.js';
 import { runHelper } from './run-helper.js';
+import { ignoreError } from '../ignore-error.js';
 
 export interface ListeningProcess {
   readonly pid: number;
@@ -13,11 +14,12 @@ export interface ListeningProcess {
 
 const LISTEN_STATE = '0A';
 const LSOF_TIMEOUT_MS = 3000;
+const UNREADABLE_PROCESS = 'The process may have exited, or belong to another user';
 
 async function listeningInodes(port: number): Promise<ReadonlySet<string>> {
-  const tables = await Promise.all(
-    ['/proc/net/tcp', '/proc/net/tcp6'].map((path) => readFile(path, 'utf8').catch(() => '')),
-  );
+  const readTable = (path: string): Promise<string> =>
+    readFile(path, 'utf8').catch(ignoreError('The system may not support this version of IP', { fallback: '' }));
+  const tables = await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(readTable));
   const hexPort = port.toString(16).toUpperCase().padStart(4, '0');
   const inodes = tables.flatMap((table) =>
     table
@@ -47,15 +49,26 @@ async function findWithLsof(port: number): Promise<ListeningProcess | undefined>
 async function findInProc(port: number): Promise<ListeningProcess | undefined> {
   const inodes = await listeningInodes(port);
   if (inodes.size === 0) return undefined;
-  const pids = (await readdir('/proc').catch(() => [])).filter((name) => /^\d+$/.test(name));
-  for (const pid of pids) {
-    const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => []);
-    for (const descriptor of descriptors) {
-      const target = await readlink(`/proc/${pid}/fd/${descriptor}`).catch(() => '');
-      if (!inodes.has(/^socket:\[(\d+)\]$/.exec(target)?.[1] ?? '')) continue;
-      const command = (await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')).trim();
-      return { pid: Number(pid), command };
-    }
+  const entries = await readdir('/proc').catch(ignoreError('Naming the process is optional', { fallback: [] }));
+  for (const pid of entries.filter((name) => /^\d+$/.test(name))) {
+    if (!(await hasSocket(pid, inodes))) continue;
+    const command = await readFile(`/proc/${pid}/comm`, 'utf8').catch(
+      ignoreError(UNREADABLE_PROCESS, { fallback: '' }),
+    );
+    return { pid: Number(pid), command: command.trim() };
   }
   return undefined;
+}
+
+/** Whether a process has one of these sockets open. */
+async function hasSocket(pid: string, inodes: ReadonlySet<string>): Promise<boolean> {
+  const descriptors = await readdir(`/proc/${pid}/fd`).catch(ignoreError(UNREADABLE_PROCESS, { fallback: [] }));
+  for (const descriptor of descriptors) {
+    const target = await readlink(`/proc/${pid}/fd/${descriptor}`).catch(
+      ignoreError('The file descriptor may have been closed', { fallback: '' }),
+    );
+    const inode = /^socket:\[(\d+)\]$/.exec(target)?.[1];
+    if (inodes.has(inode ?? '')) return true;
+  }
+  return false;
 }

@@ -42,7 +42,8 @@ function describeUser(uid: number | undefined): string {
 export function describeOtherUserProcesses(processes: readonly OtherUserProcess[]): string {
   const [first, ...others] = processes;
   if (!first) return 'no process';
-  return `process ${first.pid} ("${first.name}" as ${first.user})${others.length === 0 ? '' : ` and ${others.length} more`}`;
+  const more = others.length === 0 ? '' : ` and ${others.length} more`;
+  return `process ${first.pid} ("${first.name}" as ${first.user})${more}`;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Finds the container that this process runs in, from Linux's mount table. */
 import { readFileSync } from 'node:fs';
+import { logIgnoredError } from '../ignore-error.js';
 
 /**
  * Engines mount these three files into every container from a directory of that container:
@@ -31,7 +32,8 @@ export function parseContainerId(mountinfo: string): string | undefined {
 export function findOwnContainerId(): string | undefined {
   try {
     return parseContainerId(readFileSync('/proc/self/mountinfo', 'utf8'));
-  } catch {
+  } catch (error) {
+    logIgnoredError('A system without a mount table in /proc is not a container', error);
     return undefined;
   }
 }

@@ -1,6 +1,8 @@
 /** Reads the process table from Linux's `/proc` (proc(5)). */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { MARK_VARIABLE, type ProcessInfo, type ProcessTable } from './process-info.js';
+import { logIgnoredError } from '../ignore-error.js';
+import { hasSystemCode } from '../../errors.js';
 
 export const procTable: ProcessTable = {
   hidesEnvironments: false,
@@ -42,7 +44,8 @@ function readProcess(pid: number): ProcessInfo | undefined {
 function readUid(pid: number): number | undefined {
   try {
     return statSync(`/proc/${pid}`).uid;
-  } catch {
+  } catch (error) {
+    logIgnoredError('The process may have exited', error);
     return undefined;
   }
 }
@@ -58,7 +61,9 @@ function readMarks(pid: number): string[] {
 function readText(path: string): string | undefined {
   try {
     return readFileSync(path, 'latin1');
-  } catch {
+  } catch (error) {
+    // Each listing reads the environment of every process, so logging those of other users would flood the log.
+    if (!hasSystemCode(error, 'EACCES')) logIgnoredError('The process may have exited', error);
     return undefined;
   }
 }

@@ -2,6 +2,7 @@
 import { pause } from '../async/pause.js';
 import type { ProcessInfo, ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
+import { logIgnoredError } from '../ignore-error.js';
 
 const POLL_INTERVAL_MS = 200;
 
@@ -47,7 +48,8 @@ export function isIdInUse(id: number): boolean {
 function tryFindProcess(pid: number, table: ProcessTable): ProcessInfo | undefined {
   try {
     return table.find(pid);
-  } catch {
+  } catch (error) {
+    logIgnoredError('Without the process table, a process id that is in use counts as running', error);
     return undefined;
   }
 }

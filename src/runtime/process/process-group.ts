@@ -2,6 +2,7 @@
 import { isIdInUse } from './process-exit.js';
 import type { ProcessTable } from './process-info.js';
 import { processTable } from './process-table.js';
+import { logIgnoredError } from '../ignore-error.js';
 
 export interface CommandProcess {
   /** The process id of the command itself. */
@@ -43,7 +44,8 @@ export function isGroupAlive(group: number, table: ProcessTable = processTable()
     // The table may hide the processes of other users.
     if (members.length === 0) return isIdInUse(-group);
     return members.some(({ hasEnded }) => !hasEnded);
-  } catch {
+  } catch (error) {
+    logIgnoredError('Without the process table, a group that exists counts as running', error);
     return true;
   }
 }

@@ -201,7 +201,8 @@ export class ProcessTree {
   /** Describes an orphan that may be a member, but may also come from another process in zkd's group. */
   #describeUnassignedOrphan({ members, nonMembers }: Listing): string | null {
     if (!this.sharedGroup) return null;
-    const orphan = selectOrphans(this.sharedGroup, [...members, ...nonMembers]).find((info) => !members.includes(info));
+    const orphans = selectOrphans(this.sharedGroup, [...members, ...nonMembers]);
+    const orphan = orphans.find((info) => !members.includes(info));
     return orphan ? `zkd cannot tell whether process ${orphan.pid} is one of them` : null;
   }
 

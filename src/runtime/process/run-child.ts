@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { getExtraStdio } from './extra-stdio.js';
+import { ignoreError } from '../ignore-error.js';
 
 export interface ChildOptions {
   readonly command: readonly [string, ...string[]];
@@ -51,9 +52,10 @@ export function startChild({
     child.once('error', (error: NodeJS.ErrnoException) => {
       resolve({ exitCode: error.code === 'ENOENT' ? 127 : 126, startError: error.message });
     });
-    child.once('close', (code, name) =>
-      resolve({ exitCode: code ?? 128 + (name ? constants.signals[name] : 0), startError: null }),
-    );
+    child.once('close', (code, signal) => {
+      const signalNumber = signal ? constants.signals[signal] : 0;
+      resolve({ exitCode: code ?? 128 + signalNumber, startError: null });
+    });
   });
   return { process: child, end };
 }
@@ -63,8 +65,7 @@ export async function runChild({ input, signal, ...start }: ChildRequest): Promi
   const { process: child, end } = startChild({ ...start, hasInput: input !== undefined });
   const terminate = (): void => void child.kill('SIGTERM');
   signal?.addEventListener('abort', terminate, { once: true });
-  // The command may exit without reading its input.
-  child.stdin?.on('error', () => undefined);
+  child.stdin?.on('error', ignoreError('The command may exit without reading its input'));
   child.stdin?.end(input);
   const exit = await end;
   signal?.removeEventListener('abort', terminate);

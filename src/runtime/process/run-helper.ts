@@ -24,5 +24,6 @@ export async function runHelper(
     cleanup: false,
     ...(signal && { cancelSignal: signal }),
   });
-  return code === 'ENOENT' ? { stdout: '', outcome: 'not-installed' } : { stdout, outcome: failed ? 'failed' : 'done' };
+  if (code === 'ENOENT') return { stdout: '', outcome: 'not-installed' };
+  return { stdout, outcome: failed ? 'failed' : 'done' };
 }

@@ -11,9 +11,10 @@ export async function runInForeground(start: ChildOptions & { readonly hasOwnGro
   const { hasOwnGroup } = start;
   const send = (signal: NodeJS.Signals): boolean =>
     child.pid === undefined || signalCommand({ pid: child.pid, hasOwnGroup }, signal);
-  const signals = forwardSignals(
-    (signal) => (!hasOwnGroup && (signal === 'SIGINT' || signal === 'SIGQUIT')) || send(signal),
-  );
+  const signals = forwardSignals((signal) => {
+    const isSentByTerminal = !hasOwnGroup && (signal === 'SIGINT' || signal === 'SIGQUIT');
+    return isSentByTerminal || send(signal);
+  });
   const { process: child, end } = startChild(start);
   try {
     return await Promise.race([end, signals.exhausted]);

@@ -26,7 +26,12 @@ async function* compressBlocks(bytes: Bytes): AsyncGenerator<Uint8Array, void, u
   const zeros = Buffer.alloc(BLOCK_BYTES);
   let compressedZeros: Promise<Uint8Array> | undefined;
   for await (const block of joinChunks(bytes, BLOCK_BYTES)) {
-    compressed.push(zeros.equals(block) ? (compressedZeros ??= compress(block)) : compress(block));
+    if (zeros.equals(block)) {
+      compressedZeros ??= compress(block);
+      compressed.push(compressedZeros);
+    } else {
+      compressed.push(compress(block));
+    }
     if (compressed.length > CONCURRENCY) yield* takeFirst(compressed);
   }
   while (compressed.length > 0) yield* takeFirst(compressed);

@@ -3,6 +3,7 @@
  * memory.
  */
 import { createReadStream } from 'node:fs';
+import { KIB } from '../bytes.js';
 import { messageOf, ZkdError } from '../../errors.js';
 import { formatSize } from '../text/quantities.js';
 
@@ -18,12 +19,12 @@ export async function readAtMost(
   { label, maxKilobytes }: InputLimit,
 ): Promise<Buffer> {
   const buffers: Buffer[] = [];
+  const maxBytes = maxKilobytes * KIB;
   let size = 0;
   for await (const chunk of chunks) {
     const bytes = Buffer.from(chunk as Uint8Array);
     size += bytes.length;
-    if (size > maxKilobytes * 1024)
-      throw new ZkdError('usage', `${label} cannot be read: more than ${formatSize(maxKilobytes * 1024)}`);
+    if (size > maxBytes) throw new ZkdError('usage', `${label} cannot be read: more than ${formatSize(maxBytes)}`);
     buffers.push(bytes);
   }
   return Buffer.concat(buffers);

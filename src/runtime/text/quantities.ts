@@ -26,7 +26,8 @@ export function parseDurationMs(input: string, label = 'Duration'): number {
 
 /** Parses a lifetime such as `90d` or `10y` into milliseconds. No timer waits for it, so it may be up to 30 years. */
 export function parseLifetimeMs(input: string, label: string): number {
-  const milliseconds = sumMs(input.trim().replace(/^(\d+)y$/, (_, years: string) => `${365 * Number(years)}d`));
+  const withoutYears = input.trim().replace(/^(\d+)y$/, (_, years: string) => `${365 * Number(years)}d`);
+  const milliseconds = sumMs(withoutYears);
   if (milliseconds < 1000 || milliseconds > sumMs(`${30 * 365}d`))
     throw invalidValue(label, input, 'a duration such as 12h, 90d or 10y, of at most 30 years');
   return milliseconds;
@@ -46,20 +47,15 @@ const ISO_TIME = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(\.\d{1,9})?)?(?:Z|[+-
  * without a zone is local), or a duration such as `10m`: that long before `now` (milliseconds since 1970).
  */
 export function parsePointInTime(input: string, label: string, now: number): string {
-  const match = ISO_TIME.exec(input.trim());
-  const agoMs = sumMs(input.trim());
+  const text = input.trim();
+  const agoMs = sumMs(text);
   if (agoMs > 0) return withNanoseconds(Math.max(now - agoMs, 0), '');
-  const time = match
-    ? Date.parse(
-        input
-          .trim()
-          .replace(match[1] ?? '', '')
-          .replace(' ', 'T'),
-      )
-    : Number.NaN;
-  if (!Number.isFinite(time) || !isCalendarDay(input.trim().slice(0, 10)))
+  const match = ISO_TIME.exec(text);
+  const fraction = match?.[1] ?? '';
+  const time = match ? Date.parse(text.replace(fraction, '').replace(' ', 'T')) : Number.NaN;
+  if (!Number.isFinite(time) || !isCalendarDay(text.slice(0, 10)))
     throw invalidValue(label, input, 'a duration such as 10m, or a time such as 2026-11-22T15:48:30Z');
-  return withNanoseconds(time, match?.[1] ?? '');
+  return withNanoseconds(time, fraction);
 }
 
 /** Whether the date exists. `Date` itself accepts February 30 as a day in March. */

@@ -16,16 +16,26 @@ interface Guess {
   readonly candidate: string;
 }
 
+const MAX_SUGGESTIONS = 3;
+
+/** Counts the edits between the word and the candidate. An abbreviation of three or more letters needs none. */
+function countEdits({ word, candidate }: Guess): number {
+  const isAbbreviation = word.length > 2 && candidate.startsWith(word);
+  return isAbbreviation ? 0 : distance(word, candidate);
+}
+
+function maxEdits({ word, candidate }: Guess): number {
+  const tolerance = Math.max(2, Math.floor(word.length / 3));
+  const longerLength = Math.max(word.length, candidate.length);
+  return Math.min(tolerance, longerLength - 1);
+}
+
 function rankGuesses(guesses: readonly Guess[]): string[] {
   return guesses
-    .map(({ word, candidate }) => ({
-      candidate,
-      edits: candidate.startsWith(word) && word.length > 2 ? 0 : distance(word, candidate),
-      limit: Math.min(Math.max(2, Math.floor(word.length / 3)), Math.max(word.length, candidate.length) - 1),
-    }))
-    .filter(({ edits, limit }) => edits <= limit)
+    .map((guess) => ({ ...guess, edits: countEdits(guess) }))
+    .filter((guess) => guess.edits <= maxEdits(guess))
     .sort((a, b) => a.edits - b.edits || compare(a.candidate, b.candidate))
-    .slice(0, 3)
+    .slice(0, MAX_SUGGESTIONS)
     .map(({ candidate }) => candidate);
 }
 
@@ -41,8 +51,10 @@ export function findSimilarCommands(input: string, commands: readonly string[]):
   // The user may have left out the topic. A path after the verb suggests a `znode` command.
   const likelyTopic = words[1]?.startsWith('/') ? 'znode ' : 'cluster ';
   const withTopic = commands.filter((command) => depth === 0 && command.replace(/^\S+ /, '') === words[0]);
-  if (withTopic.length > 0)
-    return withTopic.sort((a, b) => Number(b.startsWith(likelyTopic)) - Number(a.startsWith(likelyTopic))).slice(0, 3);
+  if (withTopic.length > 0) {
+    withTopic.sort((a, b) => Number(b.startsWith(likelyTopic)) - Number(a.startsWith(likelyTopic)));
+    return withTopic.slice(0, MAX_SUGGESTIONS);
+  }
   const topic = words
     .slice(0, depth)
     .map((word) => `${word} `)

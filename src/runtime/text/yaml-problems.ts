@@ -56,7 +56,8 @@ export function checkStructure(
     Alias(_, { source, range }) {
       const offset = range?.[0] ?? 0;
       if (!anchors.has(source)) report(offset, 'unknown alias: put a value that begins with * in quotes');
-      return (aliases += 1) > MAX_ALIASES ? stop(offset, `it has more than ${MAX_ALIASES} aliases`) : undefined;
+      aliases += 1;
+      return aliases > MAX_ALIASES ? stop(offset, `it has more than ${MAX_ALIASES} aliases`) : undefined;
     },
   });
   return isWithinLimits;
@@ -133,14 +134,15 @@ export function detectOtherFormat(text: string): string | undefined {
 
 /** Returns the common mistake that explains the first problem, if there is one in the same line or the next. */
 function findCommonMistake(text: string, problems: readonly string[]): string | undefined {
-  const first = Math.min(...problems.map((problem) => Number(/^line (\d+)/.exec(problem)?.[1] ?? Infinity)));
+  const lineNumbers = problems.map((problem) => Number(/^line (\d+)/.exec(problem)?.[1] ?? Infinity));
+  const first = Math.min(...lineNumbers);
   const lines = text.split('\n');
-  return [first, first + 1]
-    .flatMap((number) => {
-      const mistake = COMMON_MISTAKES.find(([pattern]) => pattern.test(lines[number - 1] ?? ''));
-      return mistake ? [`line ${number}: ${mistake[1]}`] : [];
-    })
-    .at(0);
+  for (const lineNumber of [first, first + 1]) {
+    const line = lines[lineNumber - 1] ?? '';
+    const [, mistake] = COMMON_MISTAKES.find(([pattern]) => pattern.test(line)) ?? [];
+    if (mistake !== undefined) return `line ${lineNumber}: ${mistake}`;
+  }
+  return undefined;
 }
 
 /**

@@ -28,5 +28,7 @@ export function evaluateDeadline(
 /** Returns the time until the action may change, on the monotonic clock, or 0 once the action is `kill`. */
 export function msUntilNextAction({ validMs, graceMs }: DeadlineRules, proof: Timestamp, now: Timestamp): number {
   const passedMs = elapsedMs(proof, now);
-  return Math.max(0, passedMs < validMs - graceMs ? validMs - graceMs - passedMs : validMs - passedMs);
+  const graceStartMs = validMs - graceMs;
+  const nextActionMs = passedMs < graceStartMs ? graceStartMs : validMs;
+  return Math.max(0, nextActionMs - passedMs);
 }

@@ -8,6 +8,7 @@ import { getExtraStdio } from '../process/extra-stdio.js';
 import { MARK_VARIABLE } from '../process/process-info.js';
 import { INDEPENDENT_MARK, type TreeFindings } from '../process/process-tree.js';
 import type { WatchdogMessage, WatchdogReport } from './watchdog-messages.js';
+import { ignoreError } from '../ignore-error.js';
 
 const PROGRAM = fileURLToPath(new URL('../../watchdog.js', import.meta.url));
 
@@ -39,7 +40,7 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
   const { stdin, stdout } = child;
   const gone = once(child, 'close').then(
     () => undefined,
-    () => undefined,
+    ignoreError('A watchdog that cannot be started counts as gone'),
   );
   if (!stdin || !stdout) throw new ZkdError('failure', 'The watchdog has no pipes');
   let onFindings: FindingsListener | undefined;
@@ -50,8 +51,7 @@ export function startWatchdog(env: NodeJS.ProcessEnv): Watchdog {
       if (report?.kind === 'findings') onFindings?.(report.findings);
     });
   });
-  // A write fails if the watchdog has exited, which `gone` already reports.
-  stdin.on('error', () => undefined);
+  stdin.on('error', ignoreError('The exit of the watchdog is reported separately'));
   child.unref();
   for (const pipe of [stdin, stdout]) (pipe as typeof stdin & { unref(): void }).unref();
   return {

@@ -6,6 +6,7 @@ import { timeoutFlag } from '../../../cli/flags/wait.js';
 import { verboseFlag } from '../../../cli/flags/verbose.js';
 import { formatMemberIds, parseUserName, removeUser, type UserRemoval } from '../../../cluster/index.js';
 import type { ExitCodeName } from '../../../exit-codes.js';
+import { formatCount } from '../../../runtime/text/plural.js';
 
 export default class UserRm extends ClusterCommand<UserRemoval> {
   static override exits: readonly ExitCodeName[] = [
@@ -50,7 +51,7 @@ If a member cannot start, or its host is lost, the others restart without it. Th
 
 function describeOutcome({ users, changed, dryRun, unknownMembers }: UserRemoval, onlyOld: boolean): string {
   if (dryRun && changed && users.length === 0) return 'would finish an interrupted change';
-  if (dryRun) return `would lose ${users.length} certificate${users.length === 1 ? '' : 's'}`;
+  if (dryRun) return `would lose ${formatCount(users.length, 'certificate')}`;
   if (unknownMembers.length > 0) return `removed, but not confirmed by ${formatMemberIds(unknownMembers)}`;
   if (onlyOld) return 'no older certificate is valid';
   return changed ? 'removed' : 'no member knows this user';
