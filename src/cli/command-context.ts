@@ -27,7 +27,7 @@ export interface CommandContext {
   readonly openSession: OpenSession;
   startWatchdog(): Promise<Watchdog>;
   /** Prompts the user for a confirmation. Call this only if the terminal is interactive. */
-  promptConsent(request: string): Promise<boolean>;
+  promptConsent(question: string): Promise<boolean>;
 }
 
 const CONTEXT = Symbol.for('zkd.context');
@@ -55,7 +55,7 @@ export function contextOf(config: object): CommandContext {
     ),
     openSession: async (options) => (await import('../zookeeper/index.js')).openSession(options),
     startWatchdog: async () => (await import('../runtime/watchdog/watchdog-client.js')).startWatchdog(process.env),
-    promptConsent: async (request) => (await import('./terminal/prompt.js')).promptConsent(request),
+    promptConsent: async (question) => (await import('./terminal/prompt.js')).promptConsent(question),
     ...replacements,
   };
 }

@@ -64,11 +64,11 @@ export function renderSuggestion(suggestion: Suggestion, target: CommandTarget):
 function splitCommand([program, topic = '', ...words]: CommandLine): ZkdCommandLine | undefined {
   if (program !== 'zkd') return undefined;
   const childStart = words.includes('--') ? words.indexOf('--') : words.length;
-  const own = words.slice(0, childStart);
+  const ownWords = words.slice(0, childStart);
   const child = words.slice(childStart);
-  if (own.includes('--help')) return undefined;
-  if (topic === 'doctor') return { topic, verb: undefined, args: own, child };
-  const [verb, ...args] = own;
+  if (ownWords.includes('--help')) return undefined;
+  if (topic === 'doctor') return { topic, verb: undefined, args: ownWords, child };
+  const [verb, ...args] = ownWords;
   if (!TOPICS.includes(topic) || verb === undefined) return undefined;
   if (verb === 'backup' && args[0] === 'inspect') return undefined;
   return { topic, verb, args, child };
@@ -89,9 +89,9 @@ function addTarget(words: CommandLine, target: CommandTarget, side: number): Com
   if (words[0] === 'docker') return addEngine(words, withImplied(target));
   const command = splitCommand(words);
   if (!command) return words;
-  const all = flagsFor(command, target);
-  const sides = takesTwoSides(command) ? [all] : sidesOf(all);
-  const flags = sides[side] ?? sides[0] ?? all;
+  const targetFlags = flagsFor(command, target);
+  const sides = takesTwoSides(command) ? [targetFlags] : sidesOf(targetFlags);
+  const flags = sides[side] ?? sides[0] ?? targetFlags;
   const { topic, verb, args, child } = command;
   const start = verb === undefined ? ['zkd', topic] : ['zkd', topic, verb];
   const formatFlags = (groups: readonly (readonly string[])[]): string[] =>
@@ -121,9 +121,9 @@ function repeatsDryRun(words: readonly string[], { dryRunOf }: CommandTarget): b
  * because a variable may have been set for one call only.
  */
 function flagsFor(command: ZkdCommandLine, target: CommandTarget): TargetFlags {
-  const all = withImplied(target);
-  if (!isReadOnly(command)) return all;
-  const needsAddresses = takesAnyServers(command) && all['cluster'] === undefined;
+  const targetFlags = withImplied(target);
+  if (!isReadOnly(command)) return targetFlags;
+  const needsAddresses = takesAnyServers(command) && targetFlags['cluster'] === undefined;
   return { ...(needsAddresses && { connect: target.implied['connect'] }), ...target.explicit };
 }
 

@@ -39,10 +39,10 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
   readonly #chosenClusters = new Map<string, string>();
 
   /** Selects one side and sets the target's name. Returns the side's ensemble, or undefined for a connection string. */
-  protected async selectTarget(flags: Flags, named: TargetSelection): Promise<string | undefined> {
-    const name = await this.#clusterOf(flags, named);
-    const description = name === undefined ? await this.#describeServers(named) : `ensemble "${name}"`;
-    this.#nameSide(named, description);
+  protected async selectTarget(flags: Flags, selection: TargetSelection): Promise<string | undefined> {
+    const name = await this.#clusterOf(flags, selection);
+    const description = name === undefined ? await this.#describeServers(selection) : `ensemble "${name}"`;
+    this.#nameSide(selection, description);
     return name;
   }
 
@@ -134,9 +134,9 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
    * Returns the ensemble of one side, or undefined for a connection string. A flag overrides a variable. If both
    * variables are set, the connection string wins, because it also works without an engine.
    */
-  async #clusterOf(flags: Flags, named: TargetSelection): Promise<string | undefined> {
-    const { connect, cluster } = named;
-    const [connectFlag, clusterFlag] = named.names;
+  async #clusterOf(flags: Flags, selection: TargetSelection): Promise<string | undefined> {
+    const { connect, cluster } = selection;
+    const [connectFlag, clusterFlag] = selection.names;
     const isConnectExplicit = this.isExplicit(connectFlag);
     const isClusterExplicit = this.isExplicit(clusterFlag);
     if (isConnectExplicit && isClusterExplicit) {
@@ -144,12 +144,12 @@ export abstract class SelectingCommand<Result extends object> extends ZkdCommand
     }
     if (connect !== undefined && !isClusterExplicit) {
       if (cluster !== undefined && !isConnectExplicit && !this.#comparisons.has(connectFlag))
-        this.#comparisons.set(connectFlag, this.#compareVariables(flags, connect, cluster, named));
+        this.#comparisons.set(connectFlag, this.#compareVariables(flags, connect, cluster, selection));
       await this.#comparisons.get(connectFlag);
       return undefined;
     }
     // Remember the choice, so that the user is not prompted again when the session is reopened.
-    const name = this.#chosenClusters.get(clusterFlag) ?? (await this.#chooseCluster(flags, named));
+    const name = this.#chosenClusters.get(clusterFlag) ?? (await this.#chooseCluster(flags, selection));
     this.#chosenClusters.set(clusterFlag, name);
     this.setImpliedTarget(clusterFlag, name);
     return name;

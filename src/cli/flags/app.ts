@@ -100,13 +100,13 @@ function asChanges<Flags extends Record<string, { readonly summary?: string }>>(
 }
 
 const REQUIRED_SETTINGS: readonly string[] = ['port', 'restart'];
-const REMOVABLE = SETTING_NAMES.filter((name) => !REQUIRED_SETTINGS.includes(name));
+const REMOVABLE_SETTINGS = SETTING_NAMES.filter((name) => !REQUIRED_SETTINGS.includes(name));
 
 function parseRemoval(input: string): Removal {
   const [name, key, ...rest] = input.split('=');
-  const setting = REMOVABLE.find((removable) => removable === name);
+  const setting = REMOVABLE_SETTINGS.find((removable) => removable === name);
   // The errors leave out the input, which may contain the value of a variable.
-  if (setting === undefined) throw new ZkdError('usage', `--unset requires one of ${REMOVABLE.join(', ')}`);
+  if (setting === undefined) throw new ZkdError('usage', `--unset requires one of ${REMOVABLE_SETTINGS.join(', ')}`);
   if (key === undefined) return { setting };
   if (!hasItems(setting)) throw new ZkdError('usage', `--unset ${setting} takes no key`);
   if (key === '' || (rest.length > 0 && setting !== 'tag'))

@@ -50,12 +50,12 @@ export function dataOriginOf(
   flags: LocationFlagValues & { readonly backup?: string | undefined },
 ): DataOrigin | undefined {
   if (flags.backup !== undefined) return { file: flags.backup };
-  const places = (['dir', 'volume', 'container'] as const).flatMap((kind) =>
+  const locations = (['dir', 'volume', 'container'] as const).flatMap((kind) =>
     repeatedValues(flags[`from-${kind}`]).map((name) => ({ kind, name })),
   );
-  if (places.length > 2)
+  if (locations.length > 2)
     throw new ZkdError('usage', 'Give one or two places: that of the snapshots, and that of the logs');
-  return places.length > 0 ? { places } : undefined;
+  return locations.length > 0 ? { places: locations } : undefined;
 }
 
 export function ensembleOrigin(cluster: string | undefined): DataOrigin {

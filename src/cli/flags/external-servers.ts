@@ -5,15 +5,15 @@ import type { CommandContext } from '../command-context.js';
 import { sessionFlags, type SessionFlagValues } from './session.js';
 import { hasTls, readTls, tlsFlags, type TlsFlagValues } from './tls.js';
 
-const WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags };
+const FLAGS_WITH_VARIABLES = { connect: sessionFlags.connect, ...tlsFlags };
 
 /**
  * These flags have no variables, because `cluster env` sets ZKD_CONNECT. The TLS variables apply only together with an
  * explicit `--connect`.
  */
 export const externalServerFlags = Object.fromEntries(
-  Object.entries(WITH_VARIABLES).map(([name, flag]) => [name, { ...flag, env: undefined }]),
-) as unknown as typeof WITH_VARIABLES;
+  Object.entries(FLAGS_WITH_VARIABLES).map(([name, flag]) => [name, { ...flag, env: undefined }]),
+) as unknown as typeof FLAGS_WITH_VARIABLES;
 
 /**
  * Returns the connection that `--connect` describes, or undefined without that flag. `isNamed` is true if the command

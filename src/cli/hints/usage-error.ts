@@ -5,7 +5,7 @@ import { isParseError, unknownFlagsOf, withoutValue, type Hints } from '../failu
 import { ARGUMENT_HINTS, FLAG_HINTS, type FailedCommand, type FlagHint } from './table.js';
 
 /** The flags of `docker run` that take no value. The word after any other unknown flag counts as that flag's value. */
-const WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
+const FLAG_WITHOUT_VALUE = /^(-[dit]+|--detach|--rm)$/;
 
 /** Returns the hints, keyed by the rejected flag or argument. Those for flags come first. */
 export function findHints(error: unknown, command: FailedCommand, argv: readonly string[]): Hints {
@@ -39,7 +39,7 @@ function suspectArguments(error: unknown, argv: readonly string[]): string[] {
   const unknown = unknownFlagsOf(error);
   if (unknown.length === 0) return (error.args ?? []).filter((argument) => typeof argument === 'string');
   const takesValue = (word: string): boolean =>
-    word === withoutValue(word) && unknown.includes(word) && !WITHOUT_VALUE.test(word);
+    word === withoutValue(word) && unknown.includes(word) && !FLAG_WITHOUT_VALUE.test(word);
   const values = argv.filter((_, index) => takesValue(argv[index - 1] ?? ''));
   const tokens = error.parse?.output?.raw ?? [];
   return tokens.filter(({ type, input }) => type === 'arg' && !values.includes(input)).map(({ input }) => input);

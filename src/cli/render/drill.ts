@@ -15,7 +15,7 @@ export function renderFault({ cluster, fault, members, sessions, until }: FaultR
   return `${cluster}: ${verb} ${formatMemberIds(members)}${end}`;
 }
 
-const duration = (ms: number | null): string => (ms === null ? '-' : formatDurationMs(ms));
+const formatDuration = (ms: number | null): string => (ms === null ? '-' : formatDurationMs(ms));
 
 const COLUMNS: readonly Column<ScenarioResult>[] = [
   { title: 'MEMBERS', dropOrder: 2, cell: ({ members }) => members.join(', ') },
@@ -24,8 +24,8 @@ const COLUMNS: readonly Column<ScenarioResult>[] = [
     dropOrder: 4,
     cell: ({ leaderBefore, leaderAfter }) => `${leaderBefore ?? 'none'} -> ${leaderAfter ?? 'none'}`,
   },
-  { title: 'OUTAGE', cell: ({ outageMs }) => duration(outageMs) },
-  { title: 'WHOLE AFTER', dropOrder: 5, cell: ({ wholeAfterMs }) => duration(wholeAfterMs) },
+  { title: 'OUTAGE', cell: ({ outageMs }) => formatDuration(outageMs) },
+  { title: 'WHOLE AFTER', dropOrder: 5, cell: ({ wholeAfterMs }) => formatDuration(wholeAfterMs) },
   { title: 'ACKNOWLEDGED', dropOrder: 1, cell: ({ acknowledged }) => String(acknowledged) },
   { title: 'UNKNOWN', dropOrder: 3, cell: ({ unknown }) => String(unknown) },
   { title: 'LOST', cell: ({ lost }) => String(lost ?? '?') },

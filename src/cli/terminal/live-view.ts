@@ -12,7 +12,7 @@ export interface LiveView {
   /** Returns how many rows the window has for the lines. */
   getHeight(): number;
   /** Calls `print`, which may write to stderr, in a way that does not disturb the display on the same terminal. */
-  printAbove(say: () => void): void;
+  printAbove(print: () => void): void;
   /** Stops redrawing and leaves the content on the screen. It is safe to call this more than once. */
   close(): void;
 }
@@ -61,9 +61,9 @@ export async function createLiveView(output: Output, style: Style): Promise<Live
       displayed = time === undefined ? lines : addFooter(lines, time);
       redraw.draw(displayed);
     },
-    printAbove(say) {
+    printAbove(print) {
       redraw.clear();
-      say();
+      print();
       if (displayed.length > 0) redraw.draw(displayed);
     },
     close() {

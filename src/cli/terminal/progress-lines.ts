@@ -19,9 +19,9 @@ export interface ProgressLines {
 /** Prints a line at the start and at the end of every step. */
 export const VERBOSE_LINES: ProgressLines = {
   started: ({ name }) => `${name} ...`,
-  running: (step) => `${step.name}: still running ${details(step)}`,
-  done: (step) => `${step.name}: done ${details(step)}`,
-  failed: (step) => `${step.name}: failed ${details(step)}`,
+  running: (step) => `${step.name}: still running ${formatDetails(step)}`,
+  done: (step) => `${step.name}: done ${formatDetails(step)}`,
+  failed: (step) => `${step.name}: failed ${formatDetails(step)}`,
 };
 
 /** Prints one line for each step or group of steps, and a second one only for a failure or a long wait. */
@@ -36,15 +36,15 @@ export function summaryLines(): ProgressLines {
       }
       return `${capitalize(asActivity(group ?? titleOf(step)))} ...`;
     },
-    running: (step) => `Still ${asActivity(titleOf(step))} ${details(step)}`,
+    running: (step) => `Still ${asActivity(titleOf(step))} ${formatDetails(step)}`,
     done: () => undefined,
-    failed: (step) => `Failed while ${asActivity(titleOf(step))} ${details(step)}`,
+    failed: (step) => `Failed while ${asActivity(titleOf(step))} ${formatDetails(step)}`,
   };
 }
 
 const titleOf = ({ title, name }: LoggedStep): string => title ?? name;
 
-const details = ({ elapsedMs, note }: LoggedStep): string =>
+const formatDetails = ({ elapsedMs, note }: LoggedStep): string =>
   `(${formatDurationMs(elapsedMs)})${note ? `: ${note}` : ''}`;
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

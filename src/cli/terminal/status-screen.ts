@@ -18,12 +18,12 @@ export interface StatusScreen {
   /** Displays the result of a poll. `isNew` is true if something has changed. */
   show(status: StatusResult<string>, isNew: boolean): void;
   /** Calls `print`, which may write to stderr, in a way that does not disturb the display on the same terminal. */
-  printAbove(say: () => void): void;
+  printAbove(print: () => void): void;
   /** Stops redrawing and leaves the content on the screen. It is safe to call this more than once. */
   close(): void;
 }
 
-const printDirectly = (say: () => void): void => say();
+const printDirectly = (print: () => void): void => print();
 
 /** Formats the status for the current width of the output, which may have changed since the last poll. */
 function statusLines(status: StatusResult<string>, output: Output, style: Style): string[] {

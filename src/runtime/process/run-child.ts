@@ -61,8 +61,8 @@ export function startChild({
 }
 
 /** Runs a command that writes to this process's own output, and waits until it exits. Never rejects. */
-export async function runChild({ input, signal, ...start }: ChildRequest): Promise<ChildExit> {
-  const { process: child, end } = startChild({ ...start, hasInput: input !== undefined });
+export async function runChild({ input, signal, ...options }: ChildRequest): Promise<ChildExit> {
+  const { process: child, end } = startChild({ ...options, hasInput: input !== undefined });
   const terminate = (): void => void child.kill('SIGTERM');
   signal?.addEventListener('abort', terminate, { once: true });
   child.stdin?.on('error', ignoreError('The command may exit without reading its input'));

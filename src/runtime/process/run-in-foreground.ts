@@ -7,15 +7,15 @@ import { startChild, type ChildExit, type ChildOptions } from './run-child.js';
  * Runs a command and forwards signals to it. The third signal within seconds kills the command. If it has no process
  * group of its own, it gets Ctrl-C directly from the terminal.
  */
-export async function runInForeground(start: ChildOptions & { readonly hasOwnGroup: boolean }): Promise<ChildExit> {
-  const { hasOwnGroup } = start;
+export async function runInForeground(options: ChildOptions & { readonly hasOwnGroup: boolean }): Promise<ChildExit> {
+  const { hasOwnGroup } = options;
   const send = (signal: NodeJS.Signals): boolean =>
     child.pid === undefined || signalCommand({ pid: child.pid, hasOwnGroup }, signal);
   const signals = forwardSignals((signal) => {
     const isSentByTerminal = !hasOwnGroup && (signal === 'SIGINT' || signal === 'SIGQUIT');
     return isSentByTerminal || send(signal);
   });
-  const { process: child, end } = startChild(start);
+  const { process: child, end } = startChild(options);
   try {
     return await Promise.race([end, signals.exhausted]);
   } catch (error) {
